@@ -5,6 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { TicketedContext } from '../../bench/driver.js';
 import { machineLimitMessage, withMachineLimit } from '../../server/machine-limits.js';
+import { SocketWriter } from '../../server/socket-writer.js';
 import type { ByteWriter } from './byte-writer.js';
 import { type SecureOptions, serverNameOf } from './login.js';
 
@@ -87,6 +88,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** Operations that failed before anything of them was written. */
   #unsent: { ticket: number; failure: number }[] = [];
   #socket: Socket | undefined;
+  /** Of that socket, from the first write on. */
+  #output: SocketWriter | undefined;
   /** The protocol has begun on the present socket, and nobody has given up on it. */
   #isInUse = false;
   /** The server has ended the connection in order. */
@@ -196,12 +199,13 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   flush(): void {
-    const bytes = this.writer.take();
-    if (bytes === undefined || this.#socket === undefined) return;
+    const { buffer, end } = this.writer;
+    this.writer.end = 0;
+    if (end === 0 || this.#socket === undefined) return;
     this.#sentCount = this.#count;
-    this.#socket.write(bytes);
+    this.#output ??= new SocketWriter(this.#socket);
     // What the kernel did not take at once still refers to the buffer.
-    if (this.#socket.writableLength > 0) this.writer.renew();
+    if (!this.#output.write(buffer, end)) this.writer.renew();
   }
 
   /** Gives up on everything in flight, for example because one operation has timed out. */
@@ -251,6 +255,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   #use(socket: Socket): void {
     this.#socket = socket;
+    this.#output = undefined;
     socket.on('error', (error) => {
       if (this.#socket === socket) this.#failure = error.message;
     });

@@ -3,15 +3,18 @@ import { type AddressInfo, type Server, Socket, type SocketConstructorOpts } fro
 import { TLSSocket } from 'node:tls';
 import type { ClientPort } from '../environment.js';
 import { definiteError, type ServerError } from '../server-error.js';
+import { SocketWriter } from '../socket-writer.js';
 
 export class SocketPort implements ClientPort {
   readonly #socket: Socket;
+  readonly #writer: SocketWriter;
   readonly #onDrained: () => void;
   #isAwaitingDrain = false;
 
   /** `onDrained` is called when a write that `write` could not finish at once, and all after it, have been sent. */
   constructor(socket: Socket, onDrained: () => void) {
     this.#socket = socket;
+    this.#writer = new SocketWriter(socket);
     this.#onDrained = onDrained;
   }
 
@@ -20,14 +23,11 @@ export class SocketPort implements ClientPort {
   }
 
   write(bytes: Buffer): boolean {
-    const socket = this.#socket;
-    if (socket.destroyed || socket.writableEnded) return true;
-    socket.write(bytes);
-    if (socket.writableLength === 0) return true;
+    if (this.#writer.write(bytes, bytes.length)) return true;
     if (!this.#isAwaitingDrain) {
       this.#isAwaitingDrain = true;
       // 'drain' is emitted only above the high-water mark. An empty write ends when all writes before it have.
-      socket.write(nothing, () => this.#drained());
+      this.#socket.write(nothing, () => this.#drained());
     }
     return false;
   }
