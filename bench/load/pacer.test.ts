@@ -1,6 +1,6 @@
 // The pacer with the timer thread's own code, in virtual time: threads that wake late, and replies in between.
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { LoadClock, monotonicUs } from './load-loop.js';
 import { Pacer } from './pacer.js';
 import { calls, PreciseTimer, SharedTimer, type TimerLine } from './precise-timer.js';
@@ -216,6 +216,37 @@ describe('the pacer', () => {
     expect(Math.max(...threads.served.map((one) => one.atUs - one.dueUs))).toBeLessThan(30);
     expect(threads.pacer.takeSleptMs()).toBeGreaterThan(2);
     expect(threads.pacer.takeSleptMs()).toBe(0);
+  });
+
+  test('leaves the timer thread asleep when replies are quick, also after a slow send', () => {
+    let isIdle = true;
+    const threads = new VirtualThreads([40], 0, () => isIdle);
+    let dueUs = 2500;
+    const arm = (): void => threads.pacer.arm(dueUs, dueUs + 2500);
+    threads.onDue = () => {
+      isIdle = false;
+      dueUs += 2500;
+      threads.nowUs += 400;
+      arm();
+      threads.after(200, () => {
+        isIdle = true;
+        arm();
+      });
+    };
+    arm();
+    threads.runUntil(250_000);
+    expect(threads.sleeps).toBeGreaterThan(95);
+    expect(threads.timerWakes).toBe(1);
+  });
+
+  test('sets the timer when a reply leaves others in flight', () => {
+    const threads = new VirtualThreads([40], 0, () => false);
+    const set = vi.spyOn(threads.timer, 'set');
+    threads.pacer.arm(2300, Infinity);
+    expect(set).not.toHaveBeenCalled();
+    threads.nowUs = 900;
+    threads.pacer.arm(2300, Infinity);
+    expect(set).toHaveBeenCalledOnce();
   });
 
   test('sleeps less the later the machine wakes the thread', () => {

@@ -17,7 +17,7 @@ export interface WakeTimer {
 interface Idling {
   /** Whether the thread waits for nothing but the next operation. */
   isIdle(): boolean;
-  /** Calls back after a millisecond or two, once for the last call. */
+  /** Calls back after a millisecond, once for the last call. A reply in that time may delay it by another one. */
   onLater(callback: () => void): void;
 }
 
@@ -67,14 +67,14 @@ const stepUsEarly = 1;
  * If the next operation is due later than this, the replies in flight have a millisecond to arrive before the timer thread is
  * called, which most stores do not need.
  */
-const graceUsMin = 2200;
+const graceUsMin = 1500;
 
 /** Starts operations when they are due. If the thread is woken early, the event loop turns for the last microseconds. */
 export class Pacer {
   readonly #options: PacerOptions;
   readonly #turn = (): void => this.#onTurn();
   readonly #late = (): void => {
-    if (this.#dueUs < Number.POSITIVE_INFINITY && !this.#isTurning) this.#wait(true);
+    if (this.#isInGrace && this.#dueUs < Number.POSITIVE_INFINITY) this.#wait(true);
   };
   #dueUs = Number.POSITIVE_INFINITY;
   #laterUs = Number.POSITIVE_INFINITY;
@@ -83,6 +83,8 @@ export class Pacer {
   /** Until then the thread rests. */
   #restsUntilUs = Number.NEGATIVE_INFINITY;
   #isTurning = false;
+  /** The timer is not set yet, since the replies in flight may arrive first. */
+  #isInGrace = false;
   /** When the last turn was requested, and whether the thread has worked since then. */
   #turnedAtUs = 0;
   #isInterrupted = false;
@@ -111,8 +113,9 @@ export class Pacer {
 
   /** Calls `onDue` at `dueUs` in place of any earlier setting; Infinity for never. The time after it may be `laterUs`. */
   arm(dueUs: number, laterUs: number): void {
-    // The timer is set already, but the thread may have become idle.
-    if (dueUs === this.#dueUs && (this.#isTurning || !this.#maySleep(this.#nextUs()))) return;
+    const isSet = dueUs === this.#dueUs && !this.#isInGrace;
+    // Even then, the thread may have become idle.
+    if (isSet && (this.#isTurning || !this.#maySleep(this.#nextUs()))) return;
     if (dueUs !== this.#dueUs) this.#hasSlept = false;
     this.#dueUs = dueUs;
     this.#laterUs = laterUs;
@@ -136,9 +139,11 @@ export class Pacer {
 
   #wait(isLate = false): void {
     const { restUs = 0, timer, idling, nowUs } = this.#options;
+    this.#isInGrace = false;
     if (!this.#hasSlept && !this.#maySleep(this.#nextUs())) {
       const nextUs = this.#nextUs(leadUsMin);
       if (idling !== undefined && !isLate && nextUs - nowUs() > graceUsMin) {
+        this.#isInGrace = true;
         idling.onLater(this.#late);
         return;
       }
