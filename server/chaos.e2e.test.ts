@@ -3,12 +3,14 @@
  * one likes. Whatever clients were told is judged, and judged again as if one write had been lost. And the same without
  * a flush to the disk, when all lose their power: then it must find what is lost.
  */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ChaosReport } from './testing/chaos/chaos-run.js';
 import type { HistoryOperation } from './testing/chaos/history.js';
 import { loopDiskMissing } from './testing/power-loss/loop-disk.js';
@@ -74,6 +76,38 @@ describe('five real nodes under load, killed, stopped, cut off and filled up', (
       [expect.stringMatching(/was acknowledged, and a get .* older/)],
     ]);
   });
+});
+
+it('judges what was done so far after Ctrl-C, and blames no server', async () => {
+  const flags = [
+    '--json',
+    '--nodes',
+    '3',
+    '--ring-size',
+    '8',
+    '--clients',
+    '2',
+    '--faults',
+    'pause',
+    '--seed',
+    '1',
+  ];
+  const child = spawn(process.execPath, [main, ...flags], {
+    detached: true,
+    env: { ...process.env, TMPDIR: folder },
+  });
+  // A terminal signals the whole group of processes.
+  const interrupt = () => void (child.exitCode === null && process.kill(-child.pid!, 'SIGINT'));
+  onTestFinished(interrupt);
+  const ended = Promise.all([text(child.stdout), once(child, 'exit')]);
+  let progress = '';
+  child.stderr.on('data', (chunk) => {
+    progress += chunk;
+  });
+  await expect.poll(() => progress, { timeout: 120_000 }).toContain('nodes are a cluster');
+  interrupt();
+  const [report, [code]] = await ended;
+  expect([code, JSON.parse(report).violations], progress).toEqual([130, []]);
 });
 
 /** The last look at one key shows the first value that was ever put there. */

@@ -20,6 +20,8 @@ export interface LaunchOptions {
   readonly log?: number | undefined;
   /** The group that it runs in, by which a firewall identifies its packets; default: that of this process. */
   readonly group?: number | undefined;
+  /** The terminal's Ctrl-C does not reach it. It is killed when this process exits. */
+  readonly isDetached?: boolean;
   /** Called when it has ended, for whatever reason. */
   onExit?(how: string): void;
 }
@@ -30,12 +32,14 @@ export class LaunchedServer {
   output = '';
   readonly #process: ChildProcess;
 
-  constructor({ port, main = mainDefault, flags, log, group, onExit }: LaunchOptions) {
+  constructor({ port, main = mainDefault, flags, log, group, isDetached = false, onExit }: LaunchOptions) {
     this.port = port;
     this.#process = spawn(process.execPath, [main, 'server', '--port', `${port}`, ...flags], {
       stdio: ['ignore', log ?? 'ignore', log ?? 'pipe'],
+      detached: isDetached,
       ...(group === undefined ? {} : { gid: group }),
     });
+    if (isDetached) killAtExit(this.#process);
     this.#process.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.output = (this.output + text).slice(-outputCharactersMax);
     });
@@ -78,6 +82,19 @@ export class LaunchedServer {
     this.signal('SIGCONT');
     return (await ended)[1];
   }
+}
+
+let detached: Set<ChildProcess> | undefined;
+
+function killAtExit(child: ChildProcess): void {
+  if (detached === undefined) {
+    detached = new Set();
+    process.once('exit', () => {
+      for (const one of detached!) one.kill('SIGKILL');
+    });
+  }
+  detached.add(child);
+  child.once('exit', () => detached!.delete(child));
 }
 
 /**

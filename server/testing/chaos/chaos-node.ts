@@ -57,6 +57,8 @@ export class ChaosNode {
         flags,
         log,
         group,
+        // An interrupted run still reads every key from it.
+        isDetached: true,
         onExit: (how) => {
           if (this.#server === server && this.isWanted) this.#onUnwantedEnd(this, how);
         },

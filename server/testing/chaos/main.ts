@@ -64,6 +64,8 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const)
     interruption.isRequested = true;
     note('ending; what was done so far is looked at first (again to end at once)');
   });
+// The servers end only with an exit, since the terminal's signals do not reach them.
+for (const signal of ['SIGHUP', 'SIGQUIT'] as const) process.on(signal, () => process.exit(130));
 
 note(`seed ${seed}: ${given.minutes} minutes, faults: ${kinds.join(', ')}`);
 const report = await runChaos({
