@@ -165,7 +165,7 @@ function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReadin
   const { user, system } = process.cpuUsage();
   return {
     atMs,
-    ...(processorTimes(readText('/proc/stat')) ?? portableTimes()),
+    ...readProcessorTimes(),
     ownMs: serversCpuMs === null ? null : serversCpuMs + (user + system) / 1000,
     waitedMs: microseconds(/^some .*total=(\d+)/m, '/proc/pressure/cpu'),
     throttledMs: microseconds(/^throttled_usec (\d+)/m, '/sys/fs/cgroup/cpu.stat'),
@@ -173,6 +173,10 @@ function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReadin
 }
 
 type ProcessorTimes = Pick<MachineReading, 'totalMs' | 'busyMs' | 'programsMs' | 'stolenMs'>;
+
+export function readProcessorTimes(): ProcessorTimes {
+  return processorTimes(readText('/proc/stat')) ?? portableTimes();
+}
 
 /** Linux counts in hundredths of a second, whatever its own timer does. */
 const tickMs = 10;

@@ -64,7 +64,7 @@ export const nullDriver: Figure = {
 export const redisFifty: Figure = {
   id: 'redis-50',
   title: 'redis driver, 50 connections: CPU per operation / redis-benchmark -c 50',
-  target: { kind: 'at most', value: 1 },
+  target: { kind: 'at most', value: 0.75 },
   unit: '',
   prepare: (options) =>
     compareCpu(options, ['--workers', '50', '--connections', 'per-worker'], ['-c', '50'], 150_000, 4),

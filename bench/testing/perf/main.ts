@@ -3,6 +3,7 @@
 import { cpus } from 'node:os';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
+import { readProcessorTimes } from '../../run/machine-watch.js';
 import { CannotMeasureError, type Figure, isReached, type Measurement, median } from './figure.js';
 import { figures } from './figures.js';
 
@@ -52,7 +53,7 @@ async function measure(figure: Figure): Promise<number> {
   const measurements: Measurement[] = [];
   try {
     const repeats = Math.min(given.repeats, figure.repeatsMax ?? given.repeats);
-    for (let i = 0; i < repeats; i++) measurements.push(await prepared.once());
+    for (let i = 0; i < repeats; i++) measurements.push(await withStealTime(() => prepared.once()));
   } finally {
     await prepared.close();
   }
@@ -67,6 +68,15 @@ async function measure(figure: Figure): Promise<number> {
   console.log(`  ${figure.title}`);
   for (const { detail } of measurements) console.log(`    ${detail}`);
   return middle;
+}
+
+/** Adds the share of the processors that the host of a virtual machine gave to others meanwhile, from 1 % on. */
+async function withStealTime(once: () => Promise<Measurement>): Promise<Measurement> {
+  const from = readProcessorTimes();
+  const { value, detail } = await once();
+  const to = readProcessorTimes();
+  const percent = (100 * ((to.stolenMs ?? 0) - (from.stolenMs ?? 0))) / (to.totalMs - from.totalMs);
+  return { value, detail: percent >= 1 ? `${detail}; steal time ${percent.toFixed(0)} %` : detail };
 }
 
 function show(value: number): string {

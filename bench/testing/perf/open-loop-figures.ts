@@ -8,6 +8,7 @@ import { runArrivals } from '../../schedule/arrivals.js';
 import type { SearchReport } from '../../search/index.js';
 import { rkv, withFolder } from '../run-rkv.js';
 import { freePort, startStore } from '../stores.js';
+import type { BareClientReport } from './bare-client.js';
 import { CannotMeasureError, type Figure, type FigureOptions } from './figure.js';
 import { span } from './generator-figures.js';
 import { rkvBench, run } from './programs.js';
@@ -22,7 +23,17 @@ async function startQueue() {
   const store = await startStore(port, process.execPath, [program, `${port}`, `${serviceMs}`]);
   // So many workers that none of them is ever waited for.
   const load = ['--driver', 'redis', '--endpoint', `127.0.0.1:${port}`, '--operations', 'put=1'];
-  return { load: [...load, '--workers', '200', '--arrival', 'poisson'], close: () => store.stop() };
+  return { port, load: [...load, '--workers', '200', '--arrival', 'poisson'], close: () => store.stop() };
+}
+
+async function bareClient(
+  port: number,
+  perSecond: number,
+  { isQuick }: FigureOptions,
+): Promise<BareClientReport> {
+  const program = fileURLToPath(new URL('./bare-client.js', import.meta.url));
+  const given = [program, `${port}`, `${perSecond}`, isQuick ? '1' : '10'];
+  return JSON.parse((await run(process.execPath, given, { timeout: 60_000 })).stdout);
 }
 
 const queue: Figure = {
@@ -31,14 +42,15 @@ const queue: Figure = {
   target: { kind: 'at most', value: 1.03 },
   unit: '',
   prepare: async (options) => {
-    const { load, close } = await startQueue();
+    const { port, load, close } = await startQueue();
     return {
       once: async () => {
         const results = await rkvBench([...load, '--rate', `${rate}`, '--duration', span(options, 30)]);
         const measuredMs = results.total.responseTimeMs?.mean ?? 0;
         const { scheduleLagMs: lag, cpuUsPerOp, gcPauses } = results.generator;
         const expectedMs = meanResponseMs(results, rate);
-        const detail = `${measuredMs.toFixed(2)} to ${expectedMs.toFixed(2)} ms; schedule lag p99 ${lag?.p99.toFixed(2)} ms, ${cpuUsPerOp.toFixed(0)} µs CPU per operation, ${gcPauses?.count} garbage collections`;
+        const transitMs = (await bareClient(port, rate / 2, options)).meanMs - serviceMs;
+        const detail = `${measuredMs.toFixed(2)} to ${expectedMs.toFixed(2)} ms; a bare client's round trip adds ${transitMs.toFixed(2)} ms; schedule lag p99 ${lag?.p99.toFixed(2)} ms, ${cpuUsPerOp.toFixed(0)} µs CPU per operation, ${gcPauses?.count} garbage collections`;
         return { value: measuredMs / expectedMs, detail };
       },
       close,
@@ -57,7 +69,8 @@ const waitingCost: Figure = {
     return {
       once: async () => {
         const { generator } = await rkvBench([...load, '--duration', span(options, 30)]);
-        const detail = `${generator.cpuCores?.toFixed(3)} processors, ${generator.gcPauses?.count} garbage collections`;
+        const bare = await bareClient(redis.port, rate, options);
+        const detail = `${generator.cpuUsPerOp.toFixed(0)} µs, a bare client ${bare.cpuUsPerOp.toFixed(0)} µs; ${generator.cpuCores?.toFixed(3)} processors, ${generator.gcPauses?.count} garbage collections`;
         return { value: generator.cpuUsPerOp, detail };
       },
       close: () => redis.close(),

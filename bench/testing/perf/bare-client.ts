@@ -1,0 +1,45 @@
+// The least that a client in Node.js does: it sleeps, sends one fixed GET, and waits for the reply. What that costs is the
+// share of the machine and of Node.js in a figure. Run as a process of its own: PORT RATE SECONDS.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { SocketWriter } from '../../../server/socket-writer.js';
+
+/** What it prints, as JSON. */
+export interface BareClientReport {
+  cpuUsPerOp: number;
+  /** From sending a request to its reply. */
+  meanMs: number;
+}
+
+const [port, rate, seconds] = process.argv.slice(2).map(Number) as [number, number, number];
+const request = Buffer.from('*2\r\n$3\r\nGET\r\n$4\r\nnone\r\n');
+const never = new Int32Array(new SharedArrayBuffer(4));
+const onread = { buffer: Buffer.alloc(1024), callback: onReply };
+const socket = connect({ host: '127.0.0.1', port, noDelay: true, onread });
+await once(socket, 'connect');
+
+const writer = new SocketWriter(socket);
+const cpuAtStart = process.cpuUsage();
+const startedMs = performance.now();
+let replies = 0;
+let sentMs = 0;
+let waitedMs = 0;
+send();
+
+function send(): void {
+  Atomics.wait(never, 0, 0, startedMs + (1000 * replies) / rate - performance.now());
+  sentMs = performance.now();
+  writer.write(request, request.length);
+}
+
+function onReply(): boolean {
+  waitedMs += performance.now() - sentMs;
+  if (++replies < rate * seconds) send();
+  else {
+    const { user, system } = process.cpuUsage(cpuAtStart);
+    const report: BareClientReport = { cpuUsPerOp: (user + system) / replies, meanMs: waitedMs / replies };
+    console.log(JSON.stringify(report));
+    socket.destroy();
+  }
+  return true;
+}
