@@ -15,6 +15,7 @@ import { describeUnknown } from './unknown-arguments.js';
 const pc = coloursFor(process.stderr);
 const usageExitCode = 3;
 const crashExitCode = 2;
+const lingerMs = 1000;
 
 class UsageError extends Error {
   readonly exitCode = usageExitCode;
@@ -89,6 +90,7 @@ try {
     error.message = describeUnknown(error.message, process.argv.slice(2), await error.help);
   process.exitCode = report(error);
 }
+if (process.argv[2] === 'bench') await exitWhenPrinted();
 
 /**
  * The command of that name, or all of them for any other word. To load all takes a second, and the server's code would
@@ -104,6 +106,16 @@ function ownVersion(): string {
   // A package may import itself by its name, from the sources as well as from dist/.
   const { version } = createRequire(import.meta.url)('rkv/package.json') as { version: string };
   return version;
+}
+
+/**
+ * Ends the process, whatever keeps it alive: a driver or a configuration may have opened a client or a timer when it was
+ * imported. Their own work at the end has a moment to finish.
+ */
+async function exitWhenPrinted(): Promise<void> {
+  for (const stream of [process.stdout, process.stderr])
+    await new Promise((resolve) => stream.write('', resolve));
+  setTimeout(() => process.exit(), lingerMs).unref();
 }
 
 /** Prints the error and returns the exit code. */

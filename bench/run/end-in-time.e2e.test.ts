@@ -57,6 +57,22 @@ test('a run ends, and names the line, when a driver throws outside of an operati
   });
 });
 
+test('rkv ends, though the module of a driver keeps a timer', async () => {
+  await withFolder(async (folder) => {
+    const driver = join(folder, 'driver.mjs');
+    await writeFile(
+      driver,
+      `setInterval(() => {}, 1000);
+      export default { name: 'busy', defaults: { operations: { get: 1 } }, open: () => ({ run: () => ({ kind: 'ok' }) }) };`,
+    );
+    const flags = ['--max-operations', '10', '--json', '--results', join(folder, 'out')];
+    const run = startRkv(['bench', 'run', '--driver', driver, ...load, ...flags]);
+    onTestFinished(() => void run.child.kill('SIGKILL'));
+    const { code, stdout } = await run.ended;
+    expect([code, JSON.parse(stdout).total.ok]).toEqual([0, 10]);
+  });
+});
+
 test('a run without an end obeys SIGTERM, though a driver never returns', async () => {
   await withFolder(async (folder) => {
     const run = await begin(folder, '--duration', '10m');
