@@ -77,5 +77,6 @@ function barAt(share: number): string {
 
 /** Where a store listens; a unix socket or an embedded store has a path and the port 0. */
 export function formatEndpoint({ host, port }: { host: string; port: number }): string {
-  return port === 0 ? host : `${host}:${port}`;
+  if (port === 0) return host;
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -6,12 +6,10 @@
 // The table has a key of one attribute, whose name and type are read from it, and the value in `value`. Nothing is sent before
 // the user has named an endpoint or a region.
 import { Agent } from 'node:https';
-import { isMainThread } from 'node:worker_threads';
 import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { z } from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
 import {
-  connectError,
   createOnce,
   endpointOf,
   importPackage,
@@ -21,6 +19,7 @@ import {
   readSettings,
 } from './key-value.js';
 import { sharedStores } from './shared-store.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf, serverNameOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -45,7 +44,7 @@ export const dynamodbDriver = keyValueDriver({
   logsIn: true,
   connect(workerId, options) {
     const endpoint = options.endpoints.length === 0 ? undefined : endpointOf(workerId, options);
-    const place = endpoint === undefined ? 'region' : `${endpoint.host}:${endpoint.port}`;
+    const place = endpoint === undefined ? 'region' : placeOf(endpoint);
     return share(place, options, () => openStore(endpoint, workerId, options));
   },
 });
@@ -56,8 +55,8 @@ async function openStore(
   options: DriverOptions,
 ): Promise<KeyValueStore> {
   const settings = readSettings('dynamodb', settingsSchema, options);
-  // What it says about the version of Node.js is said once, and not by each load thread.
-  if (!isMainThread) process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
+  // Its warning is about later versions of itself, and would stand above each error and each report.
+  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
   const sdk = await importPackage<Sdk>('dynamodb', '@aws-sdk/client-dynamodb@3');
   const client = new sdk.DynamoDBClient(await configOf(endpoint, settings, options));
   try {
@@ -66,7 +65,7 @@ async function openStore(
         'DynamoDB needs a region, as in AWS_REGION=eu-west-1, or the address of a server with --endpoint HOST:PORT',
       );
     });
-    const place = endpoint === undefined ? region : `${endpoint.host}:${endpoint.port}`;
+    const place = endpoint === undefined ? region : placeOf(endpoint);
     const key = await openTable({ sdk, client, place, workerId, table: settings.table }).catch((error) => {
       throw refusalOf(error as SdkError, place, endpoint);
     });
@@ -107,6 +106,8 @@ async function configOf(
     maxAttempts: 1,
     requestHandler: {
       requestTimeout: timeoutMs,
+      // Without it, the client only warns of a request that takes longer, and waits for ever.
+      throwOnRequestTimeout: true,
       connectionTimeout: timeoutMs,
       httpAgent: { keepAlive: true, maxSockets: concurrentWorkers },
       httpsAgent,
@@ -115,14 +116,13 @@ async function configOf(
     ...(settings.region === undefined ? {} : { region: settings.region }),
   };
   if (endpoint === undefined) return common;
-  const { host, port } = endpoint;
   const hasOwnKeys = Boolean(login || AWS_ACCESS_KEY_ID || AWS_PROFILE);
   return {
     region: AWS_REGION || AWS_DEFAULT_REGION || 'local',
     // A server for tests wants any key. Without one, the client would ask for the machine's own.
     ...(hasOwnKeys ? {} : { credentials: { accessKeyId: 'rkv', secretAccessKey: 'rkv' } }),
     ...common,
-    endpoint: `${secure === undefined ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`,
+    endpoint: `${secure === undefined ? 'http' : 'https'}://${placeOf(endpoint)}`,
   };
 }
 
@@ -134,12 +134,18 @@ function refusalOf(error: SdkError, place: string, endpoint: Endpoint | undefine
     return new Error(
       `DynamoDB in ${place} wants a login (${message}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE`,
     );
-  if ($metadata?.httpStatusCode !== undefined)
+  const status = $metadata?.httpStatusCode;
+  // A page, a redirect and any other reply that is not DynamoDB's has no name of an error.
+  if (endpoint !== undefined && status !== undefined && /^(SyntaxError|Unknown(Error)?)$/.test(name))
+    return new Error(foreignMessage(endpoint, 'DynamoDB', `status ${status}, and no reply in its format`));
+  if (status !== undefined)
     return new Error(`DynamoDB in ${place} refuses (${name}: ${message}); check login, region and table`);
   if (name === 'TableError') return error;
-  return endpoint === undefined
-    ? new Error(`cannot reach DynamoDB in ${place} (${message || error.code})`)
-    : connectError(endpoint, message || error.code || name);
+  if (endpoint === undefined)
+    return new Error(`cannot reach DynamoDB in ${place} (${message || error.code})`);
+  if (/requestTimeout/.test(message))
+    return new Error(silenceMessage(endpoint, 'sends no reply', 'DynamoDB'));
+  return new Error(unreachableMessage(endpoint, message || error.code || name));
 }
 
 interface TableOptions {

@@ -30,9 +30,7 @@ test.each([
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   await expect(open(`etcd://127.0.0.1:${port}`)).rejects.toThrow(
-    new RegExp(
-      `^127.0.0.1:${port} does not answer as etcd does \\(${reason}\\); name the server with --endpoint`,
-    ),
+    new RegExp(`^127.0.0.1:${port} does not answer as etcd does: ${reason}; name the store with --endpoint`),
   );
 });
 

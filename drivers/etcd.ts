@@ -9,7 +9,6 @@ import { z } from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
 import { type Failed, failedStatus, HttpPool } from './http-pool.js';
 import {
-  connectError,
   endOfPrefix,
   endpointOf,
   foundKeysMax,
@@ -18,6 +17,7 @@ import {
   readSettings,
   scanLength,
 } from './key-value.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({ serializable: z.boolean().default(false) });
@@ -208,19 +208,21 @@ function refusalOf(
   endpoint: { host: string; port: number },
   isSecure: boolean,
 ): Error {
-  const place = `${endpoint.host}:${endpoint.port}`;
+  const place = placeOf(endpoint);
   if (/user name is empty/.test(message))
     return new Error(`etcd on ${place} wants a login; name the user with --user and --password-file`);
   if (/authentication failed/.test(message))
     return new Error(`etcd on ${place} refuses the login (${message}); check user and password`);
   if (code.startsWith('http_') || /does not match the HTTP/.test(message))
-    return new Error(`${place} does not answer as etcd does (${message}); name the server with --endpoint`);
+    return new Error(foreignMessage(endpoint, 'etcd', message));
+  if (code === 'UND_ERR_HEADERS_TIMEOUT')
+    return new Error(silenceMessage(endpoint, 'sends no reply', 'etcd'));
   // With TLS on one side alone, either side just closes the connection.
   if (/other side closed|ECONNRESET|socket disconnected|EPROTO|wrong version/i.test(`${code} ${message}`))
     return new Error(
       `${place} closes the connection without a reply (${message}), as etcd does ${isSecure ? 'without TLS; leave out --tls' : 'with TLS; add --tls'}`,
     );
-  return connectError(endpoint, message);
+  return new Error(unreachableMessage(endpoint, message));
 }
 
 /** The key was last deleted at this revision of the store or before it; the revision names that delete. */

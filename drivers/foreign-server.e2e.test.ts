@@ -4,9 +4,12 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import type { Driver } from '../bench/driver.js';
 import { openDriver } from './conformance.js';
+import { dynamodbDriver } from './dynamodb.js';
 import { etcdDriver } from './etcd.js';
+import { httpDriver } from './http.js';
 import { memcachedDriver } from './memcached.js';
 import { mysqlDriver } from './mysql.js';
+import { natsDriver } from './nats.js';
 import { postgresDriver } from './postgres.js';
 import { redisDriver } from './redis.js';
 
@@ -89,6 +92,41 @@ test.each([
           `127.0.0.1:${endpoint!.port} does not answer as ${product} does`,
         ),
     );
+});
+
+test('every driver names a server that says nothing, and does not ask to start it', async () => {
+  const drivers = [redisDriver, memcachedDriver, httpDriver, etcdDriver, natsDriver, dynamodbDriver];
+  await withServer(
+    (socket) => socket.resume(),
+    async (endpoints) => {
+      const refusalOf = (driver: Driver, settings = {}): Promise<string> =>
+        openDriver(driver, endpoints, settings).then(
+          () => 'opened',
+          (error: Error) => error.message,
+        );
+      // Together, since each waits for its timeout.
+      const [secure, ...plain] = await Promise.all([
+        refusalOf(redisDriver, { tls: true }),
+        ...[...drivers, postgresDriver, mysqlDriver].map((driver) => refusalOf(driver)),
+      ]);
+      for (const message of [secure, ...plain])
+        expect(message).toMatch(/^127\.0\.0\.1:\d+ accepts the connection, but sends no (reply|greeting)/);
+      expect(secure).toContain('if it has no TLS, leave out --tls');
+    },
+  );
+});
+
+test.each([
+  ['a page', 'HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n<html>'],
+  ['a redirect', 'HTTP/1.1 302 Found\r\nLocation: /login\r\nContent-Length: 0\r\n\r\n'],
+])('dynamodb names a server that answers with %s', async (_, answer) => {
+  await withServer(
+    (socket) => socket.once('data', () => socket.end(answer)),
+    (endpoints) =>
+      expect(openDriver(dynamodbDriver, endpoints)).rejects.toThrow(
+        /does not answer as DynamoDB does: status/,
+      ),
+  );
 });
 
 /** Replies to each command, of which a client sends the next one only then. */

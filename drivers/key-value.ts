@@ -11,7 +11,6 @@ import type {
   StoreMaintenance,
   WorkerOptions,
 } from '../bench/driver.js';
-import { machineLimitMessage } from '../server/machine-limits.js';
 
 /**
  * Does one operation on one key. `drawValue` gives the value to put, or another argument that the operation takes. A store
@@ -102,17 +101,6 @@ export function endpointOf(
   { endpoints }: DriverOptions,
 ): DriverOptions['endpoints'][number] {
   return endpoints[(workerId - 1) % endpoints.length]!;
-}
-
-/** The error of a driver that cannot use its store: the place, the reason, and what to do. */
-export function connectError({ host, port }: { host: string; port: number }, reason: string): Error {
-  const place = `${host}:${port}`;
-  if (/certificate/i.test(reason))
-    return new Error(
-      `the certificate of ${place} is not trusted (${reason}); name its authority with --tls-ca FILE`,
-    );
-  const hint = 'start the store, or name another one with --endpoint HOST:PORT';
-  return new Error(machineLimitMessage(place, reason) ?? `cannot connect to ${place} (${reason}); ${hint}`);
 }
 
 /** How long a worker waits after it could not connect, so that it does not try thousands of times a second. */

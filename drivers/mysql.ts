@@ -7,12 +7,13 @@
 import type { Socket } from 'node:net';
 import { z } from 'zod';
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
-import { connectError, foundKeysMax, importPackage, readSettings } from './key-value.js';
+import { foundKeysMax, importPackage, readSettings } from './key-value.js';
 import { endpointInVariables, LoginSocket } from './sql/login-socket.js';
 import { MysqlProtocol } from './sql/mysql-protocol.js';
 import type { SqlTemplate } from './sql/statement.js';
 import { type SqlEndpoint, tableDriver } from './table-driver.js';
 import type { TableClient, TableQueries } from './table-maintenance.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { loginOf, loginSettings, type SecureOptions, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -185,16 +186,18 @@ function refusalOf(
   { errno = 0, code, message }: QueryError,
   wasConnected = true,
 ): Error {
-  const place = endpoint.host.startsWith('/') ? endpoint.host : `${endpoint.host}:${endpoint.port}`;
+  const place = placeOf(endpoint);
   // A MySQL server speaks first, and says why it closes a connection.
-  if (wasConnected && /^(connect ETIMEDOUT|Connection lost|Got packets|Warning)/.test(message))
-    return new Error(`${place} does not answer as MySQL does; name the store with --endpoint HOST:PORT`);
+  if (wasConnected && message.startsWith('connect ETIMEDOUT'))
+    return new Error(silenceMessage(endpoint, 'sends no greeting', 'MySQL'));
+  if (wasConnected && /^(Connection lost|Got packets|Warning)/.test(message))
+    return new Error(foreignMessage(endpoint, 'MySQL'));
   if (code === 'PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED')
     return new Error(
       `the MySQL server on ${place} wants the password encrypted; use --tls, or on a network that you trust add ?allowPublicKeyRetrieval=true to the URL`,
     );
   // Errors of the socket have negative numbers.
-  if (errno <= 0) return connectError(endpoint, message || 'no reply');
+  if (errno <= 0) return new Error(unreachableMessage(endpoint, message || 'no reply'));
   const hint =
     errno === tooManyConnections
       ? 'raise its max_connections, or use fewer --workers, which have a connection each'

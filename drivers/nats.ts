@@ -11,7 +11,6 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import { z } from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
 import {
-  connectError,
   createOnce,
   endpointOf,
   foundKeysMax,
@@ -23,6 +22,7 @@ import {
 } from './key-value.js';
 import { openNatsConnection } from './nats-connection.js';
 import { sharedStores } from './shared-store.js';
+import { foreignMessage, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -107,8 +107,14 @@ function refusalOf(server: string, error: Error): Error {
       `NATS on ${server} has no JetStream, which keeps the buckets; start nats-server with -js`,
     );
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(server) ?? [];
+  const endpoint = { host, port: Number(port) };
   // What to do stands behind it.
-  return connectError({ host, port: Number(port) }, message.split(';')[0]!);
+  const reason = message.split(';')[0]!;
+  if (reason.startsWith('no greeting'))
+    return new Error(silenceMessage(endpoint, `sends ${reason}`, 'a NATS server'));
+  if (/not a NATS server|connection was closed/.test(reason))
+    return new Error(foreignMessage(endpoint, 'a NATS server'));
+  return new Error(unreachableMessage(endpoint, reason));
 }
 
 interface BucketOptions {

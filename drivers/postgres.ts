@@ -7,12 +7,13 @@
 import type { Socket } from 'node:net';
 import { z } from 'zod';
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
-import { connectError, foundKeysMax, importPackage, readSettings } from './key-value.js';
+import { foundKeysMax, importPackage, readSettings } from './key-value.js';
 import { endpointInVariables, LoginSocket } from './sql/login-socket.js';
 import { PostgresProtocol } from './sql/postgres-protocol.js';
 import type { SqlTemplate } from './sql/statement.js';
 import { type SqlEndpoint, tableDriver } from './table-driver.js';
 import type { TableClient, TableQueries } from './table-maintenance.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -141,17 +142,19 @@ const tooMany = /^53300$/;
 
 function refusalOf(endpoint: SqlEndpoint, error: unknown, wasConnected = true): Error {
   const { code = '', message } = error as { code?: string; message: string };
-  const place = `${endpoint.host}:${endpoint.port}`;
+  const place = placeOf(endpoint);
   if (sqlState.test(code)) {
     const hint = tooMany.test(code)
       ? 'raise its max_connections, or use fewer --workers, which have a connection each'
       : 'check --user, --password-file or PGPASSWORD, and the database';
     return new Error(`PostgreSQL on ${place} refuses (${message}); ${hint}`);
   }
+  if (wasConnected && message.startsWith('timeout expired'))
+    return new Error(silenceMessage(endpoint, 'sends no reply', 'PostgreSQL'));
   // PostgreSQL says why it closes a connection.
-  if (wasConnected && /^(Received unexpected|Connection terminated|timeout expired)/.test(message))
-    return new Error(`${place} does not answer as PostgreSQL does; name the store with --endpoint HOST:PORT`);
-  return connectError(endpoint, message || 'no reply');
+  if (wasConnected && /^(Received unexpected|Connection terminated)/.test(message))
+    return new Error(foreignMessage(endpoint, 'PostgreSQL'));
+  return new Error(unreachableMessage(endpoint, message || 'no reply'));
 }
 
 /** Held while the table is created: two threads that create it at once would fail. */

@@ -14,9 +14,9 @@ import { readSettings } from './key-value.js';
 import { findCluster } from './redis-cluster/find-cluster.js';
 import { UnreachableMasterError } from './redis-cluster/nodes.js';
 import { openClusterSession } from './redis-cluster/session.js';
-import { nameOf } from './redis-cluster/slot-map.js';
 import type { ServerAccess } from './resp/ask-server.js';
 import { openRespSession, respOperations } from './resp/session.js';
+import { placeOf } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const redisSettings = loginSettings.extend({
@@ -51,7 +51,7 @@ export const redisDriver = defineDriver({
     }
     if (readsFromReplicas)
       throw new Error(
-        `readFrom: replicas is for a Redis Cluster, and ${nameOf(endpoints[0]!)} is no node of one; name the replica itself with --endpoint`,
+        `readFrom: replicas is for a Redis Cluster, and ${placeOf(endpoints[0]!)} is no node of one; name the replica itself with --endpoint`,
       );
     const count = connections === 'per-worker' ? context.workers : endpoints.length;
     return openRespSession({

@@ -22,6 +22,7 @@ import { openKeyScan } from './key-scan.js';
 import { readSettings } from './key-value.js';
 import type { RespConnection } from './resp/connection.js';
 import { openRespSession, respOperations } from './resp/session.js';
+import { placeOf } from './wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, type SecureOptions, secureOptionsOf } from './wire/login.js';
 
 export const rkvDriver: Driver = defineDriver({
@@ -75,7 +76,7 @@ async function fetchFirstRing(
     try {
       return await fetchRing({ host, port, ...clientAccess(access) });
     } catch (error) {
-      const place = `${host}:${port}`;
+      const place = placeOf({ host, port });
       const { message } = error as Error;
       failures.push(
         new Error(machineLimitMessage(place, message) ?? refusalOf(place, message), { cause: error }),
@@ -107,7 +108,7 @@ async function openSession(
   const connectionsTo = (members: RoutingTable['members']) =>
     members.flatMap((member) => Array.from({ length: perNode }, () => member));
   /** Addresses of nodes, in the order in which connections to them were opened. */
-  const addresses = view.members.map(addressOf);
+  const addresses = view.members.map(placeOf);
   let ownerOf = routeOf(view);
   /** The first connection to each member, by the member's number on the ring. */
   let firstConnections = view.members.map((_, node) => node * perNode);
@@ -131,10 +132,10 @@ async function openSession(
     access: clientAccess(access),
     everyMs: ringPollMs,
     onChange: (next) => {
-      const joined = next.members.filter((member) => !addresses.includes(addressOf(member)));
-      addresses.push(...joined.map(addressOf));
+      const joined = next.members.filter((member) => !addresses.includes(placeOf(member)));
+      addresses.push(...joined.map(placeOf));
       session.add(connectionsTo(joined));
-      firstConnections = next.members.map((member) => addresses.indexOf(addressOf(member)) * perNode);
+      firstConnections = next.members.map((member) => addresses.indexOf(placeOf(member)) * perNode);
       ownerOf = routeOf(next);
     },
   });
@@ -145,10 +146,6 @@ async function openSession(
       await session.close();
     },
   };
-}
-
-function addressOf({ host, port }: { host: string; port: number }): string {
-  return `${host}:${port}`;
 }
 
 /** The ticket's connection to the owner, or else to the next member that is up; to the owner when none is. */

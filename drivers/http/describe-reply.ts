@@ -15,8 +15,9 @@ const hints: Readonly<Record<number, string>> = {
 
 /** `text` is the beginning of the body. */
 export function describeReply({ status, isHtml, location }: Reply, text: string): string {
+  // Without its query, which may have a token.
   if (location !== '')
-    return `status ${status}: a redirect to ${location}; name that address with --endpoint`;
+    return `status ${status}: a redirect to ${location.replace(/[?#].*/s, '')}; name that address with --endpoint`;
   const hint = hints[status] ?? '';
   if (isHtml || /^\s*<(?:!doctype html|html)/i.test(text)) {
     const page = isLoginPage(text) ? 'a login page' : 'a page in HTML';

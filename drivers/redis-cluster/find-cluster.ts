@@ -1,8 +1,9 @@
 // Whether a Redis server is a node of a cluster. Everything else that speaks RESP, a single server or a proxy, says no in its own
 // way: by an error, another reply, silence, or the end of the connection.
 import { askServer, NoAnswerError, type ServerAccess } from '../resp/ask-server.js';
+import { placeOf } from '../wire/connect-errors.js';
 import { UnreachableError } from '../wire/connection.js';
-import { type NodeEndpoint, nameOf, type Shard, shardsOf } from './slot-map.js';
+import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
 
 const questionTimeoutMs = 5000;
 
@@ -33,7 +34,7 @@ export async function findCluster(
       if (shards === undefined) return undefined;
       if (shards.length > 0) return { shards, from };
       throw new Error(
-        `${nameOf(from)} is a node of a Redis Cluster that has no slots yet; create the cluster first (redis-cli --cluster create)`,
+        `${placeOf(from)} is a node of a Redis Cluster that has no slots yet; create the cluster first (redis-cli --cluster create)`,
       );
     } catch (error) {
       if (error instanceof NoAnswerError) return undefined;

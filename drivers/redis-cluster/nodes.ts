@@ -2,9 +2,10 @@
 // the whole map is read again soon after it, once for all that ask for that meanwhile, and from one node after the other.
 import { askServer, type ServerAccess } from '../resp/ask-server.js';
 import type { RespConnection } from '../resp/connection.js';
+import { placeOf } from '../wire/connect-errors.js';
 import { noTicket, UnreachableError } from '../wire/connection.js';
 import { slotCount } from './key-slot.js';
-import { type NodeEndpoint, nameOf, type Shard, shardsOf } from './slot-map.js';
+import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
 
 /** The least time between two readings of the map. */
 const readPauseMs = 100;
@@ -72,7 +73,7 @@ export class ClusterNodes {
 
   /** The node at this address, which may be one that no map has named yet. */
   at(endpoint: NodeEndpoint): ClusterNode {
-    const name = nameOf(endpoint);
+    const name = placeOf(endpoint);
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
     const { perNode, connectionTo } = this.#options;
@@ -209,7 +210,7 @@ export class UnreachableMasterError extends Error {
 }
 
 function unreachableMaster({ endpoint }: ClusterNode, failure: Error | undefined): UnreachableMasterError {
-  const place = nameOf(endpoint);
+  const place = placeOf(endpoint);
   const reason = /\(([^()]*)\)/.exec(failure?.message ?? '')?.[1] ?? 'the connection was lost';
   return new UnreachableMasterError(
     `the cluster names ${place} as the master of a part of its keys, and rkv cannot connect to it (${reason}); start that node, or let it announce an address that can be reached from here (cluster-announce-ip)`,

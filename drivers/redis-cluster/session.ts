@@ -11,11 +11,12 @@ import {
   type RespOperations,
   type RespOperationsOptions,
 } from '../resp/operations.js';
+import { placeOf } from '../wire/connect-errors.js';
 import { commandRoutes, slotOfWord } from './command-keys.js';
 import { keySlot, slotCount } from './key-slot.js';
 import { type ClusterNode, ClusterNodes } from './nodes.js';
 import { type Redirection, redirectionOf } from './redirection.js';
-import { type NodeEndpoint, nameOf, type Shard } from './slot-map.js';
+import type { NodeEndpoint, Shard } from './slot-map.js';
 
 /** Between two attempts to send what no node takes for now. */
 const retryPauseMs = 20;
@@ -54,7 +55,7 @@ export async function openClusterSession(options: ClusterSessionOptions): Promis
     await session.nodes.open(shards, context.options.timeoutMs);
     if (readsFromReplicas && !session.nodes.hasReplica)
       throw new Error(
-        `the cluster of ${nameOf(from)} has no replica that can be reached; leave readFrom out to read from its masters`,
+        `the cluster of ${placeOf(from)} has no replica that can be reached; leave readFrom out to read from its masters`,
       );
   } catch (error) {
     await session.close();
@@ -272,6 +273,6 @@ function notConnected(node: ClusterNode | undefined): Held {
   const text =
     node === undefined
       ? 'no node of the cluster has the slot of the key'
-      : `${nameOf(node.endpoint)}, which has the slot of the key, cannot be reached`;
+      : `${placeOf(node.endpoint)}, which has the slot of the key, cannot be reached`;
   return { code: 'not_connected', text, only: undefined };
 }

@@ -1,6 +1,8 @@
 // Which node has which slot, as a node tells it in its reply to CLUSTER SLOTS: [first slot, last slot, master, replica, ...],
 // each node as [address, port, id, ...]. Pure.
+
 import type { ReplyValue } from '../resp/reply-value.js';
+import { placeOf } from '../wire/connect-errors.js';
 import { slotCount } from './key-slot.js';
 
 export interface NodeEndpoint {
@@ -30,7 +32,7 @@ export function shardsOf(reply: ReplyValue, asked: NodeEndpoint): readonly Shard
     const [master, ...replicas] = endpoints;
     if (!isSlot(first) || !isSlot(last) || master === undefined || endpoints.includes(undefined))
       return undefined;
-    const name = nameOf(master);
+    const name = placeOf(master);
     const shard = shards.get(name) ?? {
       master,
       replicas: replicas.filter((one) => one !== undefined),
@@ -40,12 +42,6 @@ export function shardsOf(reply: ReplyValue, asked: NodeEndpoint): readonly Shard
     shards.set(name, shard);
   }
   return [...shards.values()];
-}
-
-/** Unambiguous, for look-ups and messages. */
-export function nameOf({ host, port }: NodeEndpoint): string {
-  if (host.startsWith('/')) return host;
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** The address that a node announces, or that of the one that was asked: it has none, or does not know its name. */

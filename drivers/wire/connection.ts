@@ -4,9 +4,16 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { TicketedContext } from '../../bench/driver.js';
-import { machineLimitMessage, withMachineLimit } from '../../server/machine-limits.js';
+import { withMachineLimit } from '../../server/machine-limits.js';
 import { SocketWriter } from '../../server/socket-writer.js';
 import type { ByteWriter } from './byte-writer.js';
+import {
+  foreignMessage,
+  noReplyWithin,
+  placeOf,
+  silenceMessage,
+  unreachableMessage,
+} from './connect-errors.js';
 import { type SecureOptions, serverNameOf } from './login.js';
 
 const connectTimeoutMs = 5000;
@@ -99,6 +106,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   #closed = false;
   #reconnectMs = reconnectMsFirst;
   #reconnectTimer: NodeJS.Timeout | undefined;
+  /** Some server has accepted a socket, and the protocol has begun on one, after the handshake of TLS. */
+  #isAccepted = false;
+  #hasBegun = false;
   #isRefused = false;
   /** The server has sent something that none of this protocol sends. */
   #isForeign = false;
@@ -250,6 +260,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     }
     const socket = secure === undefined ? this.#openPlain() : this.#openSecure(secure);
     this.#use(socket);
+    socket.once('connect', () => {
+      this.#isAccepted = true;
+    });
     socket.once(secure === undefined ? 'connect' : 'secureConnect', () => this.#begin());
   }
 
@@ -269,6 +282,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   #begin(): void {
+    this.#isAccepted = true;
+    this.#hasBegun = true;
     this.#isInUse = true;
     this.#protocol.begin();
     this.flush();
@@ -380,35 +395,36 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   /** Why `open` failed, and what to do. */
   #openError(): Error {
-    const { host, port, secure } = this.#options;
-    const { server, hintFor, silenceHint } = this.#protocol;
-    const place = placeOf(host, port);
-    const isSilent = this.#failure.startsWith(noReply);
-    const isClosed = this.#failure === closedByServer || this.#failure.includes('ECONNRESET');
-    const hints: (string | undefined)[] = [];
-    if (isClosed && secure === undefined) hints.push('if it wants TLS, add --tls');
-    // Such a server still waits for the end of what it takes for a command.
-    if (isSilent && secure !== undefined) hints.push('if it has no TLS, leave out --tls');
-    if (isSilent || isClosed) hints.push(silenceHint);
-    const reason = [this.#failure, ...hints.filter((hint) => hint !== undefined)].join('; ');
+    const endpoint = this.#options;
+    const { server, hintFor } = this.#protocol;
+    const place = placeOf(endpoint);
+    const reason = this.#failure;
     if (this.#isRefused)
       return new Error(`${place} refuses the connection: ${reason}${hintFor?.(reason) ?? ''}`);
-    if (this.#isForeign)
-      return new Error(
-        `${place} does not answer as ${server} does: ${reason}; name the store with --endpoint HOST:PORT`,
-      );
-    if (secure !== undefined && /wrong version number|packet length too long/i.test(reason))
+    if (this.#isForeign) return new Error(foreignMessage(endpoint, server, reason));
+    const isSilent = reason.startsWith(noReply);
+    const isClosed = reason === closedByServer || /ECONNRESET|socket disconnected/.test(reason);
+    if (this.#isAccepted && (isSilent || isClosed)) return this.#silenceError(isSilent);
+    if (endpoint.secure !== undefined && /wrong version number|packet length too long/i.test(reason))
       return new Error(
         `${place} does not answer in TLS; leave out --tls, or write redis:// for rediss://, and http:// for https://`,
       );
-    if (secure !== undefined && /certificate|SSL|TLS/i.test(reason)) {
+    if (endpoint.secure !== undefined && /certificate|SSL|TLS/i.test(reason)) {
       const hint = 'name the authority of its certificate with --tls-ca FILE';
       return new Error(`the certificate of ${place} is not trusted (${reason}); ${hint}`);
     }
-    const hint = 'start the store, or name another one with --endpoint HOST:PORT';
-    return new UnreachableError(
-      machineLimitMessage(place, reason) ?? `cannot connect to ${place} (${reason}); ${hint}`,
-    );
+    return new UnreachableError(unreachableMessage(endpoint, reason));
+  }
+
+  /** The server has accepted the connection, and then said nothing, or closed it. It may be starting or stopping. */
+  #silenceError(isSilent: boolean): Error {
+    const { server, silenceHint } = this.#protocol;
+    const hints = silenceHint === undefined ? [] : [silenceHint];
+    if (this.#options.secure === undefined) {
+      if (!isSilent) hints.unshift('if it wants TLS, add --tls');
+    } else if (!this.#hasBegun) hints.unshift('if it has no TLS, leave out --tls');
+    const does = isSilent ? noReplyWithin(connectTimeoutMs) : 'closes it without a reply';
+    return new UnreachableError(silenceMessage(this.#options, does, server, hints));
   }
 
   /** Fails all operations: those in flight may have taken effect, those that still waited were certainly not sent. */
@@ -417,8 +433,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     const lost = this.#takeInFlight();
     const waiting = this.#waiting;
     this.#waiting = [];
-    const { host, port } = this.#options;
-    const place = placeOf(host, port);
+    const place = placeOf(this.#options);
     const example = this.#isForeign
       ? `${place} does not answer as ${this.#protocol.server} does: ${this.#failure}`
       : `${place}: ${withMachineLimit(this.#failure)}`;
@@ -434,10 +449,6 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     }
     context.settled();
   }
-}
-
-function placeOf(host: string, port: number): string {
-  return host.startsWith('/') ? host : `${host}:${port}`;
 }
 
 /** What answers there, if these first bytes of a reply say so. */
