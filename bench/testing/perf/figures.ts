@@ -3,7 +3,14 @@ import { comparisonFigures, scheduleFigures, verifyFigures } from './accuracy-fi
 import { charts } from './chart-figure.js';
 import { clusterFigures } from './cluster-figures.js';
 import type { Figure } from './figure.js';
-import { memory, nullDriver, redisFifty, redisPipelined, tutorialSetting } from './generator-figures.js';
+import {
+  memory,
+  nullDriver,
+  redisFifty,
+  redisPipelined,
+  templatedGet,
+  tutorialSetting,
+} from './generator-figures.js';
 import { httpFigures } from './http-figures.js';
 import { handoffRate, joinLatency, joinThroughput, joinToSettled } from './join-figures.js';
 import { openLoopFigures } from './open-loop-figures.js';
@@ -22,6 +29,7 @@ export const figures: readonly Figure[] = [
   nullDriver,
   redisFifty,
   redisPipelined,
+  templatedGet,
   serverPlain,
   serverPipelined,
   tutorialSetting,

@@ -78,6 +78,36 @@ export const redisPipelined: Figure = {
   prepare: (options) => compareCpu(options, ['--workers', '64'], ['-c', '50', '-P', '16'], 2_000_000, 10),
 };
 
+export const templatedGet: Figure = {
+  id: 'templated-get',
+  // On one connection, where system calls hide the least.
+  title: 'redis driver, one connection, 64 workers: CPU per --command "GET {key}" / per built-in get',
+  target: { kind: 'at most', value: 1.1 },
+  unit: '',
+  prepare: async (options) => {
+    const redis = await startRedis();
+    const load = ['--endpoint', `redis://127.0.0.1:${redis.port}`, '--workers', '64', '--preload'];
+    const cpuUs = async (...flags: string[]): Promise<number> =>
+      (await rkvBench([...load, '--duration', span(options, 4), ...flags])).generator.cpuUsPerOp;
+    const builtIn = () => cpuUs('--operations', 'get=1');
+    const templated = () => cpuUs('--command', 'read=GET {key}');
+    return {
+      once: async () => {
+        // Each twice and in turns, since the speed of a machine changes.
+        const [first, second, third, fourth] = [
+          await builtIn(),
+          await templated(),
+          await templated(),
+          await builtIn(),
+        ];
+        const [ours, peers] = [(second + third) / 2, (first + fourth) / 2];
+        return { value: ours / peers, detail: `${ours.toFixed(2)} to ${peers.toFixed(2)} µs` };
+      },
+      close: () => redis.close(),
+    };
+  },
+};
+
 export const tutorialSetting: Figure = {
   id: 'tutorial',
   title: 'tutorial setting on one node: ops/s / redis-benchmark -c 2 on the same rkv server',
