@@ -83,9 +83,11 @@ export class StoreData {
 
   /** `127.0.0.1:6379, db 0, which holds 1,234 keys`; without what cannot be known soon. */
   async #place(): Promise<string> {
-    const { endpoints } = this.#options.plan;
-    const [first, ...others] = endpoints.map(formatEndpoint);
+    const { plan, found } = this.#options;
+    const [first, ...others] = plan.endpoints.map(formatEndpoint);
     const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
+    // The driver's table says nothing about the tables of statements.
+    if (found.driver.takesCommands === 'sql' && hasOnlyCommands(plan)) return where;
     const asked = this.#use(async (store) => ({ place: store.place, keys: await store.countKeys?.() }));
     const { place, keys } =
       (await inTime(
@@ -192,6 +194,12 @@ export class StoreData {
       await maintenance.close();
     }
   }
+}
+
+function hasOnlyCommands({ operations, preload }: LoadContext['plan']): boolean {
+  return [...operations, ...(preload === undefined ? [] : [preload])].every(
+    ({ command }) => command !== undefined,
+  );
 }
 
 function canListKeys(store: StoreMaintenance): store is StoreMaintenance & ListingStore {

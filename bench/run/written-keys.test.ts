@@ -37,6 +37,17 @@ test.each<[string | undefined, BenchConfigInput]>([
     'may write keys b:user:1:seen to b:user:9:seen of PLACE',
     prefixed({ commands: { visit: 'INCR user:{key}:seen' }, keyGenerator: 'uniform_int:9' }),
   ],
+  [
+    'may write keys h:1 to h:9 of PLACE',
+    {
+      operations: [
+        { name: 'set', command: 'HSET h:{key} a 1', weight: 0 },
+        { name: 'both', steps: ['get', 'set'] },
+      ],
+      keyGenerator: 'uniform_int:9',
+    },
+  ],
+  ['writes the key 1 of PLACE', { keyGenerator: 'uniform_int:1' }],
   ['sends "LPUSH list {value}" to PLACE', { commands: { push: 'LPUSH list {value}' } }],
   [
     'writes keys 1 to 9 of PLACE, and sends "FLUSHDB", "AUTH (not kept)"',

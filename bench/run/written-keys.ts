@@ -35,7 +35,7 @@ const readCommands = new Set(
  */
 export function describeWrites(plan: BenchPlan, place: string): string | undefined {
   const { preload, trace, keyPrefix = '', setup = [], teardown = [] } = plan;
-  const writing = plan.operations.filter(mayWrite);
+  const writing = writingOperations(plan);
   const isSure = preload !== undefined || writing.some(({ command }) => command === undefined);
   const keys = new Set<string>();
   const sent = new Set([...setup, ...teardown].filter((command) => !isRead(command)).map(shownCommand));
@@ -67,7 +67,7 @@ export interface KeyList {
  */
 export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
   const { preload, trace } = plan;
-  const writing = plan.operations.filter(mayWrite);
+  const writing = writingOperations(plan);
   const cannot = `driver "${plan.driver}" cannot list the keys of its store, and`;
   const unknown = (what: string): string =>
     `${cannot} nobody knows which keys ${what} writes; remove --clean-up`;
@@ -93,6 +93,20 @@ function listOf(spec: GeneratorSpec): KeyList | undefined {
   const [range, keyGenerator] = [keyRangeOf(spec), everyKeyOf(spec)];
   const operationsMax = Number.POSITIVE_INFINITY;
   return range && keyGenerator && { keyGenerator, count: range.count, operationsMax };
+}
+
+/** What may write. A step is an operation of its own, on the keys of the one that it is a step of. */
+function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
+  const commandOf = (step: string) => operations.find(({ name }) => name === step)?.command;
+  const single = operations.flatMap(({ steps, ...one }) =>
+    steps === undefined
+      ? [one]
+      : askedOf({ ...one, steps }).map((operation) => {
+          const command = commandOf(operation);
+          return { ...one, operation, ...(command && { command }) };
+        }),
+  );
+  return single.filter(mayWrite);
 }
 
 /** A command may do anything, and so may an operation that only its driver knows. */
@@ -136,6 +150,7 @@ export function describeKeys(
     const key = Buffer.alloc(encoding.sizeBytesMax);
     return `${prefix}${before}${key.toString('utf8', 0, encoding.write(integer, key, 0))}${after}`;
   };
+  if (range.count === 1) return `the key ${nameOf(range.first)}`;
   return `keys ${nameOf(range.first)} to ${nameOf(range.first + range.count - 1)}`;
 }
 
