@@ -29,6 +29,8 @@ import { ServerMetricsProbe } from './server-metrics-probe.js';
 /** Time between two readings of the machine: a report interval within these. */
 const machineMsMin = 250;
 const machineMsMax = 5000;
+/** Built-in drivers have given up by then; one of a user may wait for ever. */
+const slowOpenMs = 15_000;
 /** Who watches a run sees its verdict change after this time. */
 const judgedEveryMs = 2000;
 
@@ -134,7 +136,8 @@ export class MeasuredRun {
       serversCpuMs: () => (cluster === undefined ? 0 : cluster.cpuMs()),
       onSample,
     });
-    if (!(await openInTime(this.#threads, signal))) return undefined;
+    const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
+    if (!(await openInTime(this.#threads, signal).finally(() => clearTimeout(slow)))) return undefined;
     const files = await RunFiles.create(plan);
     parts.files = files;
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
