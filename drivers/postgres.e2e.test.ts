@@ -83,6 +83,7 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
     await expect(refused(['BEGIN', 'SELECT 1'])).rejects.toThrow(
       /^bad begins a transaction and never ends it/,
     );
+    await expect(refused('BEGIN')).rejects.toThrow(/^a transaction begins and never ends/);
   });
 
   test('ends a statement that waits for data, and one that takes too long', async () => {

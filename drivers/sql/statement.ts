@@ -65,6 +65,12 @@ export function statementsOf(context: TicketedContext, options: StatementOptions
     const texts = statements.slice(first).map(({ text }) => text);
     return { first, count: templates.length, isTransaction: isTransaction(name, texts) };
   });
+  const words = statements.map(({ text }) => wordsOf(text));
+  if (
+    words.some((text) => begins.test(text) && !/\bEND$/.test(text)) &&
+    !words.some((text) => ends.test(text))
+  )
+    throw new Error('a transaction begins and never ends; write BEGIN; STATEMENT; COMMIT as one command');
   const change = statements.findIndex(({ text }) => schemaChange.test(withoutComments(text)));
   const prepared = statements.map((one, index) => ({ ...one, isLate: change >= 0 && index > change }));
   return { statements: prepared, operations };
@@ -93,11 +99,16 @@ function statementOf(
 }
 
 const beforeCount = /\b(?:limit|offset)\s+(?:\S+\s*,\s*)?$/i;
+const begins = /^(BEGIN|START\s+TRANSACTION)\b/;
+const ends = /^(COMMIT|END|ROLLBACK|ABORT)\b(?!\s+(?:\w+\s+)?TO\b)/;
+
+function wordsOf(text: string): string {
+  return withoutComments(text).trim().toUpperCase();
+}
+
 /** Whether the texts are one transaction; throws where one begins and never ends. */
 function isTransaction(name: string, texts: readonly string[]): boolean {
-  const words = texts.map((text) => withoutComments(text).trim().toUpperCase());
-  const begins = /^(BEGIN|START\s+TRANSACTION)\b/;
-  const ends = /^(COMMIT|END|ROLLBACK|ABORT)\b(?!\s+(?:\w+\s+)?TO\b)/;
+  const words = texts.map(wordsOf);
   if (words.length < 2 || !begins.test(words[0]!)) return false;
   const end = words.findIndex((text) => ends.test(text));
   if (end < 0)
