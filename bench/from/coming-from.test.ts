@@ -28,7 +28,7 @@ test.each([...Object.keys(toolNames)])('the table of %s', async (tool) => {
 
 test('the placeholders in COMMANDS.md are read', () => {
   const commands = readFileSync(new URL('../COMMANDS.md', import.meta.url), 'utf8');
-  const placeholders = [...commands.matchAll(/^\| (`.+?) \|/gm)].map(([, written = '']) =>
+  const placeholders = [...commands.matchAll(/^\| (`\{.+?) \|/gm)].map(([, written = '']) =>
     [...written.matchAll(/`([^`]+)`/g)].map(([, one]) => one).join(' '),
   );
   expect(placeholders.length).toBeGreaterThan(4);

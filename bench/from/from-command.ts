@@ -8,6 +8,7 @@ import { readFlags } from '../config/config-layer.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { type BenchFlags, flagNames, type RunArguments, settingFlags, settingOf } from '../config/flags.js';
 import { ConfigurationError, suggestion } from '../configuration-error.js';
+import { textWithoutSecrets } from '../output/index.js';
 import { runConfigured } from '../run/run-command.js';
 import type { BenchConfigInput } from '../schema.js';
 import { splitToolWords, type ToolName, toolNames, toolOf } from './tool-words.js';
@@ -63,14 +64,13 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
   const { config: translated, notes, secrets = {} } = await tool.translate(words);
   const config = withFlags(translated, flags);
   if (!flags.quiet) for (const note of notes) process.stderr.write(`${note}\n`);
-  const written = configurationText(config);
   if (dryRun) {
-    process.stdout.write(written);
+    process.stdout.write(configurationText(config));
     return 0;
   }
   if (!flags.quiet)
     process.stderr.write(
-      `The same load as a configuration, for rkv bench run --config FILE.yaml:\n\n${written}\n`,
+      `The same load as a configuration, for rkv bench run --config FILE.yaml:\n\n${configurationText(config, textWithoutSecrets)}\n`,
     );
   // Load threads have a copy of these.
   Object.assign(process.env, secrets);
@@ -124,9 +124,14 @@ export function findTool(written: string | undefined): Promise<Tool> {
   );
 }
 
-/** A key a line, and an operation a line. */
-export function configurationText(config: BenchConfigInput): string {
+/** A key a line, and an operation a line. Each text in it goes through `shown`. */
+export function configurationText(config: BenchConfigInput, shown = (text: string) => text): string {
   const document = new Document(config);
+  visit(document, {
+    Scalar(_key, node) {
+      if (typeof node.value === 'string') node.value = shown(node.value);
+    },
+  });
   visit(document, {
     Collection(_key, node, path) {
       const depth = path.filter(isCollection).length;
@@ -135,5 +140,5 @@ export function configurationText(config: BenchConfigInput): string {
       return node.flow ? visit.SKIP : undefined;
     },
   });
-  return document.toString({ lineWidth: 0, flowCollectionPadding: false });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false, doubleQuotedAsJSON: true });
 }

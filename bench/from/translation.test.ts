@@ -6,6 +6,7 @@ import { driverNameOf, resolveBenchPlan } from '../config/bench-plan.js';
 import { workloadConfig } from '../config/workloads.js';
 import { redisTestsOf } from '../config/workloads-redis-benchmark.js';
 import type { Driver } from '../driver.js';
+import { textWithoutSecrets } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
 import { configurationText, findTool, withFlags } from './from-command.js';
 
@@ -16,6 +17,12 @@ async function translated(line: string) {
   expect(written).toEqual(JSON.parse(JSON.stringify(config)));
   return { config: written, notes, secrets };
 }
+
+test('the configuration that a run prints has no token of a header', async () => {
+  const { config } = await translated("wrk -H 'Authorization: Bearer abc123' http://127.0.0.1/");
+  expect(configurationText(config)).toContain('abc123');
+  expect(configurationText(config, textWithoutSecrets)).not.toContain('abc123');
+});
 
 /** The plan of the configuration, of its first test if it has several. */
 function planOf(config: BenchConfigInput, driver: Driver) {
