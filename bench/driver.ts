@@ -1,6 +1,7 @@
 // The driver interface: all that rkv needs to know to put load on a store. A driver module has a `Driver` as its default
 // export. Write `open`; built-in drivers also have `openTicketed`, a faster path without a promise per operation.
 import type { CommandSyntax, StoreCommand } from './commands/command-template.js';
+import type { Outcomes } from './commands/outcomes.js';
 import type { BenchConfigInput } from './schema.js';
 
 /**
@@ -177,6 +178,8 @@ export interface TicketedOperation {
   readonly kind: 'get' | 'put' | 'delete';
   /** In place of the driver's operation of that name: commands to send together, whose numbers are places in `slots`. */
   readonly commands?: readonly StoreCommand[];
+  /** What the user says its replies count as. The load loop sees to errors and to `missing`; only a driver knows `zero`. */
+  readonly outcomes?: Outcomes;
 }
 
 /** Bytes of slot i are buffer[i] from start[i] to end[i]; a view, so nothing is copied to hand them over. */

@@ -1,6 +1,7 @@
 // The schema of a benchmark's configuration: of configuration files, of a driver's defaults, and of the flags. A setting
 // whose flag has another name is a key under both names; flags.ts says which belong together.
 import { z } from 'zod';
+import { outcomeKinds } from './commands/outcomes.js';
 import { faultKinds, parseFaultText } from './faults/index.js';
 import { arrivalModels, limitPolicies } from './schedule/index.js';
 import { durationMs, mode, modeByFlag, phaseMs } from './time-schema.js';
@@ -36,6 +37,8 @@ const commands = z.union([
 const commandList = z
   .union([z.string().min(1), z.array(z.union([z.string().min(1), z.array(z.string()).min(1)])).max(1000)])
   .transform((given) => [given].flat());
+/** What replies count as: `{ http_409: 'ok', missing: 'failed' }`; see bench/COMMANDS.md. */
+const outcomes = z.record(name, z.enum(outcomeKinds));
 /** One operation with settings of its own; `name` is for reports, `operation` is the driver's. */
 const operation = z.strictObject({
   name,
@@ -43,6 +46,8 @@ const operation = z.strictObject({
   operation: name.optional(),
   /** A command of the store in its place. */
   command: command.optional(),
+  /** What its replies count as; these override the run's `outcomes`. */
+  outcomes: outcomes.optional(),
   keyGenerator: generator.optional(),
   valueGenerator: generator.optional(),
   /** Operations that run one after the other on one key, with waits between them; counted as one operation. */
@@ -194,6 +199,13 @@ const settings = {
   operations: operations.optional(),
   /** Commands of the store by the names of operations: `{ visit: 'HSET user:{key} seen {value}' }`. */
   commands: commands.optional(),
+  /** What replies count as, by an error's code, `missing` or `zero`: `{ http_409: 'ok', missing: 'failed' }`. */
+  outcomes: z
+    .union([
+      outcomes,
+      z.array(z.tuple([name, z.enum(outcomeKinds)])).transform((pairs) => Object.fromEntries(pairs)),
+    ])
+    .optional(),
   /**
    * Choice of a worker's next operation: `random` (default) by weight; `even` by weight without chance, in exact shares;
    * `sequence` as listed; `{ transitions: { browse: { browse: 8, buy: 1 } } }` by weights that depend on the last one.
@@ -288,6 +300,7 @@ const settingsByFlag = {
   sink: listOrOne(z.string()),
   tag: listOrOne(label),
   command: commands.optional(),
+  outcome: settings.outcomes,
   fault: listOrOne(z.union([faultText.pipe(fault), fault])),
   nats: name.optional(),
   tlsCa: tlsSettings.ca,

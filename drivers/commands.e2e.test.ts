@@ -56,6 +56,28 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
       expect(operations.none!.missing).toBe(operations.none!.ok);
     });
   });
+
+  test('count as their user says, and an empty collection as missing', async () => {
+    await withFolder(async (folder) => {
+      redis('set', 'text', 'x');
+      redis('set', 'large', '9000000000000000000');
+      const commands = [
+        'type=LPUSH text x',
+        'none=EXISTS nothing',
+        'empty=HGETALL nothing',
+        'large=INCR large',
+      ];
+      const { operations, total, config } = await run(
+        folder,
+        ...commands.flatMap((command) => ['--command', command]),
+        ...['--outcome', 'WRONGTYPE=ok', '--outcome', 'zero=missing', '--order', 'even'],
+      );
+      expect(total).toMatchObject({ ok: 900, failed: 0 });
+      const missingShares = Object.values(operations).map(({ missing, ok }) => missing / ok);
+      expect(missingShares).toEqual([0, 1, 1, 0]);
+      expect(config.operations[0]!.outcomes).toEqual({ WRONGTYPE: 'ok', zero: 'missing' });
+    });
+  });
 });
 
 test('a wrong placeholder, and a driver without commands, are refused before anything is sent', async () => {

@@ -333,6 +333,8 @@ const configSchema = z.object({
       operation: z.string().optional(),
       /** A command of the store in its place. */
       command: commandSchema.optional(),
+      /** What its replies counted as, where the user has said so. */
+      outcomes: z.record(z.string(), z.enum(['ok', 'missing', 'failed'])).optional(),
       keyGenerator: generatorSpecSchema.optional(),
       valueGenerator: generatorSpecSchema.optional(),
       steps: z

@@ -151,6 +151,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     ...orderProblems(plan.order, operations, driver),
     ...waitProblems(plan),
     ...agentsProblems(plan),
+    ...recordProblems(plan),
     ...cleanUpProblems(plan, driver),
   );
   plan.verify = problems.length > 0 ? undefined : resolveVerification(settings.verify, plan);
@@ -264,10 +265,12 @@ function readEndpoints(
 /** The endpoint in `host:port`, with IPv6 in brackets; or a message that says what is wrong with the text. */
 export function parseEndpoint(text: string): { host: string; port: number } | string {
   const match = /^(\[[0-9a-fA-F:.]+\]|[^:\s]+):(\d{1,5})$/.exec(text.trim());
-  if (match === null) return `"${text}" is not host:port; for example 127.0.0.1:6379 or [::1]:6379`;
+  const shown = withoutPassword(text);
+  if (match === null)
+    return `"${shown}" is not host:port; for example 127.0.0.1:6379 or [::1]:6379, or a URL such as redis://user:password@host`;
   const [, host = '', digits = ''] = match;
   const port = Number(digits);
-  if (port < 1 || port > 65_535) return `"${text}" has the port ${digits}; ports are 1 to 65535`;
+  if (port < 1 || port > 65_535) return `"${shown}" has the port ${digits}; ports are 1 to 65535`;
   return { host: host.replace(/^\[|\]$/g, ''), port };
 }
 
@@ -347,6 +350,14 @@ function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
   if (plan.sequentialIntStateDir !== undefined)
     messages.push('agents keep no files, so sequences cannot be continued; remove sequentialIntStateDir');
   return messages.map((message) => ({ path: 'agents', message }));
+}
+
+/** A recording has keys and sizes alone, so its replay would run the driver's own operations in place of commands. */
+function recordProblems({ record, operations }: BenchPlan): ConfigurationProblem[] {
+  if (!record || operations.every(({ command }) => command === undefined)) return [];
+  const message =
+    'cannot keep commands of your own; leave it out, and rkv bench replay repeats them from the seed';
+  return [{ path: 'record', message }];
 }
 
 function algorithmProblems({ randomAlgorithm }: BenchPlan): ConfigurationProblem[] {
@@ -463,6 +474,8 @@ function verificationProblems(plan: BenchPlan, driver: Driver): ConfigurationPro
       isOwn(one) ? [one.name] : askedOf(one).filter((name) => !operationsKnown.includes(name)),
     )
     .map((name) => `cannot check the operation "${name}", only the driver's ${operationsKnown.join(', ')}`);
+  if (plan.operations.some(({ outcomes }) => outcomes !== undefined))
+    messages.push('takes each reply for what its protocol says; remove --outcome, or --verify');
   if (driver.handsOverReads === false)
     messages.push(`needs the values that were read, and driver "${driver.name}" does not report them`);
   if (plan.retries.max > 0 && plan.retries.on === 'any')

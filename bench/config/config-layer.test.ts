@@ -117,6 +117,7 @@ describe('a setting whose flag has another name', () => {
       'concurrentWorkers',
       'endpoints',
       'faults',
+      'outcomes',
       'sinks',
       'tags',
       'testDir',

@@ -7,7 +7,7 @@ import type { BenchPlan } from './bench-plan.js';
 /** `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
 export function describeLoad(plan: BenchPlan): string {
   const workers = plan.concurrentWorkers === 1 ? '1 worker' : `${plan.concurrentWorkers} workers`;
-  const mix = plan.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / ');
+  const mix = plan.operations.map(describeOperation).join(' / ');
   if (plan.trace !== undefined) {
     const { entries, file, speed } = plan.trace;
     const seconds = (entries.offsetUs.at(-1)! / 1e6 / speed).toFixed(1);
@@ -15,6 +15,12 @@ export function describeLoad(plan: BenchPlan): string {
     return `${workers}, ${what}${speed === 1 ? '' : ` (speed ${speed})`}, ${mix}`;
   }
   return `${workers}, ${describeMode(plan.mode)}, ${describePhases(plan)}, ${mix}`;
+}
+
+/** `add 3 (http_409 is ok)`. */
+function describeOperation({ name, weight, outcomes = {} }: BenchPlan['operations'][number]): string {
+  const rules = Object.entries(outcomes).map(([reply, kind]) => `${reply} is ${kind}`);
+  return `${name} ${weight}${rules.length === 0 ? '' : ` (${rules.join(', ')})`}`;
 }
 
 export function describePhases(plan: BenchPlan): string {

@@ -149,6 +149,13 @@ export const runFlags = {
     group: 'load',
     help: 'Operation that is a command of the store, as NAME=COMMAND: "visit=HSET user:{key} seen {value}"; may be repeated',
   },
+  outcome: {
+    type: 'list',
+    key: 'outcomes',
+    read: readOutcome,
+    group: 'load',
+    help: 'What a reply counts as, as REPLY=ok, missing or failed: http_409=ok, missing=failed, zero=missing; may be repeated',
+  },
   order: {
     type: 'text',
     group: 'load',
@@ -534,6 +541,13 @@ function readCommand(text: string, refuse: (message: string) => void): [string, 
   const [, name = '', command = ''] = /^\s*([^=\s]+)=\s*(\S.*)$/s.exec(text) ?? [];
   if (name === '') refuse(`"${text}" is not NAME=COMMAND; for example "visit=HSET user:{key} seen {value}"`);
   return [[name, command]];
+}
+
+function readOutcome(text: string, refuse: (message: string) => void): [string, string][] {
+  const [, reply = '', kind = ''] = /^\s*([^=\s]+)\s*=\s*(ok|missing|failed)\s*$/.exec(text) ?? [];
+  if (reply === '')
+    refuse(`"${text}" is not REPLY=ok, REPLY=missing or REPLY=failed; for example http_409=ok`);
+  return [[reply, kind]];
 }
 
 function readSeed(text: string, refuse: (message: string) => void): number[] {

@@ -1,6 +1,7 @@
 // The operations of a plan, with their generators and their order. Whatever contradicts the driver or the rest of the plan
 // becomes a problem; bench-plan.ts collects them.
 import { type CommandTemplate, parseCommand } from '../commands/command-template.js';
+import { type Outcomes, outcomeProblem, withReportedCodes } from '../commands/outcomes.js';
 import { type ConfigurationProblem, nearestName, suggestion } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import {
@@ -27,6 +28,8 @@ export interface PlannedOperation {
   operation?: string;
   /** What the driver sends in place of an operation of its own. */
   command?: PlannedCommand;
+  /** What its replies count as, where that is not the driver's rule; those of the run are among them. */
+  outcomes?: Outcomes;
   keyGenerator?: GeneratorSpec;
   valueGenerator?: GeneratorSpec;
   /** Operations and waits in its place, one after the other on the same key. */
@@ -90,10 +93,12 @@ export function readOperations(
     operations: given,
     order,
     commands = {},
+    outcomes,
   }: {
     operations: NonNullable<BenchConfig['operations']>;
     order: OperationOrder;
     commands?: BenchConfig['commands'];
+    outcomes?: Outcomes | undefined;
   },
   driver: Driver,
   problems: ConfigurationProblem[],
@@ -104,6 +109,7 @@ export function readOperations(
   for (const one of operations)
     if (Object.hasOwn(commands, one.name))
       one.command = readCommand(one.name, commands[one.name]!, driver, problems);
+  addOutcomes(operations, outcomes, problems);
   const names = operations.map(({ name }) => name);
   for (const name of new Set(names)) {
     if (names.filter((other) => other === name).length > 1)
@@ -142,6 +148,7 @@ function readOperation(
   const at = `${operationsPath}.${index}`;
   const planned: PlannedOperation = { name, weight };
   if (command !== undefined) planned.command = readCommand(name, command, driver, problems);
+  if (one.outcomes !== undefined) planned.outcomes = one.outcomes;
   return {
     ...planned,
     ...(operation === name ? {} : { operation }),
@@ -160,6 +167,22 @@ function readOperation(
       ? {}
       : { valueGenerator: readGenerator('value', valueGenerator, `${at}.valueGenerator`, problems) }),
   };
+}
+
+/** Gives each operation the outcomes of the run, below its own. */
+function addOutcomes(
+  operations: PlannedOperation[],
+  ofRun: Outcomes | undefined,
+  problems: ConfigurationProblem[],
+): void {
+  for (const one of operations) {
+    const outcomes = { ...withReportedCodes(ofRun ?? {}), ...withReportedCodes(one.outcomes ?? {}) };
+    if (Object.keys(outcomes).length > 0) one.outcomes = outcomes;
+  }
+  for (const reply of new Set(operations.flatMap(({ outcomes = {} }) => Object.keys(outcomes)))) {
+    const message = outcomeProblem(reply);
+    if (message !== undefined) problems.push({ path: 'outcomes', message, found: reply });
+  }
 }
 
 type WrittenCommand = NonNullable<BenchConfig['commands']>[string];

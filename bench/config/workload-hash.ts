@@ -6,8 +6,8 @@ import type { BenchPlan } from './bench-plan.js';
 /** SHA-256 in hexadecimal. `fileDigests` are those of the files that generators read, by path. */
 export function workloadHash(plan: BenchPlan, fileDigests: Readonly<Record<string, string>>): string {
   const deciding = {
-    // Think times change when a worker does something, not what it does.
-    operations: plan.operations.map(({ thinkTime: _, ...operation }) => operation),
+    // Think times change when a worker does something, and outcomes how it counts, not what it does.
+    operations: plan.operations.map(({ thinkTime: _, outcomes: __, ...operation }) => operation),
     order: plan.order === 'random' ? undefined : plan.order,
     keyGenerator: plan.keyGenerator,
     keyPrefix: plan.keyPrefix,

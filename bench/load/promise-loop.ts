@@ -8,7 +8,7 @@ import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { OperationRecorder } from './operation-recorder.js';
 import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
-import { crash, driverBug, isOutcome, isThenable, PromiseVerifier } from './promise-outcome.js';
+import { counted, crash, driverBug, isOutcome, isThenable, PromiseVerifier } from './promise-outcome.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { WindowRecorder } from './window-recorder.js';
 import type { Workload, WorkloadStep } from './workload.js';
@@ -288,10 +288,13 @@ export class PromiseLoop {
         await new Promise<void>((resolve) => setTimeout(resolve, step.waitMs));
         continue;
       }
-      const { name } = this.#workload.operations[step.operation]!;
+      const { name, outcomes } = this.#workload.operations[step.operation]!;
       const value = this.#verifier === undefined ? drawValue : () => this.#workload.value(worker);
       const run = (): unknown => session.run(name, () => key, value);
-      outcome = await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run());
+      outcome = counted(
+        await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run()),
+        outcomes,
+      );
       if (!isOutcome(outcome) || !['ok', 'missing'].includes(outcome.kind)) return outcome;
     }
     return outcome;
@@ -308,9 +311,11 @@ export class PromiseLoop {
     loop.startedUs[worker] = Number.POSITIVE_INFINITY;
     loop.inFlight--;
     const operation = this.#workload.operation[worker]!;
-    if (this.#workload.steps[operation] === undefined)
-      this.#verifier?.ended(worker, operation, returned, { callUs: startedUs, returnUs: loop.nowUs });
-    return this.#record(worker, returned, loop.nowUs - startedUs);
+    const serviceUs = loop.nowUs - startedUs;
+    // Each step was verified and counted when it ended.
+    if (this.#workload.steps[operation] !== undefined) return this.#record(worker, returned, serviceUs);
+    this.#verifier?.ended(worker, operation, returned, { callUs: startedUs, returnUs: loop.nowUs });
+    return this.#record(worker, counted(returned, this.#workload.operations[operation]!.outcomes), serviceUs);
   }
 
   #record(worker: number, returned: unknown, serviceUs: number): Following {

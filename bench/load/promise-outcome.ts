@@ -1,4 +1,5 @@
 // The results of plain drivers: checks what a driver returned, and passes it to the recorder of a verified run.
+import { missingFailure, missingReply, type Outcomes } from '../commands/outcomes.js';
 import type { Outcome } from '../driver.js';
 import { thrownAt } from '../thrown-at.js';
 import type { LoadClock } from './load-loop.js';
@@ -126,6 +127,15 @@ export function isOutcome(value: unknown): value is Outcome {
     default:
       return false;
   }
+}
+
+/** What the user wants the result of a driver to count as. */
+export function counted(returned: unknown, outcomes: Outcomes | undefined): unknown {
+  if (outcomes === undefined || !isOutcome(returned)) return returned;
+  if (returned.kind !== 'missing' && returned.kind !== 'failed') return returned;
+  const kind = outcomes[returned.kind === 'missing' ? missingReply : returned.code];
+  if (kind === 'ok' || kind === 'missing') return { kind };
+  return kind === 'failed' && returned.kind === 'missing' ? { kind, ...missingFailure } : returned;
 }
 
 /** Absent, or a number from 0 up. */

@@ -2,12 +2,14 @@
 // index of a worker, and the state of its operation is in arrays at that index. The clock is read once when replies
 // arrive, and once before the next operations are sent. A worker starts its next operation at once, or when the
 // dispatch decides (pacer.ts).
+import { missingFailure, missingReply } from '../commands/outcomes.js';
 import {
   type DriverOptions,
   type TicketedContext,
   type TicketedSession,
   ticketFailed,
   ticketMissing,
+  ticketOk,
 } from '../driver.js';
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
@@ -92,6 +94,7 @@ export class TicketedLoop implements TicketedContext {
   #session: TicketedSession | undefined;
   readonly #remembersPuts: boolean;
   readonly #isPut: Uint8Array;
+  readonly #hasOutcomes: boolean;
   readonly #ownMissing: number;
   readonly #timedOut: number;
 
@@ -149,6 +152,7 @@ export class TicketedLoop implements TicketedContext {
     this.#unsent = new Int32Array(this.workers);
     this.#remembersPuts = workload.remembersPuts;
     this.#isPut = Uint8Array.from(workload.operations, ({ kind }) => (kind === 'put' ? 1 : 0));
+    this.#hasOutcomes = workload.operations.some(({ outcomes }) => outcomes !== undefined);
     this.#ownMissing = this.failure('own_put_missing', true, 'a worker did not find a key that it had put');
     this.#timedOut = this.failure('timeout', false, `no reply within ${plan.timeoutMs} ms`);
   }
@@ -197,7 +201,8 @@ export class TicketedLoop implements TicketedContext {
   complete(ticket: number, reported: number): void {
     const loop = this.#loop;
     const operation = this.#workload.operation[ticket]!;
-    let result = reported;
+    let result =
+      this.#hasOutcomes && reported !== ticketOk ? this.#counted(ticket, operation, reported) : reported;
     const isExpired = this.#expired[ticket] === 1;
     if (isExpired) {
       this.#expired[ticket] = 0;
@@ -226,6 +231,19 @@ export class TicketedLoop implements TicketedContext {
     if (loop.isEnding) loop.finishWhenIdle();
     else if (this.#dispatch === undefined) this.#start(ticket);
     else this.#begin();
+  }
+
+  /** The result that the user wants a reply to count as. */
+  #counted(ticket: number, operation: number, result: number): number {
+    const step = this.#workload.steps[operation]?.[this.#step[ticket]!];
+    const { outcomes } =
+      this.operations[step !== undefined && 'operation' in step ? step.operation : operation]!;
+    const isMissing = result === ticketMissing;
+    const kind = outcomes?.[isMissing ? missingReply : this.#recorder.codeOf(result - ticketFailed)];
+    if (kind === 'ok') return ticketOk;
+    if (kind === 'missing') return ticketMissing;
+    const { code, definite, message } = missingFailure;
+    return kind === 'failed' && isMissing ? this.failure(code, definite, message) : result;
   }
 
   settled(): void {

@@ -79,6 +79,10 @@ export class WindowRecorder {
     return failuresMax - 1;
   }
 
+  codeOf(failure: number): string {
+    return this.#failures[failure]!.code;
+  }
+
   isDefinite(failure: number): boolean {
     return this.#failures[failure]!.definite;
   }

@@ -2,6 +2,7 @@
 // starts. Each worker has its own random streams for operations, keys and values, so its data depend only on the
 // seed, the worker and the number of the operation, not on the driver or its speed.
 import assert from 'node:assert/strict';
+import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ByteSlots, TicketedOperation } from '../driver.js';
 import {
@@ -106,11 +107,11 @@ export class Workload {
     const names = plan.operations.map(operationName);
     this.#mixed = names.length;
     const operations = plan.operations.map((one) => this.#ticketed(operationName(one), one));
-    this.steps = plan.operations.map(({ steps }) =>
+    this.steps = plan.operations.map(({ steps, outcomes }) =>
       steps?.map((step) =>
         'waitMs' in step
           ? step
-          : { operation: operations.push(this.#stepOperation(step.operation, plan)) - 1 },
+          : { operation: operations.push(this.#stepOperation(step.operation, plan, outcomes)) - 1 },
       ),
     );
     this.operations = operations;
@@ -149,7 +150,7 @@ export class Workload {
 
   /** Draws operation, key and value of `worker`; `exhausted` when there are no more keys. */
   draw(worker: number, owner = worker): number {
-    if (this.#listed !== undefined) return this.#drawListed(worker, this.#listed);
+    if (this.#listed !== undefined) return this.#drawListed(worker, owner, this.#listed);
     const streams = this.#streams[owner]!;
     const operation =
       this.#ordered === undefined
@@ -177,19 +178,21 @@ export class Workload {
     return operation;
   }
 
-  /** A step is an operation of the driver, or one of the plan that has a command. */
-  #stepOperation(name: string, { operations }: LoadPlan): TicketedOperation {
+  /** A step is an operation of the driver, or one of the plan that has a command. `outcomes` are those of all steps. */
+  #stepOperation(name: string, { operations }: LoadPlan, outcomes: Outcomes | undefined): TicketedOperation {
     const own = operations.find((one) => one.name === name && one.command !== undefined);
-    return this.#ticketed(name, own);
+    const step = this.#ticketed(name, own);
+    return outcomes === undefined ? step : { ...step, outcomes: { ...step.outcomes, ...outcomes } };
   }
 
   #ticketed(name: string, planned: PlannedOperation | undefined): TicketedOperation {
     const commands = planned && this.fields?.commandsOf(planned);
-    return { name, kind: kindOf(name), ...(commands === undefined ? {} : { commands }) };
+    const outcomes = planned?.outcomes;
+    return { name, kind: kindOf(name), ...(commands && { commands }), ...(outcomes && { outcomes }) };
   }
 
   /** Takes the next entry of the trace. Its keys are always bytes. */
-  #drawListed(worker: number, listed: TraceDraws): number {
+  #drawListed(worker: number, owner: number, listed: TraceDraws): number {
     const entry = listed.next();
     if (entry === exhausted) return exhausted;
     const operation = listed.operation(entry);
@@ -201,6 +204,7 @@ export class Workload {
     this.values.buffers[worker] = pool;
     this.values.start[worker] = start;
     this.values.end[worker] = start + listed.valueBytes(entry);
+    this.fields?.draw(worker, operation, this.#streams[owner]!.value);
     return operation;
   }
 

@@ -128,7 +128,7 @@ export function runPromises(
 /** `answer` is called with the tickets of each batch and completes them in its own time. */
 export function runTickets(
   changes: Partial<LoadPlan>,
-  answer: (context: TicketedContext, tickets: number[]) => void,
+  answer: (context: TicketedContext, tickets: number[], operationOf: (ticket: number) => number) => void,
   expire: (context: TicketedContext, ticket: number) => void = () => {},
 ): Promise<LoopResult> {
   const plan = { ...basePlan, ...changes };
@@ -148,12 +148,16 @@ export function runTickets(
       onEnd: (end, reason) => resolve({ end, reason, windows }),
     });
     let submitted: number[] = [];
+    const operations: number[] = [];
     const session: TicketedSession = {
-      submit: (ticket) => submitted.push(ticket),
+      submit: (ticket, operation) => {
+        submitted.push(ticket);
+        operations[ticket] = operation;
+      },
       flush: () => {
         const tickets = submitted;
         submitted = [];
-        setImmediate(() => answer(loop, tickets));
+        setImmediate(() => answer(loop, tickets, (ticket) => operations[ticket]!));
       },
       expire: (ticket) => expire(loop, ticket),
       close: async () => {},

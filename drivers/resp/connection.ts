@@ -28,7 +28,7 @@ interface RespOptions extends Pick<WireOptions<CommandWriter>, 'host' | 'port' |
 }
 
 export interface ReplyHandlers {
-  /** A reply for `ticket`: replyValue or replyNull. */
+  /** A reply for `ticket`: replyValue, replyNull or replyZero. */
   onReply(ticket: number, reply: number): void;
   /** A bulk string in the reply for `ticket`, before `onReply`; `left` as in `OnValue`. */
   onValue?: ((ticket: number, source: Buffer, start: number, end: number, left: number) => void) | undefined;

@@ -4,8 +4,9 @@ import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/drive
 import { type TextHead, type TextRequest, writeRequest } from '../wire/byte-writer.js';
 import { headOfCommand } from './command-writer.js';
 import { expectNothing, expectPart, type ReplyHandlers, type RespConnection } from './connection.js';
+import { checkConnectionCommands } from './connection-commands.js';
 import { commandOf } from './handshake.js';
-import { replyNull } from './reply-reader.js';
+import { replyNull, replyZero } from './reply-reader.js';
 import { writtenCommand } from './written-command.js';
 
 export interface RespOperationsOptions {
@@ -85,6 +86,7 @@ export const operationNames: readonly string[] = Object.keys(commands);
 
 export function createRespOperations(options: RespOperationsOptions): RespOperations {
   const { context } = options;
+  checkConnectionCommands(context);
   const hasVersions = options.hasVersions === true && context.observeDeletion !== undefined;
   const own = context.operations.map(({ name, commands: written }) =>
     written === undefined
@@ -171,6 +173,11 @@ function readReplies(
   { commands, operation, refusals }: SentOperations,
   fail: (ticket: number, all: readonly Refusal[]) => void,
 ): ValueHandlers {
+  const ofZero = context.operations.map(({ outcomes }) => {
+    if (outcomes?.zero === 'failed')
+      return context.failure('zero', false, 'the reply was 0, which this run counts as failed');
+    return outcomes?.zero === 'missing' ? ticketMissing : ticketOk;
+  });
   return {
     onValue: context.observe,
     onReply(ticket, reply) {
@@ -179,7 +186,8 @@ function readReplies(
         return;
       }
       const isMissing = reply === replyNull && commands[operation[ticket]!]!.isRead;
-      context.complete(ticket, isMissing ? ticketMissing : ticketOk);
+      if (reply === replyZero) context.complete(ticket, ofZero[operation[ticket]!]!);
+      else context.complete(ticket, isMissing ? ticketMissing : ticketOk);
     },
   };
 }

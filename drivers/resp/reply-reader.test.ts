@@ -1,7 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { pushInChunks } from '../wire/testing/push-in-chunks.js';
-import { ReplyProtocolError, ReplyReader, replyError, replyNull, replyValue } from './reply-reader.js';
+import {
+  ReplyProtocolError,
+  ReplyReader,
+  replyError,
+  replyNull,
+  replyValue,
+  replyZero,
+} from './reply-reader.js';
 
 /** What the reader makes of `text`, in chunks that end at the given places. */
 function read(text: string, cuts: readonly number[] = []): string[] {
@@ -20,7 +27,8 @@ const reply = fc.oneof(
     { bytes: '$-1\r\n', seen: 'null' },
     { bytes: '_\r\n', seen: 'null' },
     { bytes: '*-1\r\n', seen: 'null' },
-    { bytes: '*0\r\n', seen: 'value' },
+    { bytes: '*0\r\n', seen: 'null' },
+    { bytes: '*1\r\n*0\r\n', seen: 'value' },
     { bytes: '*2\r\n$1\r\na\r\n*1\r\n:5\r\n', seen: 'value' },
     { bytes: '%1\r\n+k\r\n$-1\r\n', seen: 'value' },
     { bytes: '-ERR no such thing\r\n', seen: 'error ERR no such thing' },
@@ -47,10 +55,11 @@ describe('ReplyReader', () => {
     );
   });
 
-  test('gives the number of an integer reply', () => {
-    const reader = new ReplyReader(() => {});
-    reader.push(Buffer.from(':42\r\n'), 5);
-    expect(reader.integer).toBe(42);
+  test('tells 0 from other integers, which have up to 64 bits', () => {
+    const seen: number[] = [];
+    const bytes = Buffer.from(':0\r\n:10\r\n:-9223372036854775808\r\n*1\r\n:0\r\n');
+    new ReplyReader((one) => seen.push(one)).push(bytes, bytes.length);
+    expect(seen).toEqual([replyZero, replyValue, replyValue, replyValue]);
   });
 
   test.each(['HTTP/1.1 400 Bad Request\r\n', '$x\r\n', ':\r\n', '+OK\n', '$99999999999999999999\r\n'])(

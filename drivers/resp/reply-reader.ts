@@ -4,15 +4,21 @@
 // last element.
 
 export const replyValue = 0;
-/** A null: the key does not exist. */
+/** A null, or an empty array, set or map: the key does not exist. */
 export const replyNull = 1;
 /** An error; its text is in `errorText`. */
 export const replyError = 2;
+/** The integer 0, with which many commands say that they found nothing to do. */
+export const replyZero = 3;
 
 /** A header line longer than this is not RESP. */
 const lineBytesMax = 64 * 1024;
 /** Arrays inside arrays deeper than this are refused rather than followed. */
 const depthMax = 32;
+
+/** Lengths must be exact. Integers have 64 bits, and only whether one is 0 matters. */
+const lengthDigitsMax = 15;
+const integerDigitsMax = 19;
 
 const LF = 10;
 const CR = 13;
@@ -25,8 +31,6 @@ export class ReplyProtocolError extends Error {
 }
 
 export class ReplyReader {
-  /** The number of the last integer reply. */
-  integer = 0;
   /** The text of the last error reply. */
   errorText = '';
   readonly #onReply: (reply: number) => void;
@@ -128,8 +132,7 @@ export class ReplyReader {
         this.#element(replyValue);
         return;
       case 0x3a: // : integer
-        this.integer = readInteger(buffer, start + 1, end);
-        this.#element(replyValue);
+        this.#element(readInteger(buffer, start + 1, end, integerDigitsMax) === 0 ? replyZero : replyValue);
         return;
       case 0x5f: // _ null
         this.#element(replyNull);
@@ -159,8 +162,7 @@ export class ReplyReader {
   }
 
   #openArray(elements: number): void {
-    if (elements < 0) this.#element(replyNull);
-    else if (elements === 0) this.#element(replyValue);
+    if (elements <= 0) this.#element(replyNull);
     else if (this.#open.length >= depthMax) throw new ReplyProtocolError('a reply is nested too deeply');
     else this.#open.push(elements);
   }
@@ -180,11 +182,11 @@ export class ReplyReader {
   }
 }
 
-function readInteger(buffer: Buffer, start: number, end: number): number {
+function readInteger(buffer: Buffer, start: number, end: number, digitsMax = lengthDigitsMax): number {
   let at = start;
   const negative = buffer[at] === 0x2d;
   if (negative) at++;
-  if (at >= end || end - at > 15) throw new ReplyProtocolError('a reply has no valid length');
+  if (at >= end || end - at > digitsMax) throw new ReplyProtocolError('a reply has no valid length');
   let value = 0;
   for (; at < end; at++) {
     const digit = buffer[at]! - 48;

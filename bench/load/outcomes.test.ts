@@ -1,0 +1,83 @@
+// What users say a reply counts as, from the configuration to the counts of both load loops.
+import { expect, test } from 'vitest';
+import { resolveBenchPlan } from '../config/bench-plan.js';
+import { readFlags } from '../config/config-layer.js';
+import { workloadHash } from '../config/workload-hash.js';
+import { type Driver, type Outcome, ticketMissing } from '../driver.js';
+import type { BenchConfigInput } from '../schema.js';
+import { errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
+import type { LoadPlan, WindowReport } from './load-plan.js';
+
+const driver: Driver = { name: 'x', takesCommands: true };
+const planOf = (...layers: BenchConfigInput[]) => resolveBenchPlan(driver, ...layers);
+
+test('the rules of an operation override those of the run, and leave the hash of the workload', () => {
+  const operations: BenchConfigInput['operations'] = [
+    { name: 'a', outcomes: { 409: 'missing' } },
+    { name: 'b' },
+  ];
+  const plan = planOf({ operations }, readFlags({ outcome: ['http_409=ok', 'missing=failed'] }).config);
+  expect(plan.operations.map(({ outcomes }) => outcomes)).toEqual([
+    { http_409: 'missing', missing: 'failed' },
+    { http_409: 'ok', missing: 'failed' },
+  ]);
+  expect(workloadHash(plan, {})).toBe(workloadHash(planOf({ operations: { a: 1, b: 1 } }), {}));
+});
+
+test.each<[BenchConfigInput, RegExp]>([
+  [{ outcomes: { timeout: 'ok' } }, /timeout is no reply of the store/],
+  [{ outcomes: { ECONNREFUSED: 'missing' } }, /ECONNREFUSED is no reply/],
+  [{ outcomes: { 200: 'failed' } }, /http_200 is a success/],
+  [{ outcomes: { missing: 'ok' }, verify: true }, /remove --outcome, or --verify/],
+  [{ commands: { get: 'HGETALL {key}' }, record: true }, /cannot keep commands/],
+])('%j is refused', (config, message) => {
+  expect(() => planOf(config)).toThrow(message);
+});
+
+/** The store answers `taken` and `gone` with errors of these names, and `get` with nothing. */
+const load: Partial<LoadPlan> = {
+  operations: [
+    { name: 'taken', weight: 1, outcomes: { taken: 'ok' } },
+    { name: 'gone', weight: 1, outcomes: { gone: 'missing', missing: 'failed' } },
+    { name: 'get', weight: 1, outcomes: { missing: 'failed' } },
+    {
+      name: 'steps',
+      weight: 1,
+      outcomes: { taken: 'ok' },
+      steps: [{ operation: 'taken' }, { operation: 'gone' }],
+    },
+  ],
+  order: 'even',
+  operationsMax: 120,
+  durationMs: 60_000,
+};
+
+function expectCounted(windows: WindowReport[]): void {
+  const counts = (of: 'ok' | 'missing' | 'failed') => [0, 1, 2, 3].map((one) => sum(windows, of, one) > 0);
+  expect(counts('ok')).toEqual([true, true, false, false]);
+  expect(counts('missing')).toEqual([false, true, false, false]);
+  expect(counts('failed')).toEqual([false, false, true, true]);
+  // The second step has run, and has no rule for its error.
+  expect(errorCodes(windows)).toEqual({
+    missing: sum(windows, 'failed', 2),
+    gone: sum(windows, 'failed', 3),
+  });
+}
+
+test('plain drivers have their replies counted by the rules', async () => {
+  const run = (name: string): Outcome =>
+    name === 'get' ? { kind: 'missing' } : { kind: 'failed', code: name };
+  expectCounted((await runPromises(load, () => ({ run }))).windows);
+});
+
+test('so have drivers with the fast path', async () => {
+  const { windows } = await runTickets(load, (context, tickets, operationOf) => {
+    context.arrived();
+    for (const ticket of tickets) {
+      const { name } = context.operations[operationOf(ticket)]!;
+      context.complete(ticket, name === 'get' ? ticketMissing : context.failure(name, true, name));
+    }
+    context.settled();
+  });
+  expectCounted(windows);
+});
