@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { redisDriver } from '../../drivers/redis.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
-import { isStoreUrl, parseStoreUrl, withoutPassword } from './store-url.js';
+import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
 
 test('no part of a URL ends in an exception, and no password in a message', () => {
   const part = fc.string({ maxLength: 6 });
@@ -137,4 +137,34 @@ test('a plan has the settings of the URL under those of the configuration', () =
     driverOptions: { password: 'a', database: 5 },
   });
   expect(() => plan(['redis://x/1', 'redis://y/2'])).toThrow(/differs from the first endpoint/);
+});
+
+test.each<[string, string, object]>([
+  [
+    'jdbc:postgresql://db/shop?user=app&password=a%26b',
+    'postgres',
+    { database: 'shop', user: 'app', password: 'a&b' },
+  ],
+  ['mysql+pymysql://app:secret@db/shop', 'mysql', { database: 'shop', user: 'app', password: 'secret' }],
+  ['postgresql://db?dbname=shop', 'postgres', { database: 'shop' }],
+  ['unix:///run/redis.sock?db=1&password=secret', 'redis', { database: 1, password: 'secret' }],
+  ['http://web/{key}?user=a', 'http', { path: '/{key}?user=a' }],
+])('%s is read as its application reads it', (url, driver, settings) => {
+  expect(driverOfUrl(url)).toBe(driver);
+  expect((parseStoreUrl(url) as StoreAddress).settings).toEqual(settings);
+});
+
+test.each([
+  'default:hunter2@127.0.0.1:6379',
+  ':hunter2@127.0.0.1:6379',
+  'host=db port=5432 password=hunter2',
+  "host=db password = 'my hunter2'",
+  'postgres://db/shop?password=hunter2&sslmode=on',
+  'jdbc:oracle:thin:app/hunter2@db',
+  'nats://hunter2@host:99999',
+  'db:6379,password=hunter2,ssl=true',
+])('the refusal of the endpoint %s shows no secret', (endpoint) => {
+  const plan = () => resolveBenchPlan({ name: 'x' }, { endpoint });
+  expect(plan).toThrow(/endpoint/);
+  expect(plan).not.toThrow(/hunter2/);
 });

@@ -38,7 +38,7 @@ const postgres = {
   driver: 'postgres',
   port: 5432,
   path: 'database',
-  parameters: ['sslmode', 'host', 'port'],
+  parameters: ['sslmode', 'host', 'port', 'dbname'],
 } as const;
 const mysql = {
   driver: 'mysql',
@@ -77,9 +77,17 @@ const names = [...Object.keys(schemes), ...embedded];
 
 const pathPattern = /^(\/|\.\.?\/)/;
 
+/** Without the client that Java and SQLAlchemy name in it: `jdbc:mysql://host`, `postgresql+psycopg://host`. */
+function withoutClient(text: string): string {
+  return text
+    .trim()
+    .replace(/^jdbc:(?=[a-z]+:\D)/i, '')
+    .replace(/^(postgres(?:ql)?|mysql|mariadb)\+\w+:/i, '$1:');
+}
+
 /** The scheme in lower case, and the rest behind its colon. `redis:6379` has none: that is a host with a port. */
 function schemeOf(text: string): [name: string, rest: string] | undefined {
-  const [, name = '', rest = ''] = /^([a-z][a-z0-9+.-]*):(.*)$/is.exec(text.trim()) ?? [];
+  const [, name = '', rest = ''] = /^([a-z][a-z0-9+.-]*):(.*)$/is.exec(withoutClient(text)) ?? [];
   const isUrl = rest.startsWith('/') || (names.includes(name.toLowerCase()) && !/^\d+$/.test(rest));
   return isUrl ? [name.toLowerCase(), rest] : undefined;
 }
@@ -101,14 +109,19 @@ export function parseStoreUrl(written: string): StoreAddress | string {
   const text = written.trim();
   if (pathPattern.test(text)) return { driver: undefined, host: resolve(text), port: 0, settings: {} };
   const [name = '', rest = ''] = schemeOf(text) ?? [];
-  const address = embedded.includes(name) ? addressOfFile(name, rest) : addressOfServer(name, rest, text);
+  const address = embedded.includes(name)
+    ? addressOfFile(name, rest)
+    : addressOfServer(name, rest, withoutClient(text));
   return typeof address === 'string' ? `"${withoutPassword(text)}" ${address}` : address;
 }
 
 /** The URL with its password left out, for messages. What stands where a port belongs may be one, too. */
 export function withoutPassword(text: string): string {
   return text
+    .replace(/(\b(?:password|passwd|pwd|pass|token|secret)\s*=\s*)(?:'[^']*'|[^&\s]*)/gi, '$1(not shown)')
     .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
+    .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
+    .replace(/^((?:nats|tls):\/\/)[^/@:]*@/i, '$1(not shown)@')
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
 }
 
@@ -146,6 +159,8 @@ function addressOfServer(name: string, rest: string, text: string): StoreAddress
   if (typeof behind === 'string') return behind;
   const [user, password] = [url.username, url.password].map(decodeURIComponent);
   const settings = {
+    // To a web server, they are a part of the path.
+    ...(scheme.path === 'path of keys' ? {} : loginIn(url.searchParams)),
     ...(user ? { user } : {}),
     ...(password ? { password } : {}),
     ...behind,
@@ -159,9 +174,17 @@ function addressOfServer(name: string, rest: string, text: string): StoreAddress
 function addressOfSocket({ driver }: Scheme, rest: string): StoreAddress | string {
   const [, path = '', query = ''] = /^(?:\/\/)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
   if (path === '') return 'has no path; write for example unix:/run/redis.sock';
-  const settings = databaseNumber(new URLSearchParams(query).get('db') ?? '');
-  if (typeof settings === 'string') return settings;
+  const parameters = new URLSearchParams(query);
+  const database = databaseNumber(parameters.get('db') ?? '');
+  if (typeof database === 'string') return database;
+  const settings = { ...loginIn(parameters), ...database };
   return { driver, host: resolve(decoded(path) ?? path), port: 0, settings };
+}
+
+/** `?user=app&password=secret`, as libpq, JDBC and redis-py take them. */
+function loginIn(parameters: URLSearchParams): Settings {
+  const [user, password] = [firstOf(parameters, ['user', 'username']), parameters.get('password')];
+  return { ...(user ? { user } : {}), ...(password ? { password } : {}) };
 }
 
 const ports = 'ports are 1 to 65535';
@@ -259,6 +282,8 @@ function settingsOfPath(text: string, url: URL, { path }: Scheme): Settings | st
     const readFrom = url.searchParams.get('readFrom');
     return typeof database === 'string' || readFrom === null ? database : { ...database, readFrom };
   }
+  const database = path === 'database' ? url.searchParams.get('dbname') : null;
+  if (database) return { database };
   if (first === '') return {};
   return path === undefined ? 'has a path, which means nothing to this store' : { [path]: first };
 }
