@@ -39,3 +39,22 @@ test('a text with a part removed is missing, too', () => {
   const options = { path: '/kv/{key}?token=(not kept)', table: 'a' };
   expect(keptOptions(options)).toEqual({ kept: { table: 'a' }, missing: ['path'] });
 });
+
+test.each([
+  'X-Auth',
+  'X-Auth-Key',
+  'x-functions-key',
+  'Ocp-Apim-Subscription-Key',
+  'X-Session-Id',
+  'X-JWT',
+  'api_key',
+  'secretAccessKey',
+])('%s is a secret', (name) => {
+  expect(withoutSecrets({ [name]: 's1' })).toEqual({ [name]: '(not kept)' });
+});
+
+test('a secret within a list is removed, and the list is missing', () => {
+  const kept = withoutSecrets({ servers: [{ password: 'p1' }], partitionKey: 'id', auth: false });
+  expect(JSON.stringify(kept)).not.toContain('p1');
+  expect(keptOptions(kept)).toEqual({ kept: { partitionKey: 'id', auth: false }, missing: ['servers'] });
+});

@@ -1,8 +1,5 @@
 // Removes secrets from a driver's options before they go into results.json: results are published, and kept for years.
-import { notKept } from '../output/index.js';
-
-/** Names of options and HTTP headers with a secret. The name of a file with one is no secret. */
-const secretName = /(pass|password|passphrase|authorization|cookie|secret|token|credentials?|api-?key)$/i;
+import { isSecretName, notKept } from '../output/index.js';
 
 type Options = Record<string, unknown>;
 
@@ -11,9 +8,14 @@ export function withoutSecrets(options: Options): Options {
   return Object.fromEntries(
     Object.entries(options).map(([name, value]) => [
       name,
-      secretName.test(name) ? notKept : isOptions(value) ? withoutSecrets(value) : value,
+      isSecretName(name) && typeof value !== 'boolean' ? notKept : valueWithoutSecrets(value),
     ]),
   );
+}
+
+function valueWithoutSecrets(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(valueWithoutSecrets);
+  return isOptions(value) ? withoutSecrets(value) : value;
 }
 
 /** The options that are left in the result of `withoutSecrets`, and the paths of those that a user must set again. */
@@ -22,7 +24,8 @@ export function keptOptions(options: Options, within = ''): { kept: Options; mis
   const missing: string[] = [];
   for (const [name, value] of Object.entries(options)) {
     // Within a text, a part may be gone: `/kv/{key}?token=(not kept)`.
-    if (typeof value === 'string' && value.includes(notKept)) missing.push(`${within}${name}`);
+    if (!isOptions(value) && JSON.stringify(value ?? null).includes(notKept))
+      missing.push(`${within}${name}`);
     else if (isOptions(value)) {
       const inner = keptOptions(value, `${within}${name}.`);
       kept[name] = inner.kept;

@@ -10,7 +10,7 @@ export interface HttpAddress {
 
 export function withoutHttpLogin(given: string): HttpAddress {
   const url = new URL(given);
-  const login = [url.username, url.password].map(decodeURIComponent).join(':');
+  const login = [url.username, url.password].map(decoded).join(':');
   if (login === ':') return { url: given, headers: {} };
   url.username = '';
   url.password = '';
@@ -18,4 +18,13 @@ export function withoutHttpLogin(given: string): HttpAddress {
     url: url.href,
     headers: { authorization: `Basic ${Buffer.from(login).toString('base64')}` },
   };
+}
+
+/** A password may have a % that begins no escape. */
+function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
 }

@@ -23,4 +23,4 @@ export {
   ResultsFolderError,
   unwritableFolder,
 } from './results-folder.js';
-export { commandWithoutSecrets, notKept, textWithoutSecrets } from './secret-texts.js';
+export { commandWithoutSecrets, isSecretName, notKept, textWithoutSecrets } from './secret-texts.js';

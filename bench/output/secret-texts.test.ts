@@ -14,6 +14,19 @@ const texts = [
   'redis-cli -p 6379 -a S shutdown nosave',
   'curl -u admin:S 127.0.0.1',
   '{"user": "a", "password": "S"}',
+  "curl -H 'Authorization: Token S' http://127.0.0.1/fail",
+  "curl -H 'Cookie: theme=dark; id=S' http://127.0.0.1/fail",
+  "curl -H 'X-Auth-Key: S' http://127.0.0.1/fail",
+  'redis://:p@S@127.0.0.1',
+  'SECRET_KEY=S ./fail.sh',
+  'curl --user admin:S 127.0.0.1',
+  'etcdctl --user=root:S move-leader',
+  'mysql -uroot -pS -e "select 1"',
+  'valkey-cli -a S shutdown',
+  'sshpass -p S ssh db1 reboot',
+  'redis-cli -p 6379 auth bench S',
+  'redis-cli config set requirepass S',
+  "ALTER USER bench PASSWORD 'S'",
 ];
 const commands = [
   ['redis-cli', '-a', 'S', 'shutdown'],
@@ -22,6 +35,14 @@ const commands = [
   ['curl', '--user', 'admin:S', 'http://127.0.0.1/'],
   ['etcdctl', '--password', 'S', 'move-leader'],
   ['sh', '-c', 'TOKEN=S ./fail.sh'],
+  ['sh', '-c', 'redis-cli -a S ping'],
+  ['AUTH', 'bench', 'S'],
+  ['CONFIG', 'SET', 'requirepass', 'S'],
+  ['ACL', 'SETUSER', 'bench', 'on', '>S'],
+  ['CREATE', 'USER', 'bench', 'IDENTIFIED', 'BY', "'S'"],
+  ['mysqladmin', '-pS', 'shutdown'],
+  ['etcdctl', '--user=root:S', 'move-leader'],
+  ['vault', '--token', 'two S'],
 ];
 const secrets = fc.stringMatching(/^[A-Za-z0-9_.~+]{8,40}$/);
 
@@ -29,9 +50,10 @@ describe('a secret', () => {
   test('is in no text that is kept, wherever it stood', () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...texts), (secret, text) => {
-        const kept = textWithoutSecrets(text.replace(/\bS\b/, () => secret));
+        const kept = textWithoutSecrets(text.replace(/S\b/, () => secret));
         expect(kept).not.toContain(secret);
         expect(kept).toContain('(not kept)');
+        expect(textWithoutSecrets(kept)).toBe(kept);
       }),
       { seed: 1, numRuns: 2000 },
     );
@@ -40,7 +62,7 @@ describe('a secret', () => {
   test('is in no word of a command', () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...commands), (secret, command) => {
-        const kept = commandWithoutSecrets(command.map((word) => word.replace(/\bS\b/, () => secret)));
+        const kept = commandWithoutSecrets(command.map((word) => word.replace(/S\b/, () => secret)));
         expect(kept.join(' ')).not.toContain(secret);
         expect(kept).toHaveLength(command.length);
       }),
@@ -62,6 +84,10 @@ test.each([
   'connect ECONNREFUSED 127.0.0.1:6379',
   'iptables -A INPUT -p tcp --dport 7001 -j DROP',
   'pass through the author key',
+  'mysql -h 127.0.0.1 -P 3306 --port=3306',
+  'GET token:{key}',
+  'SELECT v FROM sessions WHERE token = {key}',
+  'GET /kv?key={key}&auth={key}',
 ])('what is none stays: %s', (text) => {
   expect(textWithoutSecrets(text)).toBe(text);
   expect(commandWithoutSecrets(text.split(' ')).join(' ')).toBe(text);

@@ -1,51 +1,76 @@
 // Removes secrets from texts that go into results: commands, URLs, header lines and messages. Results are published, and kept
-// for years. A text that only looks like a secret is removed as well; nothing is lost by that but the text.
+// for years. A text that only looks like a secret is removed as well. A placeholder such as `{key}` stays: a replay needs it.
 
 export const notKept = '(not kept)';
 
-/** What the names of secrets contain, in headers, flags, variables and queries. */
+/** How the names of secrets end, in headers, flags, variables, options and queries. */
 const names =
-  'pass(?:word|wd|phrase|code)?|pwd|secret|token|jwt|credentials?|cookie|signature|sig|auth(?:orization)?|(?:api|access|account|private|subscription)[-_]?key';
+  'pass(?:word|wd|phrase|code)?|pwd|secret|token|jwt|credentials?|cookie|signature|sig|auth(?:orization)?|session[-_]?id|(?:api|app|application|auth|access|account|license|master|private|secret|subscription)[-_]?key|\\bx-[\\w-]*key';
 const secretName = new RegExp(`(?:${names})$`, 'i');
+
+/** `{key}` and `{value}`, with or without a generator. */
+const noPlaceholder = `(?!["']?\\{[a-z][^\\s"']*\\})`;
+const word = `(?:"[^"]*"|'[^']*'|[^\\s"']+)`;
+
+/** What stands before a secret in a command. */
+const leads = [
+  // --password value
+  `--?[\\w-]*(?:${names})\\s+(?!-)`,
+  // curl -u user:password, etcdctl --user=user:password
+  `(?:^|\\s)(?:-u\\s*|--(?:proxy-)?user[\\s=]+)["']?[^\\s:'"]+:`,
+  '\\b(?:redis|valkey|keydb)-(?:cli|benchmark)\\b.*\\s-a\\s+',
+  // Case does not count here, and -P3306 is a port.
+  '\\b(?:mysql|mariadb)[\\w-]*\\s(?:.*\\s)?-p(?!\\d{1,5}(?!\\S))',
+  '\\bsshpass\\s+-p\\s*',
+  // Redis: AUTH user password, CONFIG SET requirepass password, ACL SETUSER user >password
+  `(?:^|(?:-cli|\\bhello|\\bmigrate)\\s(?:.*\\s)?)auth2?\\s+(?:${word}\\s+)?`,
+  '\\b(?:requirepass|masterauth)\\s+',
+  '\\bsetuser\\s.*\\s["\']?>',
+  // SQL: PASSWORD 'password', IDENTIFIED BY 'password'
+  `\\b(?:password|identified\\s+(?:with\\s+\\S+\\s+)?by)\\s+(?=')`,
+].join('|');
+const behindLead = `(?<=${leads})(?=\\S)${noPlaceholder}`;
 
 const patterns: readonly (readonly [RegExp, string])[] = [
   // https://user:password@host, and https://token@host
-  [/(:\/\/[^\s/:@'"]*:)[^\s/@'"]+(?=@)/g, `$1${notKept}`],
+  [/(:\/\/[^\s/:@'"]*:)[^\s/'"]+(?=@)/g, `$1${notKept}`],
   [/(:\/\/)[^\s/:@'"]{16,}(?=@)/g, `$1${notKept}`],
-  // Authorization: Bearer token
+  // Headers whose value has several words: Authorization: Token value, Cookie: a=1; b=2
+  [/(\b(?:authorization|cookie):[ \t]+)[^\s"'][^"'\r\n]*/gi, `$1${notKept}`],
   [/\b((?:bearer|basic|digest|apikey)\s+)[\w.~+/=:-]{4,}/gi, `$1${notKept}`],
   // password=value, "token": "value", X-Api-Key: value
   [
     new RegExp(
-      `([\\w.-]*(?:${names})["']?\\s*[=:]\\s*)(?!\\s*(?:bearer|basic|digest|apikey)\\s)("[^"]*"|'[^']*'|[^\\s"'&;,]+)`,
+      `((?:${names})["']?\\s*[=:]\\s*)(?!\\s*(?:bearer|basic|digest|apikey)\\s|\\(not kept\\))${noPlaceholder}("[^"]*"|'[^']*'|[^\\s"'&;,]+)`,
       'gi',
     ),
     `$1${notKept}`,
   ],
-  // --password value, and redis-cli -a value
-  [new RegExp(`(--?[\\w-]*(?:${names})\\s+)("[^"]*"|'[^']*'|[^\\s"'-][^\\s"']*)`, 'gi'), `$1${notKept}`],
-  [/(\bredis-cli\b.*?\s-a\s+)("[^"]*"|'[^']*'|\S+)/g, `$1${notKept}`],
-  // curl -u user:password
-  [/(\s-u\s+["']?[^\s:'"]+:)[^\s'"]+/g, `$1${notKept}`],
+  [new RegExp(`${behindLead}(?<!\\(not )(?:\\(not kept\\)|${word})`, 'gi'), notKept],
   // Tokens that show what they are: of JSON Web Tokens, and long ones of letters in both cases and digits.
   [/\beyJ[\w-]+(?:\.[\w-]+)*/g, notKept],
   [/(?<![\w-])(?=[\w-]*[a-z])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}/g, notKept],
 ];
 
+/** Whether an option or a header of this name holds a secret. The name of a file with one is no secret. */
+export function isSecretName(name: string): boolean {
+  return secretName.test(name);
+}
+
 export function textWithoutSecrets(text: string): string {
   return patterns.reduce((left, [pattern, kept]) => left.replace(pattern, kept), text);
 }
 
-/** The words of a command, where a secret may be a word of its own. */
+/** The words of a command, where a secret may be a word of its own, or the end of one. */
 export function commandWithoutSecrets(words: readonly string[]): string[] {
-  return words.map((word, index) => {
-    const before = words[index - 1] ?? '';
-    const follows =
-      (/^--?/.test(before) && secretName.test(before)) ||
-      /^auth$/i.test(before) ||
-      (before === '-a' && words.some((one) => /(^|\/)redis-cli$/.test(one)));
-    if (follows) return notKept;
-    if (before === '-u' || before === '--user') return word.replace(/:.*$/s, `:${notKept}`);
-    return textWithoutSecrets(word);
+  const secretStart = new RegExp(behindLead, 'gi');
+  let before = '';
+  return words.map((one) => {
+    secretStart.lastIndex = before.length;
+    const at = (secretStart.exec(before + one)?.index ?? Number.NaN) - before.length;
+    before += `${one} `;
+    // A word with blanks before the secret is a command of its own, as behind sh -c.
+    const isOwn = at >= 0 && !/\s/.test(one.slice(0, at));
+    return isOwn ? `${one.slice(0, at)}${notKept}` : textWithoutSecrets(one);
   });
 }
