@@ -87,3 +87,8 @@ describe('a span of time', () => {
     );
   });
 });
+
+test('a decimal comma behind a zero does not group thousands', () => {
+  expect(readNumber('0,500')).toBeUndefined();
+  expect(readRate('0,250/s')).toBeUndefined();
+});

@@ -16,8 +16,8 @@ const factors: Readonly<Record<string, number>> = {
 };
 
 const plain = /^[+-]?(?:\d+(?:_\d+)*(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i;
-/** Thousands in groups, as reports have them. */
-const grouped = /^[+-]?\d{1,3}(?:,\d{3})+(?:\.\d+)?/;
+/** Thousands in groups, as reports have them. `0,500` is none: it has a decimal comma. */
+const grouped = /^[+-]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d+)?/;
 
 /** The number of a text such as `10k`, `1.5 MiB`, `1,234,568` or `1e6`; undefined if it is none. */
 export function readNumber(text: string): number | undefined {

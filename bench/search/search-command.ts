@@ -9,6 +9,7 @@ import { declareFlags } from '../config/declare-flags.js';
 import { flagText, modeFlags, type RunArguments, runFlags } from '../config/flags.js';
 import { loadConfig } from '../config/load-config.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
+import { readRate } from '../input/numbers.js';
 import { checkResultsBase, newRunId } from '../output/index.js';
 import { drawFindings } from '../run/draw-charts.js';
 import { interruptedExitCode, untilInterrupted } from '../run/interruption.js';
@@ -159,9 +160,8 @@ function readSettings(given: SearchArguments) {
     isValid: (value: number) => boolean,
     expected: string,
   ): number => {
-    const value = Number(text);
-    if (!(text.trim() !== '' && isValid(value)))
-      problems.push({ path: flag, message: `"${text}" is not ${expected}` });
+    const value = readRate(text) ?? Number.NaN;
+    if (!isValid(value)) problems.push({ path: flag, message: `"${text}" is not ${expected}` });
     return value;
   };
   const isRate = (value: number): boolean => value >= 1 && value <= 10_000_000;
