@@ -2,6 +2,7 @@
 // `offset_us`, `offset_s`), `operation`, `key`, and optionally `value_bytes`. A key that is not plain text, or that a
 // spreadsheet would take for a formula, is written as `hex:` and its bytes.
 import { CsvError, type CsvFormat, type CsvRow, numberIn, readCsv } from '../input/csv.js';
+import { staysText } from '../input/stays-text.js';
 import { keyStart, type Trace, TraceBuilder, TraceError } from './trace.js';
 
 /** Microseconds per unit of the column of that name. */
@@ -108,7 +109,11 @@ export function traceCsvLine(entry: {
   valueBytes: number;
 }): string {
   const { atUs, operation, key, valueBytes } = entry;
-  return `${(atUs / 1000).toFixed(3)},${operation},${showKey(key)},${valueBytes}\n`;
+  return `${(atUs / 1000).toFixed(3)},${textField(operation)},${textField(showKey(key))},${valueBytes}\n`;
+}
+
+function textField(text: string): string {
+  return staysText(text) && !/[",\r\n]/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
 }
 
 function showKey(key: Buffer): string {

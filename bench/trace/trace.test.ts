@@ -18,7 +18,7 @@ describe('a trace as CSV', () => {
   test('comes back as it was written, whatever the keys', () => {
     const entry = fc.record({
       wait: fc.nat(1_000_000),
-      operation: fc.constantFrom('get', 'put', 'delete'),
+      operation: fc.constantFrom('get', 'put', 'delete', 'get, "twice"'),
       key: fc.uint8Array({ minLength: 1, maxLength: 20 }),
       valueBytes: fc.nat(1000),
     });
@@ -73,7 +73,7 @@ describe('a trace as CSV', () => {
     const keys = traceCsvLines(builder.build())
       .split('\n')
       .map((line) => line.split(',')[2]);
-    expect(keys.slice(0, 3)).toEqual(['hex:3d312b31', 'hex:226122', '007']);
+    expect(keys.slice(0, 3)).toEqual(['hex:3d312b31', 'hex:226122', '"007"']);
   });
 
   test.each([
