@@ -7,6 +7,11 @@ export function formatRate(perSecond: number): string {
   return String(Number(perSecond.toPrecision(3)));
 }
 
+/** `1 window`, `1,200 windows`. */
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
+}
+
 /** A percentile with fewer operations beyond it says more about those few than about the store. */
 const operationsBeyondMin = 10;
 

@@ -15,7 +15,7 @@ import {
   signFlipP,
   studentQuantile,
 } from '../statistics/index.js';
-import { loadCautions, runCautions } from './cautions.js';
+import { loadCautions, percentileCautions, runCautions } from './cautions.js';
 import type {
   Comparison,
   Design,
@@ -48,6 +48,7 @@ export function compareSides(sides: readonly Side[], options: CompareOptions): O
   const cautions: string[] = [
     ...others.flatMap((side) => loadCautions(baseline, side, options.design)),
     ...runCautions(sides),
+    ...percentileCautions(sides, options.metrics),
   ];
   return {
     design: options.design,

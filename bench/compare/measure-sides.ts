@@ -2,11 +2,12 @@
 // all of them in turn. Each is a normal run with its own folder, so comparing the folders later gives the same
 // result.
 import { basename, extname, join } from 'node:path';
+import { isSupported } from '../../results/figures.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { runBench } from '../run/run-bench.js';
-import { formatMetric } from '../statistics/index.js';
+import { formatMetric, formatMetricOf } from '../statistics/index.js';
 
 export interface MeasuredSide {
   /** The configuration's file. */
@@ -95,7 +96,7 @@ async function runOnce(
 
 function figures({ total }: Results): string {
   const rate = formatMetric(total.opsPerSecond, 'rate');
-  return total.responseTimeMs === null
-    ? rate
-    : `${rate}, p99 ${formatMetric(total.responseTimeMs.p99, 'p99')}`;
+  if (total.responseTimeMs === null) return rate;
+  const { p99, count } = total.responseTimeMs;
+  return `${rate}, p99 ${formatMetricOf(p99, 'p99', isSupported('p99', count) ? undefined : count)}`;
 }

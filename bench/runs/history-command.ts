@@ -71,6 +71,7 @@ async function show(given: HistoryArguments): Promise<void> {
   );
   if (given.json) console.log(JSON.stringify(history, null, 2));
   else console.log(historyText(history, limit === 0 ? history.runs.length : limit));
+  for (const note of reader.unknownOperations(own)) console.error(note);
   for (const message of damaged) console.error(`Left out: ${message}`);
   if (given.chart === undefined) return;
   const { drawHistory } = await import('../../charts/index.js');

@@ -1,6 +1,6 @@
 // A history on a terminal: a bar for each run, and a line for each change where it happened.
 import { coloursFor } from '../formats.js';
-import { formatMetric, type Metric, parseMetric } from '../statistics/index.js';
+import { formatMetricOf, type Metric, parseMetric } from '../statistics/index.js';
 import { type History, type HistoryChange, historyRunsMin } from './history.js';
 import { plainText, startText } from './text-table.js';
 
@@ -13,7 +13,7 @@ export function historyText(history: History, shown: number): string {
   const { name, metric, runs, changes, confidence, leftOut } = history;
   const { statistic } = parseMetric(metric) as Metric;
   const first = Math.max(0, runs.length - shown);
-  const texts = runs.map(({ value }) => formatMetric(value, statistic));
+  const texts = runs.map((run) => formatMetricOf(run.value, statistic, run.tooFewOperations));
   const width = Math.max(0, ...texts.slice(first).map(({ length }) => length));
   const top = Math.max(...runs.slice(first).map(({ value }) => value));
   const lines = runs.flatMap((run, index) => {

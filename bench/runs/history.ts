@@ -8,6 +8,7 @@ import {
   type Metric,
   metricValue,
   studentQuantile,
+  tooFewOperations,
 } from '../statistics/index.js';
 
 export interface HistoryRun {
@@ -17,6 +18,8 @@ export interface HistoryRun {
   readonly verdict: string;
   /** In the metric's unit: ops/s, a share, or milliseconds. */
   readonly value: number;
+  /** The operations behind a percentile, where they are too few for it. */
+  readonly tooFewOperations?: number | undefined;
 }
 
 export interface HistoryChange {
@@ -77,6 +80,7 @@ export function historyOf(
     commit: results.versions.commit ?? null,
     verdict: results.verdict.kind,
     value,
+    tooFewOperations: tooFewOperations(results, metric),
   }));
   return { name, metric: metric.name, confidence, runs, changes, leftOut: all.length - kept.length };
 }

@@ -1,21 +1,29 @@
 // The arguments that the commands on stored runs share.
+import { oneLine } from '../../results/figures.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
+import { readNumber } from '../input/numbers.js';
 import { type Metric, parseMetric, parseThreshold, type Threshold } from '../statistics/index.js';
+import type { StoredRun } from './stored-runs.js';
 
 /** Collects what is wrong with several arguments, so that all of it is said at once. */
 export class ArgumentReader {
   readonly #problems: ConfigurationProblem[] = [];
+  readonly #metrics: { readonly metric: Metric; readonly path: string }[] = [];
 
   metric(text: string, path: string): Metric {
-    return this.#parsed(parseMetric(text), path) ?? (parseMetric('rate') as Metric);
+    const metric = this.#parsed(parseMetric(text), path) ?? (parseMetric('rate') as Metric);
+    this.#metrics.push({ metric, path });
+    return metric;
   }
 
   thresholds(texts: readonly string[], path: string): Threshold[] {
-    return texts.flatMap((text) => this.#parsed(parseThreshold(text), path) ?? []);
+    const thresholds = texts.flatMap((text) => this.#parsed(parseThreshold(text), path) ?? []);
+    this.#metrics.push(...thresholds.map(({ metric }) => ({ metric, path })));
+    return thresholds;
   }
 
   number(text: string, path: string, { min, max, isWhole = false, example }: NumberRule): number {
-    const value = text.trim() === '' ? Number.NaN : Number(text);
+    const value = readNumber(text) ?? Number.NaN;
     if (!(value >= min && value <= max) || (isWhole && !Number.isInteger(value)))
       this.#problems.push({
         path,
@@ -27,6 +35,16 @@ export class ArgumentReader {
   /** Throws a ConfigurationError where something was wrong. */
   done(): void {
     if (this.#problems.length > 0) throw new ConfigurationError(this.#problems);
+  }
+
+  /** A sentence for each metric of an operation that none of the runs has. */
+  unknownOperations(runs: readonly StoredRun[]): string[] {
+    const known = [...new Set(runs.flatMap(({ results }) => Object.keys(results.operations)))];
+    return this.#metrics.flatMap(({ metric: { operation }, path }) =>
+      operation === null || known.length === 0 || known.includes(operation)
+        ? []
+        : [`${path}: no run has the operation "${operation}"; they have ${oneLine(known.join(', '))}.`],
+    );
   }
 
   #parsed<Value extends object>(read: Value | string, path: string): Value | undefined {

@@ -41,7 +41,7 @@ export function runMarkdown(results: Results): string {
 
 function headline(results: Results): string {
   const { run, total, verdict } = results;
-  const p99 = total.responseTimeMs === null ? [] : [`p99 ${formatPercentileMs(total.responseTimeMs.p99)}`];
+  const p99 = total.responseTimeMs === null ? [] : [`p99 ${percentileText(total, 'p99')}`];
   const name = codeSpan(run.name ?? run.id);
   return `${name}: ${[`${formatRate(total.opsPerSecond)} ops/s`, ...p99, verdict.kind].join(', ')}`;
 }
@@ -56,15 +56,16 @@ const columns: readonly (readonly [heading: string, cell: (statistics: Operation
   ['max', ({ responseTimeMs }) => (responseTimeMs === null ? '–' : formatLatencyMs(responseTimeMs.max))],
 ];
 
-/** A percentile of a few operations stands with their number. */
 function latencyColumn(heading: string, field: Percentile) {
-  const cell = ({ responseTimeMs }: OperationStatistics): string => {
-    if (responseTimeMs === null) return '–';
-    const { count } = responseTimeMs;
-    const text = formatPercentileMs(responseTimeMs[field]);
-    return isSupported(field, count) ? text : `${text} of ${formatCount(count)}`;
-  };
-  return [heading, cell] as const;
+  return [heading, (statistics: OperationStatistics) => percentileText(statistics, field)] as const;
+}
+
+/** A percentile of a few operations stands with their number. */
+function percentileText({ responseTimeMs }: OperationStatistics, field: Percentile): string {
+  if (responseTimeMs === null) return '–';
+  const { count } = responseTimeMs;
+  const text = formatPercentileMs(responseTimeMs[field]);
+  return isSupported(field, count) ? text : `${text} of ${formatCount(count)}`;
 }
 
 function facts({ run, config, target, machine, versions }: Results): [name: string, value: string][] {

@@ -2,7 +2,7 @@
 import type { Argv, CommandModule } from 'yargs';
 import { runFlags } from '../config/flags.js';
 import { formatCount } from '../formats.js';
-import { formatMetric, type Metric, metricValue } from '../statistics/index.js';
+import { formatMetricOf, type Metric, metricValue, tooFewOperations } from '../statistics/index.js';
 import { chooseRuns } from './choose-runs.js';
 import { ArgumentReader } from './read-arguments.js';
 import { readRuns, type StoredRun } from './stored-runs.js';
@@ -90,6 +90,7 @@ async function list(given: RunsArguments): Promise<void> {
     ...(shown.length < chosen.length
       ? [`${formatCount(chosen.length - shown.length)} more; --limit 0 shows all.`]
       : []),
+    ...reader.unknownOperations(runs),
     ...damaged.map((message) => `Left out: ${message}`),
   ];
   for (const note of notes) console.error(note);
@@ -134,5 +135,7 @@ function listText(runs: readonly StoredRun[], metrics: readonly Metric[]): strin
 
 export function metricText(results: StoredRun['results'], metric: Metric): string {
   const value = metricValue(results, metric);
-  return typeof value === 'number' ? formatMetric(value, metric.statistic) : '-';
+  return typeof value === 'number'
+    ? formatMetricOf(value, metric.statistic, tooFewOperations(results, metric))
+    : '-';
 }

@@ -5,11 +5,16 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sampleResults } from '../../charts/testing/samples.js';
 import type { Results } from '../../results/schema.js';
+import { percentileCautions } from '../compare/cautions.js';
 import { codeSpan, markdownTable } from '../markdown.js';
 import { type Metric, parseMetric, parseThreshold, type Threshold } from '../statistics/index.js';
 import { withFolder } from '../testing/run-rkv.js';
 import { chooseRuns, type RunChoice } from './choose-runs.js';
+import { historyOf } from './history.js';
+import { historyText } from './history-text.js';
+import { ArgumentReader } from './read-arguments.js';
 import { runMarkdown } from './run-markdown.js';
+import { metricText } from './runs-command.js';
 import { findRun, readRuns } from './stored-runs.js';
 import { plainText } from './text-table.js';
 
@@ -119,4 +124,28 @@ test('a run as Markdown begins with its name, two numbers and the verdict', () =
 test('prints texts of users without what a terminal would obey', () => {
   expect(plainText('a\u001b[31mb\nc\u202e')).toBe('a [31mb c');
   expect(plainText('abcdef', 4)).toBe('abc…');
+});
+
+test('a percentile of too few operations stands with their number wherever a run is shown', () => {
+  const whole = sample('few', { day: 1, rate: 1 });
+  const responseTimeMs = { ...whole.total.responseTimeMs!, count: 22, p99: 1.5 };
+  const few = { ...whole, total: { ...whole.total, ok: 1000, responseTimeMs } };
+  const p99 = parseMetric('p99') as Metric;
+  expect(runMarkdown(few).split('\n')[0]).toContain('p99 1.50 ms of 22');
+  expect(metricText(few, p99)).toBe('1.5 ms of 22');
+  expect(metricText(whole, p99)).not.toContain(' of ');
+  expect(historyText(historyOf([few], p99, { name: 'a', confidence: 0.95 }), 1)).toContain('1.5 ms of 22');
+  expect(percentileCautions([{ label: 'a', runs: [whole, few] }], [p99])).toEqual([
+    'make longer runs: too few operations lie beyond p99 of 22 operations',
+  ]);
+});
+
+test('arguments are read as numbers elsewhere are, and an operation that no run has is named', () => {
+  const reader = new ArgumentReader();
+  expect(reader.number('1k', '--limit', { min: 0, max: 1e9, example: '25' })).toBe(1000);
+  reader.metric('gte.p99', '--sort');
+  reader.thresholds(['p99 < 1ms', 'get.p99 < 1ms'], '--where');
+  expect(reader.unknownOperations([{ folder: 'a', results: sampleResults() }])).toEqual([
+    expect.stringMatching(/^--sort: no run has the operation "gte"; they have .*get/),
+  ]);
 });

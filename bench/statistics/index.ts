@@ -13,12 +13,14 @@ export {
 export {
   checkThreshold,
   formatMetric,
+  formatMetricOf,
   isHigherBetter,
   type Metric,
   metricValue,
   parseMetric,
   parseThreshold,
   type Threshold,
+  tooFewOperations,
   unitOf,
   withThresholds,
 } from './metric.js';

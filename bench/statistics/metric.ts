@@ -1,7 +1,7 @@
 // The numbers of a run by name, and bounds on them: `rate`, `p99`, `get.p99`, `put.service.mean`, `errors < 0.1%`.
 // Thresholds, comparisons and searches all use these names. A new metric is one entry: a count goes into
 // `countedStatistics`, a percentile into `latencyQuantiles` of latency-histogram.ts.
-import { formatRate, isSupported } from '../../results/figures.js';
+import { counted, formatRate, isSupported } from '../../results/figures.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { parseDurationMs, readNumber, readRate } from '../input/numbers.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
@@ -84,7 +84,10 @@ export function metricValue(results: Results, metric: Metric): number | undefine
 }
 
 /** The number of operations behind a percentile, where they are too few for it. */
-function tooFew(results: Results, { operation, time, statistic }: Metric): number | undefined {
+export function tooFewOperations(
+  results: Results,
+  { operation, time, statistic }: Metric,
+): number | undefined {
   if (!(statistic in latencyQuantiles)) return undefined;
   const statistics = operation === null ? results.total : results.operations[operation];
   const count = (time === 'service' ? statistics?.serviceTimeMs : statistics?.responseTimeMs)?.count ?? 0;
@@ -109,6 +112,11 @@ export function formatMetric(value: number, statistic: StatisticName): string {
     case 'ms':
       return value < 1 ? `${significant(value * 1000)} µs` : `${significant(value)} ms`;
   }
+}
+
+/** The same with the number of its operations, where they are too few for a percentile: `1.2 ms of 22`. */
+export function formatMetricOf(value: number, statistic: StatisticName, tooFew: number | undefined): string {
+  return `${formatMetric(value, statistic)}${tooFew === undefined ? '' : ` of ${tooFew.toLocaleString('en-US')}`}`;
 }
 
 function isCounted(statistic: StatisticName): statistic is keyof typeof countedStatistics {
@@ -167,8 +175,8 @@ export function checkThreshold(results: Results, threshold: Threshold): Threshol
   if (typeof value === 'string') return { threshold: text, passed: false, value: null, measured: value };
   if (value === undefined)
     return { threshold: text, passed: false, value: null, measured: 'nothing was measured' };
-  const few = tooFew(results, metric);
-  const measured = `${formatMetric(value, metric.statistic)}${few === undefined ? '' : ` of ${few} operations`}`;
+  const few = tooFewOperations(results, metric);
+  const measured = `${formatMetric(value, metric.statistic)}${few === undefined ? '' : ` of ${counted(few, 'operation')}`}`;
   return { threshold: text, passed: isWithin(value, threshold), value, measured };
 }
 
