@@ -1,6 +1,6 @@
 // What a verdict says about the measurement itself: that the machine was disturbed, that the run was too short or too small
 // to be judged, or that something changed while it lasted, and whether that was the store or the machine.
-import { operationsNeeded } from '../../results/figures.js';
+import { counted, operationsNeeded } from '../../results/figures.js';
 import type { SteadyState, Stretch, Trend } from '../../results/schema.js';
 import { formatCount } from '../formats.js';
 import { windowsMin } from '../statistics/index.js';
@@ -43,32 +43,37 @@ export function disturbedReasons({ machineLoad, agents }: VerdictInput): Reason[
 /** Reasons for which nobody can tell whether the figures would be the same again. */
 export function smallReasons(input: VerdictInput): Reason[] {
   const { end, plannedSeconds, measuredSeconds, ok } = input;
-  if (
-    end === 'all-workers-stopped' &&
-    plannedSeconds !== null &&
-    measuredSeconds < endedEarlyShare * plannedSeconds
-  )
+  if (end === 'all-workers-stopped' && plannedSeconds !== null && hasEndedEarly(input))
     return [
       {
-        mend: 'Use keys that repeat, or more of them',
+        mend: moreKeys,
         found: `they were used up after ${measuredSeconds.toFixed(1)} s of ${plannedSeconds.toFixed(1)} s`,
       },
     ];
   const isUntested = input.isSteadyLoad && input.steadyState.notTested !== null;
   const isFew = ok < operationsNeeded('p99');
   if (!isUntested && !isFew) return [];
-  const mend = longerRun(input, isUntested);
+  const mend = end === 'all-workers-stopped' ? moreKeys : longerRun(input, isUntested);
   const { windows } = input.steadyState;
   return [
     ...(isUntested
-      ? [{ mend, found: `${windows} windows are too few to see whether the store is steady` }]
+      ? [{ mend, found: `${tooFew(windows, 'window')} to see whether the store is steady` }]
       : []),
-    ...(isFew ? [{ mend, found: `${formatCount(ok)} operations are too few for a 99th percentile` }] : []),
+    ...(isFew ? [{ mend, found: `${tooFew(ok, 'operation')} for a 99th percentile` }] : []),
   ];
+}
+
+function tooFew(count: number, noun: string): string {
+  return `${counted(count, noun)} ${count === 1 ? 'is' : 'are'} too few`;
 }
 
 /** A run that ended before this share of its time did not end as planned. */
 const endedEarlyShare = 0.9;
+const moreKeys = 'Use keys that repeat, or more of them';
+
+function hasEndedEarly({ plannedSeconds, measuredSeconds }: VerdictInput): boolean {
+  return plannedSeconds !== null && measuredSeconds < endedEarlyShare * plannedSeconds;
+}
 
 /** Enough for both tests with room to spare, in round numbers. A run that operations end is told their number. */
 function longerRun(input: VerdictInput, needsWindows: boolean): string {
@@ -76,10 +81,17 @@ function longerRun(input: VerdictInput, needsWindows: boolean): string {
   const perSecond = Math.max(1, ok) / Math.max(measuredSeconds, 0.001);
   const forWindows = needsWindows ? (2 * windowsMin * reportIntervalMs) / 1000 : 0;
   const seconds = Math.max(forWindows, (1.2 * operationsNeeded('p99')) / perSecond);
-  if (plannedSeconds === null) return `Run ${formatCount(roundedUp(seconds * perSecond))} operations or more`;
-  if (seconds > 60) return `Run ${Math.ceil(seconds / 60)} min or more`;
+  const operations = `${formatCount(roundedUp(seconds * perSecond))} operations`;
+  if (plannedSeconds === null) return `Run ${operations} or more`;
+  if (!hasEndedEarly(input)) return `Run ${roundedSpan(seconds)} or more`;
+  // With both limits, more operations alone may only bring the run to the end of its time.
+  return `Run ${operations} or more${plannedSeconds < seconds ? `, and ${roundedSpan(seconds)} or more` : ''}`;
+}
+
+function roundedSpan(seconds: number): string {
+  if (seconds > 60) return `${Math.ceil(seconds / 60)} min`;
   const step = seconds <= 5 ? 1 : 10;
-  return `Run ${step * Math.ceil(seconds / step - 1e-9)} s or more`;
+  return `${step * Math.ceil(seconds / step - 1e-9)} s`;
 }
 
 /** 12345 is 13000. */

@@ -93,3 +93,12 @@ export function missReasons({ operations }: VerdictInput): Reason[] {
     found: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
   }));
 }
+
+/** The figures are those of the other operations, which is another load than the planned one. */
+export function failingReasons({ operations, errors }: VerdictInput): Reason[] {
+  return Object.entries(operations).flatMap(([name, { ok }]) => {
+    const own = errors.filter(({ operation }) => operation === name);
+    if (ok > 0 || own.length === 0) return [];
+    return [{ mend: 'Look into the errors', found: `no ${name} succeeded (${errorText(own)})` }];
+  });
+}

@@ -95,6 +95,34 @@ describe('the verdict', () => {
       'UNSTABLE',
       /^Check the store: servers lost during the run: node2$/,
     ],
+    [
+      'one operation always failed',
+      {
+        failed: 250,
+        operations: { get: { ok: 1000, missing: 0 }, put: { ok: 0, missing: 0 } },
+        errors: [{ operation: 'put', code: 'READONLY', definite: true, count: 250, example: '' }],
+      },
+      'UNSTABLE',
+      /^Look into the errors: no put succeeded \(250 READONLY\)$/,
+    ],
+    [
+      'the number of operations ended it long before its time',
+      { ok: 50, plannedSeconds: 30, measuredSeconds: 0.01 },
+      'UNSTABLE',
+      /^Run 1,200 operations or more: 50 operations are too few/,
+    ],
+    [
+      'the number of operations ended it, and its time is too short as well',
+      { ok: 1, plannedSeconds: 2, measuredSeconds: 0.01 },
+      'UNSTABLE',
+      /^Run 1,200 operations or more, and 20 s or more: 1 operation is too few/,
+    ],
+    [
+      'it had no planned time, and few keys',
+      { ok: 50, end: 'all-workers-stopped', plannedSeconds: null },
+      'UNSTABLE',
+      /^Use keys that repeat, or more of them: 50 operations are too few/,
+    ],
     ['the thread was busy', { busyShare: 0.91 }, 'GENERATOR-BOUND', /was busy 91 % of the time/],
     [
       'the event loop was late',

@@ -4,7 +4,7 @@
 import type { Verdict } from '../../results/schema.js';
 import { generatorReasons, holdWorkers, limitReasons } from './judge-generator.js';
 import { disturbedReasons, smallReasons, trendReasons } from './judge-measurement.js';
-import { invalidReasons, lostReasons, missReasons } from './judge-store.js';
+import { failingReasons, invalidReasons, lostReasons, missReasons } from './judge-store.js';
 import { otherMachine, type Reason, sentences, type VerdictInput } from './verdict-input.js';
 
 export { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from './judge-generator.js';
@@ -26,6 +26,7 @@ export function verdictOf(input: VerdictInput): Verdict {
   const disturbed = disturbedReasons(input);
   const unstable = [
     ...lost,
+    ...failingReasons(input),
     ...disturbed,
     ...missReasons(input),
     ...(input.isRunning === true ? [] : smallReasons(input)),
