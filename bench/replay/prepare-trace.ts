@@ -63,7 +63,7 @@ interface RecordedRun {
 
 /** Rejects with a ConfigurationError that names every problem. */
 export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): Promise<PreparedRun> {
-  const speed = readSpeed(given);
+  const speed = readSpeed(given, recorded !== undefined);
   const { operations, entries, sha256, notes } = await readTrace(given);
   const counts = new Float64Array(operations.length);
   for (const operation of entries.operation) counts[operation]!++;
@@ -130,12 +130,13 @@ function lengthenedNotes({ verify, trace, operations }: BenchPlan): string[] {
   ];
 }
 
-function readSpeed(given: TraceFlags): number {
+function readSpeed(given: TraceFlags, isRecorded: boolean): number {
+  const otherWay = isRecorded ? ', or add --no-recorded to draw them from the seed' : '';
   const problems: ConfigurationProblem[] = loadFlags
     .filter((flag) => given[flag] !== undefined)
     .map((flag) => ({
       path: `--${dashed(flag)}`,
-      message: 'cannot go with a trace, which has the operations and their times; remove the flag',
+      message: `cannot go with a trace, which has the operations and their times; remove the flag${otherWay}`,
     }));
   const speed = Number(given.speed ?? '1');
   if (!(speed >= 0.001 && speed <= 1000))

@@ -12,7 +12,8 @@ import { type BenchFlags, modeFlags, type RunArguments } from '../config/flags.j
 import { keptOptions } from '../config/secret-options.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { traceFileName } from '../output/index.js';
+import { notKept, traceFileName } from '../output/index.js';
+import { endpointFlags } from '../run/console-report.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runPrepared } from '../run/run-command.js';
 import type { BenchConfigInput } from '../schema.js';
@@ -100,7 +101,7 @@ async function prepare(given: ReplayArguments): Promise<PreparedRun> {
       { ...flags, trace: file, speed },
       { settings: settingsOf(results, given), ...spansOf(results) },
     );
-    return { ...prepared, notes: [...prepared.notes, ...missingSecrets(results, given)] };
+    return { ...prepared, notes: [...prepared.notes, ...replayNotes(results, given)] };
   }
   if (format !== undefined || speed !== undefined)
     throw new ConfigurationError([
@@ -140,7 +141,7 @@ async function prepareReplay(results: Results, given: RunArguments): Promise<Pre
         : prepared.plan.operationsMax,
     workload: config.workload,
   };
-  const notes = [...prepared.notes, ...missingSecrets(results, given)];
+  const notes = [...prepared.notes, ...replayNotes(results, given)];
   if (plan.mode.kind === 'max') {
     notes.push(
       'The run was a closed loop: the operations of each worker and their order are the same, but their times depend on the store. A run with --record can be repeated with its times.',
@@ -184,6 +185,25 @@ function settingsOf({ config }: Results, { driver = config.driver }: BenchFlags)
     ...(config.timeoutMs === undefined ? {} : { timeout: `${config.timeoutMs}ms` }),
     ...(config.preload === undefined ? {} : { preload: config.preload }),
   };
+}
+
+/** What a replay does not take over from its run. */
+export function replayNotes(results: Results, flags: BenchFlags): string[] {
+  return [...otherStore(results, flags), ...missingSecrets(results, flags), ...changedCommands(results)];
+}
+
+function otherStore(results: Results, { driver = results.config.driver, endpoint }: BenchFlags): string[] {
+  const flags = endpointFlags(results);
+  if (flags === '' || endpoint !== undefined || driver !== results.config.driver) return [];
+  return [`This replay goes to the default store of its driver. For the store of the run, add ${flags}.`];
+}
+
+function changedCommands({ config }: Results): string[] {
+  const changed = config.operations.filter((one) => JSON.stringify(one).includes(notKept));
+  if (changed.length === 0) return [];
+  return [
+    `results.json has no secrets: ${changed.map(({ name }) => name).join(', ')} will send "${notKept}" in their place. To send them, use bench run with the same configuration.`,
+  ];
 }
 
 function missingSecrets({ config }: Results, { driver = config.driver }: BenchFlags): string[] {

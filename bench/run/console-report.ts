@@ -1,6 +1,6 @@
 // The report that a run prints at its end: the tutorial's two lines, a table, throughput and 99th percentile, the verdict,
 // what else was found, and the folder of the files.
-import { formatRate, isSupported, oneLine, type Percentile } from '../../results/figures.js';
+import { counted, formatRate, isSupported, oneLine, type Percentile } from '../../results/figures.js';
 import type {
   AgentReport,
   LatencyStatistics,
@@ -49,7 +49,7 @@ function latencyColumn(heading: string, field: Percentile | 'min' | 'mean' | 'ma
 function percentileText(latencies: LatencyStatistics | null, field: Percentile): string {
   if (latencies === null) return `${field} -`;
   const { count } = latencies;
-  const of = isSupported(field, count) ? '' : ` (of ${formatCount(count)} operations)`;
+  const of = isSupported(field, count) ? '' : ` (of ${counted(count, 'operation')})`;
   return `${field} ${formatPercentileMs(latencies[field])}${of}`;
 }
 
@@ -218,10 +218,17 @@ export function storeDataLines({
   return [...lines, pc.red(left)];
 }
 
-function recordedLines({ recorded }: Results, folder: string): string[] {
+function recordedLines(results: Results, folder: string): string[] {
+  const { recorded } = results;
   if (recorded === undefined) return [];
   const what = `${recorded.isWhole ? '' : 'the first '}${formatCount(recorded.operations)} operations`;
-  return [`Recorded ${what}. To run them again: rkv bench replay ${folder}`];
+  return [`Recorded ${what}. To run them again: rkv bench replay ${folder} ${endpointFlags(results)}`.trim()];
+}
+
+/** The flags that name the store of a run; empty where it had no address, or rkv started it. */
+export function endpointFlags({ config, target }: Results): string {
+  if (config.cluster !== undefined) return '';
+  return target.endpoints.map((endpoint) => `--endpoint ${endpoint}`).join(' ');
 }
 
 /** Files that are missing or incomplete, apart from those that were `reported` before. */
@@ -241,7 +248,7 @@ function agentLine(agent: AgentReport): string {
   const parts = [
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
     `load threads up to ${Math.round(loadThreadUtilization * 100)} % busy`,
-    ...(scheduleLagMs === null ? [] : [`started late by p99 ${formatPercentileMs(scheduleLagMs.p99)}`]),
+    ...(scheduleLagMs === null ? [] : [`started late by ${percentileText(scheduleLagMs, 'p99')}`]),
     `began ${startLateMs.toFixed(1)} ms late (clock ±${clockUncertaintyMs.toFixed(1)} ms)`,
     ...(lost === null ? [] : [`lost after ${(lost.afterMs / 1000).toFixed(1)} s`]),
   ];

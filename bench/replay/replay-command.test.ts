@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { sampleResults } from '../../charts/testing/samples.js';
+import type { Results } from '../../results/schema.js';
+import { renderReport } from '../run/console-report.js';
+import { prepareTrace } from './prepare-trace.js';
+import { replayNotes } from './replay-command.js';
+
+const sample = sampleResults();
+const { cluster: _, ...config } = sample.config;
+const run: Results = {
+  ...sample,
+  config: { ...config, driver: 'redis' },
+  target: { description: 'driver redis at db1:7000', endpoints: ['db1:7000'] },
+};
+
+test('a replay without an endpoint says that it does not go to the store of its run', () => {
+  expect(replayNotes(run, {})).toEqual([expect.stringContaining('add --endpoint db1:7000')]);
+  expect(replayNotes(run, { endpoint: ['db2:7000'] })).toEqual([]);
+  expect(replayNotes(run, { driver: 'null' })).toEqual([]);
+});
+
+test('the command that a recorded run prints names its store', () => {
+  const report = renderReport({ ...run, recorded: { operations: 5, isWhole: true } } as Results, 'out/a');
+  expect(report).toContain('rkv bench replay out/a --endpoint db1:7000\n');
+});
+
+test('a replay names the commands that lost a secret', () => {
+  const operations = [{ ...config.operations[0]!, name: 'read', command: 'GET /kv?token=(not kept)' }];
+  expect(replayNotes({ ...run, config: { ...config, operations } }, { driver: 'http' })).toEqual([
+    expect.stringContaining('read will send "(not kept)"'),
+  ]);
+});
+
+test('a limit of operations for a recorded run is told of --no-recorded', async () => {
+  const recorded = { settings: {}, durationMs: 1000, warmUpMs: 0, coolDownMs: 0 };
+  await expect(prepareTrace({ trace: 'a', maxOperations: '100' }, recorded)).rejects.toThrow('--no-recorded');
+});
