@@ -37,6 +37,11 @@ function options(yargs: Argv): Argv {
       type: 'string',
       array: true,
     })
+    .option('all', {
+      type: 'boolean',
+      default: false,
+      describe: 'Draw every operation, not only the busiest dozen',
+    })
     .option('indir', { alias: 'i', ...text, describe: 'summary, compare: the (first) run folder' })
     .option('tag1', { alias: 'j', ...text, describe: 'compare: label of the first run' })
     .option('dir2', { alias: 'k', ...text, describe: 'compare: the second run folder' })
@@ -69,9 +74,9 @@ async function draw(
     case 'throughput':
       return onWritten(await drawThroughput(request.csvPath, request.pngPath, request.operation));
     case 'compare':
-      return onWritten(await drawCompared(request.runs, request.pngPath));
+      return onWritten(await drawCompared(request.runs, request.pngPath, options));
     case 'summary':
-      return onWritten(await drawSummary(request.directory, request.pngPath));
+      return onWritten(await drawSummary(request.directory, request.pngPath, options));
     default:
       return unreachable(request);
   }

@@ -87,7 +87,7 @@ export async function drawFolder(directory: string, options: DrawRunOptions = {}
 /** Draws every chart of a run into its folder, and report.html, which holds them all. Gives their paths. */
 export async function drawRun(directory: string, options: DrawRunOptions = {}): Promise<string[]> {
   const whole = await readRun(directory);
-  const run = options.all === true ? whole : busiest(whole);
+  const run = withOperations(whole, drawnOperations([whole], options));
   const histogramLog = join(directory, 'histograms.hlog');
   const windows = existsSync(histogramLog) ? await readHistograms(histogramLog) : new Map();
   const paths: string[] = [];
@@ -122,14 +122,17 @@ export async function drawRun(directory: string, options: DrawRunOptions = {}): 
   return paths;
 }
 
-/** The operations with the most successes and errors, in their own order. */
-function busiest(run: RunTables): RunTables {
-  if (run.operations.length <= operationsMax) return run;
-  const countOf = ({ rows }: OperationTable): number =>
-    rows.reduce((sum, { n, errors }) => sum + n + errors, 0);
-  const counts = new Map(run.operations.map((one) => [one, countOf(one)]));
-  const drawn = [...run.operations].sort((a, b) => counts.get(b)! - counts.get(a)!).slice(0, operationsMax);
-  return { ...run, operations: run.operations.filter((one) => drawn.includes(one)) };
+/** The names of the operations with the most successes and errors in all runs together. */
+export function drawnOperations(runs: readonly RunTables[], { all }: Pick<DrawRunOptions, 'all'>): string[] {
+  const counts = new Map<string, number>();
+  for (const { name, rows } of runs.flatMap(({ operations }) => operations))
+    counts.set(name, (counts.get(name) ?? 0) + rows.reduce((sum, { n, errors }) => sum + n + errors, 0));
+  const names = [...counts.keys()].sort((a, b) => counts.get(b)! - counts.get(a)!);
+  return all === true ? names : names.slice(0, operationsMax);
+}
+
+function withOperations(run: RunTables, names: readonly string[]): RunTables {
+  return { ...run, operations: run.operations.filter(({ name }) => names.includes(name)) };
 }
 
 interface NamedChart {
@@ -183,8 +186,13 @@ function subjectOf(
 }
 
 /** Draws `summary.png` of the run folder at `pngPath`. */
-export async function drawSummary(directory: string, pngPath: string): Promise<string> {
-  return draw(summaryChart(await readRun(directory)), pngPath);
+export async function drawSummary(
+  directory: string,
+  pngPath: string,
+  options: Pick<DrawRunOptions, 'all'> = {},
+): Promise<string> {
+  const run = await readRun(directory);
+  return draw(summaryChart(withOperations(run, drawnOperations([run], options))), pngPath);
 }
 
 /** Draws the latency of one operation from its `_latencies.csv`, with results.json beside it where there is one. */
@@ -208,6 +216,7 @@ async function readSubject(csvPath: string, operation: string): Promise<Operatio
 export async function drawCompared(
   runs: readonly { directory: string; label: string }[],
   pngPath: string,
+  options: Pick<DrawRunOptions, 'all'> = {},
 ): Promise<string> {
   const read = await Promise.all(runs.map(async (one) => ({ ...one, run: await readRun(one.directory) })));
   const labels = read.map((one) => legendLabel(one, read));
@@ -216,7 +225,16 @@ export async function drawCompared(
     label: isDouble(label) ? `${i + 1}: ${label}` : label,
     run: read[i]!.run,
   }));
-  return draw(runsChart(named), pngPath);
+  return draw(
+    runsChart(
+      named,
+      drawnOperations(
+        read.map(({ run }) => run),
+        options,
+      ),
+    ),
+    pngPath,
+  );
 }
 
 interface ComparedRun {

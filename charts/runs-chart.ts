@@ -43,8 +43,8 @@ const plotWidthPx = size.timeWidthPx + size.gapPx + size.spectrumWidthPx;
 const widthPx = size.leftPx + plotWidthPx + size.rightPx;
 const labelWidthPx = 162;
 
-/** Throws ChartError for more runs than there are colours that can be told apart. */
-export function runsChart(runs: readonly LabelledRun[]): TopLevelSpec {
+/** `drawn`: the operations that get a panel, by default all. Throws ChartError for more runs than colours can tell apart. */
+export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[]): TopLevelSpec {
   if (runs.length > runColors.length)
     throw new ChartError(
       `${runs.length} runs cannot be told apart in one picture; name ${runColors.length} at most`,
@@ -55,7 +55,14 @@ export function runsChart(runs: readonly LabelledRun[]): TopLevelSpec {
     run,
   }));
   const endSeconds = timeEnd(elapsedOf(runs), []);
-  const head = header(`${runs.length} runs compared`, { line: describe(runs), warning: null }, widthPx);
+  const all = [...new Set(runs.flatMap(({ run }) => run.operations.map(({ name }) => name)))];
+  const names = all.filter((name) => drawn?.includes(name) ?? true);
+  const which = names.length < all.length ? `, the busiest ${names.length} of ${all.length} operations` : '';
+  const head = header(
+    `${runs.length} runs compared${which}`,
+    { line: describe(runs), warning: null },
+    widthPx,
+  );
   const topPx = head.heightPx + 40;
   const throughput = coloured.map(({ name, color, run }) => ({
     name,
@@ -64,7 +71,6 @@ export function runsChart(runs: readonly LabelledRun[]): TopLevelSpec {
       perSecond(successful, windowSeconds),
     ),
   }));
-  const names = [...new Set(runs.flatMap(({ run }) => run.operations.map(({ name }) => name)))];
   const paper = boxLayer({
     ...{ xPx: -size.leftPx, yPx: -topPx, widthPx, color: 'transparent' },
     heightPx: topPx + size.panelHeightPx,
