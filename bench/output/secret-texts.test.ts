@@ -37,6 +37,8 @@ const commands = [
   ['sh', '-c', 'TOKEN=S ./fail.sh'],
   ['sh', '-c', 'redis-cli -a S ping'],
   ['AUTH', 'bench', 'S'],
+  ['curl', '-H', "'Authorization:", 'Token', "S'"],
+  ['curl', '-H', "'X-Auth-Key:", "S'"],
   ['CONFIG', 'SET', 'requirepass', 'S'],
   ['ACL', 'SETUSER', 'bench', 'on', '>S'],
   ['CREATE', 'USER', 'bench', 'IDENTIFIED', 'BY', "'S'"],
@@ -86,6 +88,9 @@ test.each([
   'pass through the author key',
   'mysql -h 127.0.0.1 -P 3306 --port=3306',
   'GET token:{key}',
+  'GET auth:user:{key}',
+  'WRONGPASS invalid username-password pair',
+  'AUTH failed: no such user',
   'SELECT v FROM sessions WHERE token = {key}',
   'GET /kv?key={key}&auth={key}',
 ])('what is none stays: %s', (text) => {

@@ -5,17 +5,20 @@ export const notKept = '(not kept)';
 
 /** How the names of secrets end, in headers, flags, variables, options and queries. */
 const names =
-  'pass(?:word|wd|phrase|code)?|pwd|secret|token|jwt|credentials?|cookie|signature|sig|auth(?:orization)?|session[-_]?id|(?:api|app|application|auth|access|account|license|master|private|secret|subscription)[-_]?key|\\bx-[\\w-]*key';
+  'pass(?:word|wd|phrase|code)?|pwd|secret|token|jwt|credentials?|cookie|signature|sig|auth(?:orization)?|session[-_]?id|(?:api|app|application|auth|access|account|license|master|private|secret|subscription)[-_]?key|\\bx-[\\w-]{0,60}key';
 const secretName = new RegExp(`(?:${names})$`, 'i');
 
-/** `{key}` and `{value}`, with or without a generator. */
-const noPlaceholder = `(?!["']?\\{[a-z][^\\s"']*\\})`;
+/** A placeholder such as `{value}`, or the rest of a key: `auth:user:{key}`. */
+const noPlaceholder = `(?!["']?\\{[a-z][^\\s"']*\\}|[\\w:.-]*\\{key\\b)`;
 const word = `(?:"[^"]*"|'[^']*'|[^\\s"']+)`;
 
 /** What stands before a secret in a command. */
 const leads = [
   // --password value
-  `--?[\\w-]*(?:${names})\\s+(?!-)`,
+  `(?<![\\w-])--?[\\w-]*(?:${names})\\s+(?!-)`,
+  // A header whose words stand apart: X-Api-Key: value, Authorization: Bearer value
+  `(?:${names}):\\s+`,
+  '\\bauthorization:\\s+[\\w-]+\\s+',
   // curl -u user:password, etcdctl --user=user:password
   `(?:^|\\s)(?:-u\\s*|--(?:proxy-)?user[\\s=]+)["']?[^\\s:'"]+:`,
   '\\b(?:redis|valkey|keydb)-(?:cli|benchmark)\\b.*\\s-a\\s+',
@@ -23,13 +26,14 @@ const leads = [
   '\\b(?:mysql|mariadb)[\\w-]*\\s(?:.*\\s)?-p(?!\\d{1,5}(?!\\S))',
   '\\bsshpass\\s+-p\\s*',
   // Redis: AUTH user password, CONFIG SET requirepass password, ACL SETUSER user >password
-  `(?:^|(?:-cli|\\bhello|\\bmigrate)\\s(?:.*\\s)?)auth2?\\s+(?:${word}\\s+)?`,
+  `(?:^|(?:-cli|\\bhello|\\bmigrate)\\s(?:.*\\s)?)auth2?\\s+(?!fail|error|required)(?:${word}\\s+)?`,
   '\\b(?:requirepass|masterauth)\\s+',
   '\\bsetuser\\s.*\\s["\']?>',
   // SQL: PASSWORD 'password', IDENTIFIED BY 'password'
   `\\b(?:password|identified\\s+(?:with\\s+\\S+\\s+)?by)\\s+(?=')`,
 ].join('|');
-const behindLead = `(?<=${leads})(?=\\S)${noPlaceholder}`;
+// The cheap test comes first: looking back from each blank of a long row of them would take seconds.
+const behindLead = `(?=\\S)(?<=${leads})${noPlaceholder}`;
 
 const patterns: readonly (readonly [RegExp, string])[] = [
   // https://user:password@host, and https://token@host
