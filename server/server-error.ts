@@ -42,3 +42,12 @@ export class ServerError extends Error {
 export function definiteError(code: ServerErrorCode, message: string, cause?: unknown): ServerError {
   return new ServerError(code, message, { definite: true, cause });
 }
+
+/** The message of whatever a user's code has thrown. It never throws itself. */
+export function reasonOf(thrown: unknown): string {
+  try {
+    return String(thrown instanceof Error ? thrown.message : thrown);
+  } catch {
+    return 'an object without a message was thrown';
+  }
+}

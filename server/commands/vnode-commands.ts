@@ -3,11 +3,18 @@
  * command-specs.ts, so `CommandRunner` asks here for a name that it does not know. Their numbers follow those of
  * `commandSpecs`, in the order of the definition.
  */
+import { emptyRange } from '../byte-range.js';
 import { changeKind } from '../coordinator/index.js';
 import type { NodeLimits } from '../node-options.js';
 import type { ServedRing } from '../peers/served-ring.js';
 import type { CommandReader } from '../protocol/index.js';
-import { encodeCall, type VnodeCommand, type VnodeCommands, writeCallReply } from '../vnode/index.js';
+import {
+  callBytesMax,
+  encodeCall,
+  type VnodeCommand,
+  type VnodeCommands,
+  writeCallReply,
+} from '../vnode/index.js';
 import { notLoggedInText, notPermittedText, right } from './access.js';
 import { type ClientSession, refuse } from './client-session.js';
 import { argument, argumentBytes, wrongArityText } from './command-arguments.js';
@@ -88,9 +95,23 @@ export class VnodeCommandRunner {
     // The reply of a writing command may tell the value, too.
     const needed = isReadOnly ? right.read : right.read | right.write;
     if ((rights & needed) !== needed) return notPermittedText(nameIn(reader));
+    const sizeBytes = argumentsBytes(reader);
+    if (sizeBytes > callBytesMax)
+      return `ERR arguments of ${sizeBytes} bytes are too large: at most ${callBytesMax} together`;
     const { closedBecause } = this.#options.served;
     return closedBecause && `UNAVAILABLE ${closedBecause}; nothing was done.`;
   }
+}
+
+/** Of the arguments behind the key, as they travel: each with four bytes for its length. */
+function argumentsBytes(reader: CommandReader): number {
+  const range = emptyRange();
+  let sizeBytes = 0;
+  for (let i = 2; i < reader.count; i++) {
+    reader.argument(i, range);
+    sizeBytes += 4 + range.end - range.start;
+  }
+  return sizeBytes;
 }
 
 function nameIn(reader: CommandReader): string {

@@ -57,6 +57,18 @@ describe('a counter of a user', () => {
   });
 });
 
+test('arguments that no message between nodes could hold are refused', () => {
+  const many = checkedVnode({ 'A.B': { arguments: 2, run: () => ({ reply: 1 }) } }, 'my.ts');
+  const cluster = new SimulatedCluster({ nodes: 1, seed: 5, vnodeCommands: many });
+  const client = cluster.client(0);
+  const half = 'x'.repeat(8 * 1024 * 1024);
+  client.send('A.B', 'k', half, half);
+  cluster.runUntil('the reply', () => client.replies.length === 1);
+  expect(client.replies).toEqual([
+    'ERR arguments of 16777224 bytes are too large: at most 16777216 together',
+  ]);
+});
+
 test('commands of a user are described and counted as those of a module of Redis', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 4, vnodeCommands });
   ask(cluster, 0, 'COUNTER.ADD c 5');
@@ -85,6 +97,9 @@ test('all mistakes of a module are named at once', () => {
     'A.B': {},
     'A.C': { run, arguments: -1 },
     'A.D': { run, arguments: [2, 1] },
+    'A.E': { run, arguments: null },
+    'A.F': { run: async () => run() },
+    'a.b': { run },
   };
   expect(() => checkedVnode(wrong, 'my.ts')).toThrow(
     [
@@ -93,6 +108,9 @@ test('all mistakes of a module are named at once', () => {
       'my.ts: A.B has no function run(value, arguments).',
       'my.ts: "arguments" of A.C is -1; write a number, or the fewest and the most.',
       'my.ts: "arguments" of A.D is [2,1]; write a number, or the fewest and the most.',
+      'my.ts: "arguments" of A.E is null; write a number, or the fewest and the most.',
+      'my.ts: run of A.F is async, and must be synchronous; remove "async".',
+      'my.ts: A.B and a.b are the same command to clients; rename one of them.',
     ].join('\n'),
   );
   for (const nothing of [undefined, {}, 5])

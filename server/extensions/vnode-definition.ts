@@ -1,4 +1,5 @@
 /** Commands for the vnodes, as a user's module exports them. What a command may do is said in ../vnode/vnode-commands.ts. */
+import { types } from 'node:util';
 import { definiteError } from '../server-error.js';
 import type { VnodeCommand, VnodeCommands } from '../vnode/index.js';
 
@@ -21,13 +22,18 @@ export function checkedVnode(exported: unknown, source: string): VnodeCommands {
       'bad-config',
       `${source} has no commands: export default defineVnode({ 'COUNTER.ADD': { arguments: 1, run(value, [amount]) { ... } } }).`,
     );
-  const mistakes = commands.flatMap(([name, command]) => {
+  const mistakes = commands.flatMap(([name, command], place) => {
     if (!commandName.test(name))
       return [
         `${source}: a command cannot be named "${name}"; write two words with a dot, as in COUNTER.ADD.`,
       ];
+    const twin = commands.slice(0, place).find(([other]) => other.toLowerCase() === name.toLowerCase());
+    if (twin !== undefined)
+      return [`${source}: ${twin[0]} and ${name} are the same command to clients; rename one of them.`];
     const { run, arguments: counts = 0 } = Object(command) as Partial<VnodeCommand>;
     if (typeof run !== 'function') return [`${source}: ${name} has no function run(value, arguments).`];
+    if (types.isAsyncFunction(run))
+      return [`${source}: run of ${name} is async, and must be synchronous; remove "async".`];
     const [fewest, most] = countsOf(counts);
     return Number.isInteger(fewest) && fewest >= 0 && most >= fewest
       ? []
@@ -40,5 +46,5 @@ export function checkedVnode(exported: unknown, source: string): VnodeCommands {
 }
 
 function countsOf(counts: NonNullable<VnodeCommand['arguments']>): readonly [fewest: number, most: number] {
-  return typeof counts === 'number' ? [counts, counts] : counts;
+  return Array.isArray(counts) ? [counts[0], counts[1]] : [counts as number, counts as number];
 }

@@ -15,6 +15,7 @@ export {
   Vnode,
 } from './vnode.js';
 export {
+  callBytesMax,
   encodeCall,
   runCall,
   type VnodeCommand,

@@ -1,7 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReplyWriter } from '../protocol/index.js';
-import { encodeCall, runCall, type VnodeCommand, type VnodeReply, writeCallReply } from './vnode-commands.js';
+import {
+  callBytesMax,
+  encodeCall,
+  runCall,
+  type VnodeCommand,
+  type VnodeReply,
+  writeCallReply,
+} from './vnode-commands.js';
 
 const bytesMax = 100;
 
@@ -25,6 +32,12 @@ function replyText(reply: Buffer, protocol = 2): string {
   writer.protocol = protocol;
   writeCallReply(writer, reply);
   return String(writer.take() ?? '');
+}
+
+function throwing(thrown: unknown): () => never {
+  return () => {
+    throw thrown;
+  };
 }
 
 describe('a command of a user', () => {
@@ -66,6 +79,11 @@ describe('a command of a user', () => {
         { run: (async () => ({ reply: 1 })) as never },
         /^ERR the command must return \{ reply \}.*not a promise/,
       ],
+      [{ run: (() => Promise.reject(new Error('late'))) as never }, /not a promise/],
+      [{ run: throwing(Object.create(null)) }, /^ERR an object without a message was thrown$/],
+      [{ run: throwing('x'.repeat(5000)) }, /^ERR x{1000}$/],
+      [{ run: () => ({ reply: [{ a: 1 }] as never }) }, /^ERR .* reply of type object/],
+      [{ run: () => ({ reply: Buffer.alloc(callBytesMax + 1) }) }, /^ERR the reply has more than 16777216/],
       [{ run: () => 5 as never }, /^ERR the command must return/],
       [{ run: () => ({ value: { a: 1 } as never, reply: 1 }) }, /^ERR .* value of type object/],
       [
@@ -89,6 +107,7 @@ describe('a command of a user', () => {
       [5, ':5\r\n'],
       [-1, ':-1\r\n'],
       [2n ** 63n - 1n, ':9223372036854775807\r\n'],
+      [2n ** 63n, '$19\r\n9223372036854775808\r\n'],
       [1.5, '$3\r\n1.5\r\n'],
       [true, ':1\r\n'],
       ['é', '$2\r\né\r\n'],

@@ -9,6 +9,7 @@
  */
 import { type ByteRange, rangeOf } from '../byte-range.js';
 import type { ReplyWriter } from '../protocol/index.js';
+import { reasonOf } from '../server-error.js';
 
 export interface VnodeCommand {
   /** How many arguments follow the key; default: none. Two numbers are the fewest and the most. */
@@ -23,7 +24,7 @@ export interface VnodeCommand {
 }
 
 export interface VnodeResult {
-  /** What the client gets; an integer as such, other numbers as text. */
+  /** What the client gets; an integer of 64 bits as such, other numbers as text. */
   readonly reply: VnodeReply;
   /** The new value of the key; null deletes the key, undefined leaves it as it is. */
   readonly value?: string | number | Uint8Array | null | undefined;
@@ -43,6 +44,11 @@ export type CallResult =
     }
   /** Nothing is written: an error line. */
   | { readonly refusal: string };
+
+/** The most bytes of an encoded call, and of its reply. Each must fit into one message between nodes. */
+export const callBytesMax = 16 * 1024 * 1024;
+/** The message of an error is cut behind so many characters. */
+const errorLengthMax = 1000;
 
 /** The name and the arguments of a call, behind the most bytes that the new value may have. */
 export function encodeCall(name: string, args: readonly Buffer[], valueBytesMax: number): ByteRange {
@@ -68,7 +74,7 @@ export function runCall(
   try {
     return resultOf(command, command.run(value, args), bytes.readUInt32BE(start));
   } catch (error) {
-    return { refusal: `ERR ${error instanceof Error ? error.message : String(error)}` };
+    return { refusal: `ERR ${reasonOf(error).slice(0, errorLengthMax)}` };
   }
 }
 
@@ -77,6 +83,8 @@ function missingText(name: string): string {
 }
 
 function resultOf(command: VnodeCommand, result: VnodeResult, valueBytesMax: number): CallResult {
+  // Nobody waits for it, and its error would end the process.
+  if (result instanceof Promise) result.catch(() => {});
   if (typeof result !== 'object' || result === null || !('reply' in result))
     throw new Error('the command must return { reply }, or { value, reply }, and not a promise');
   const { value, reply } = result;
@@ -93,23 +101,36 @@ function resultOf(command: VnodeCommand, result: VnodeResult, valueBytesMax: num
 const tags = { null: 0, integer: 1, bytes: 2, array: 3 } as const;
 
 function encodeReply(reply: VnodeReply): Buffer {
-  const parts: Buffer[] = [];
-  const add = (tag: number, length: number, content = nothing) =>
+  const parts: Uint8Array[] = [];
+  let sizeBytes = 0;
+  const add = (tag: number, length: number, content: Uint8Array = nothing) => {
+    sizeBytes += 5 + content.length;
+    if (sizeBytes > callBytesMax) throw new Error(`the reply has more than ${callBytesMax} bytes`);
     parts.push(Buffer.from([tag]), lengthOf(length), content);
+  };
   const encode = (one: VnodeReply): void => {
     if (one === null || one === undefined) add(tags.null, 0);
     else if (Array.isArray(one)) {
       add(tags.array, one.length);
       for (const inner of one) encode(inner);
-    } else {
-      const isInteger = typeof one === 'bigint' || typeof one === 'boolean' || Number.isSafeInteger(one);
-      const text = typeof one === 'boolean' ? Number(one) : one;
-      const content = one instanceof Uint8Array ? Buffer.from(one) : Buffer.from(String(text));
-      add(isInteger ? tags.integer : tags.bytes, content.length, content);
+    } else if (one instanceof Uint8Array) add(tags.bytes, one.length, one);
+    else if (typeof one === 'object' || typeof one === 'function')
+      throw new Error(
+        `the command returned a reply of type ${typeof one}, and must return text, bytes, a number, null or an array of these`,
+      );
+    else {
+      const content = Buffer.from(String(typeof one === 'boolean' ? Number(one) : one));
+      add(isRedisInteger(one) ? tags.integer : tags.bytes, content.length, content);
     }
   };
   encode(reply);
   return Buffer.concat(parts);
+}
+
+/** Clients cannot read an integer of more than 64 bits. */
+function isRedisInteger(one: string | number | bigint | boolean): boolean {
+  if (typeof one === 'bigint') return BigInt.asIntN(64, one) === one;
+  return typeof one === 'boolean' || Number.isSafeInteger(one);
 }
 
 /** Writes the reply of a call for a client. */
