@@ -78,6 +78,8 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     await expect(connected(server, { ca: ca(), serverName: 'elsewhere.example' })).rejects.toThrow(
       'is not trusted',
     );
+    await until('the log tells', () => server.log.some(({ event }) => event === 'client-refused'));
+    expect(server.log.find(({ event }) => event === 'client-refused')).toMatchObject({ from: '127.0.0.1' });
   });
 
   it('says nothing to those who do not speak TLS, and goes on serving others', async () => {
@@ -99,7 +101,18 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
       expect(heard.length).toBeLessThan(16);
     }
     await until('the log tells', () => server.log.some(({ event }) => event === 'client-refused'));
+    expect(server.log.find(({ event }) => event === 'client-refused')).toMatchObject({
+      reason: 'the other side does not use TLS',
+    });
     expect((await (await connected(server, { ca: ca() })).get('k')).value).toBeNull();
+  });
+
+  it('is missed in a sentence by a client that wants one', async () => {
+    const server = await startTestServer({});
+    endings.push(() => server.stop());
+    await expect(connected(server, { ca: ca() })).rejects.toThrow(
+      /^The server on \S+ does not use TLS: leave out --tls/,
+    );
   });
 
   it('with --tls-client-auth serves those alone who have a certificate of the authority', async () => {

@@ -6,6 +6,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Consistency } from '../coordinator/index.js';
 import { ServerError } from '../server-error.js';
+import { tlsFailureText, withoutTlsText } from '../tls-failure.js';
 import { ErrorReply, type Reply, ReplyParser } from './reply-parser.js';
 
 export interface ClientOptions {
@@ -339,13 +340,19 @@ function isNetworkError({ code = '' }: NodeJS.ErrnoException): boolean {
 }
 
 function untrusted(place: string, error: NodeJS.ErrnoException): ServerError {
-  const { code = '', message } = error;
+  const { code = '' } = error;
+  const why = tlsFailureText(error).replace(/\.$/, '').trim();
+  if (why === withoutTlsText)
+    return new ServerError(
+      'untrusted',
+      `The server on ${place} does not use TLS: leave out --tls and its flags, or start the server with --tls-cert and --tls-key.`,
+      { definite: true, cause: error },
+    );
   const hint = /SELF_SIGNED|UNABLE_TO|ISSUER/.test(code)
     ? ': give the authority of its certificate with --tls-ca FILE'
     : code.startsWith('ERR_SSL') || code === 'EPROTO'
       ? ': it may not use TLS, or require a certificate (--tls-cert and --tls-key)'
       : '';
-  const why = message.replace(/\.$/, '').trim();
   return new ServerError('untrusted', `The server on ${place} is not trusted (${why})${hint}.`, {
     definite: true,
     cause: error,

@@ -4,6 +4,7 @@ import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import type { LogEvent } from '../environment.js';
 import type { RkvNode } from '../node/index.js';
 import { type ServerTls, tlsVersionMin } from '../security/server-tls.js';
+import { addressOf, rememberAddress, tlsFailureText } from '../tls-failure.js';
 import { RateLimitedLog } from './log.js';
 import { readBytes, SocketPort } from './sockets.js';
 
@@ -74,12 +75,13 @@ export class ClientListener {
         else this.#accept(socket);
       },
     );
-    server.on('tlsClientError', (error, socket) => this.#refuseHandshake(socket, error.message));
+    server.on('tlsClientError', (error, socket) => this.#refuseHandshake(socket, tlsFailureText(error)));
     server.on('connection', (socket: Socket) => {
       if (this.#inHandshake.size >= tlsHandshakesMax) {
         socket.destroy();
         return;
       }
+      rememberAddress(socket);
       this.#inHandshake.add(socket);
       socket.once('close', () => this.#inHandshake.delete(socket));
     });
@@ -89,7 +91,7 @@ export class ClientListener {
 
   #refuseHandshake(socket: TLSSocket, reason: string): void {
     this.handshakesRefused++;
-    this.#log.log({ level: 'warn', event: 'client-refused', from: socket.remoteAddress ?? '', reason });
+    this.#log.log({ level: 'warn', event: 'client-refused', from: addressOf(socket), reason });
     socket.on('error', () => {});
     socket.destroy();
   }

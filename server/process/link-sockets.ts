@@ -27,6 +27,7 @@ import {
   secretRefusedText,
 } from '../security/cluster-secret.js';
 import { type ServerTls, serverNameOf, tlsVersionMin } from '../security/server-tls.js';
+import { addressOf, rememberAddress, tlsFailureText } from '../tls-failure.js';
 import { RateLimitedLog } from './log.js';
 import { type OnBytes, readBytes, SocketPort } from './sockets.js';
 
@@ -91,10 +92,11 @@ export class LinkSockets {
       },
     );
     server.on('tlsClientError', (error, socket) => {
-      this.#logRefusal(`no trusted certificate: ${error.message}`, socket);
+      this.#logRefusal(`no trusted certificate: ${tlsFailureText(error)}`, socket);
       socket.destroy();
     });
     this.server = server;
+    server.on('connection', rememberAddress);
     server.on('connection', (socket: Socket) => this.#track(socket));
   }
 
@@ -112,9 +114,9 @@ export class LinkSockets {
       connectTimeoutMs,
     );
     socket.on('error', (error) => {
-      reason = error.message;
+      reason = tlsFailureText(error);
       if (tls !== undefined && 'code' in error && !isOfNetwork(error.code))
-        this.#logRefusal(`its certificate is not trusted: ${error.message}`, socket, address);
+        this.#logRefusal(`its certificate is not trusted: ${tlsFailureText(error)}`, socket, address);
     });
     const opened = () => {
       port = new SocketPort(socket, () => {});
@@ -247,7 +249,7 @@ export class LinkSockets {
   }
 
   #logRefusal(reason: string, socket: Socket, to?: MemberAddress): void {
-    const place = to === undefined ? `${socket.remoteAddress ?? ''}` : `${to.host}:${to.linkPort}`;
+    const place = to === undefined ? addressOf(socket) : `${to.host}:${to.linkPort}`;
     const side = to === undefined ? 'from' : 'to';
     this.refused++;
     this.#log.log({ level: 'warn', event: 'link-refused', [side]: place, reason });
