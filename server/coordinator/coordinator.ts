@@ -33,7 +33,7 @@ import type { FallbackRetries } from './fallback-retries.js';
 import type { PendingRequests } from './pending-requests.js';
 import { replicasMax } from './quorum.js';
 import type { ReplicaMessages } from './replica-round.js';
-import { storageFull, tooFewReachable, tooManyRequests } from './request-failure.js';
+import { storageFull, storageRefused, tooFewReachable, tooManyRequests } from './request-failure.js';
 import type { RequestOrigin, RequestReplies } from './request-outcome.js';
 import type { RingHolder } from './request-ring.js';
 
@@ -185,8 +185,9 @@ export class Coordinator<Client> {
 
   #writeLocal(origin: RequestOrigin<Client>, key: ByteRange, partition: number): void {
     const { self, vnodes, replies } = this.#options;
-    const result = vnodes.at(partition).apply(key.bytes, key.start, key.end, this.#written);
-    if (result === refused) replies.failed(origin, storageFull);
+    const vnode = vnodes.at(partition);
+    const result = vnode.apply(key.bytes, key.start, key.end, this.#written);
+    if (result === refused) replies.failed(origin, vnode.wasFull ? storageFull : storageRefused);
     else replies.stored(origin, this.#written, result === appliedExisted, self, partition);
   }
 

@@ -47,6 +47,13 @@ export const storageFull = notDone(
   'Free space, or add a node to the cluster.',
 );
 
+/** For any other cause than a lack of room. */
+export const storageRefused = notDone(
+  'unavailable',
+  "this node's storage refused the write",
+  'Check the log of the node.',
+);
+
 /** `voters` names what is counted: members, primaries, vnodes. */
 export function tooFewReachable(reachable: number, needed: number, voters: string): RequestFailure {
   const cause = `only ${reachable} of the ${needed} ${voters} needed can be reached`;
@@ -57,7 +64,7 @@ export function tooFewReachable(reachable: number, needed: number, voters: strin
 export const allRefused = notDone(
   'unavailable',
   'every replica refused the write',
-  'Check the disks of the members.',
+  'Check the disks and the logs of the members.',
 );
 
 /** A write whose version would have to be above one that this node's clock must not follow. */

@@ -3,6 +3,7 @@ import template from '../../bin/templates/storage.js';
 import { storageConformance } from '../storage/conformance.js';
 import { emptyRecordView, StorageError } from '../storage/index.js';
 import { recordOf } from '../storage/record.js';
+import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 import { DefinedStorage } from './defined-storage.js';
 import type { StorageDefinition } from './storage-definition.js';
 
@@ -33,6 +34,18 @@ test('a put that throws fails its request alone, and is reported by name', () =>
   isBroken = false;
   write(storage, 'k', 'again');
   expect(read(storage, 'k')).toBe('again');
+});
+
+test('a client is sent to the log when a put throws, and is not told that the storage is full', () => {
+  const put = () => {
+    throw new Error('oh');
+  };
+  const createMemory = () => new DefinedStorage({ ...mapStorage, put }, { ...options, onMistake: () => {} });
+  const cluster = new SimulatedCluster({ nodes: 1, seed: 1, createMemory });
+  const client = cluster.client(0);
+  client.send('SET', 'k', 'v');
+  cluster.runUntil('the reply', () => client.replies.length === 1);
+  expect(client.replies[0]).toMatch(/^UNAVAILABLE this node's storage refused the write; .* Check the log/);
 });
 
 test('a promise and a wrong value are named as what they are', () => {

@@ -6,6 +6,7 @@
  * storage still holds: it refuses everything from then on, and the node must end.
  */
 import { positionOf, ringSizeOf } from '../ring/index.js';
+import { reasonOf } from '../server-error.js';
 import {
   emptyRecordView,
   expiryBytes,
@@ -89,7 +90,7 @@ export class DefinedStorage implements Storage {
     const name = key.toString('latin1', keyStart, keyEnd);
     const bytes = bytesOf(record);
     const old = this.#get(name);
-    this.#orRefuse('put', 'storage-full', () => this.#definition.put(this.#state, name, bytes));
+    this.#orRefuse('put', 'engine-threw', () => this.#definition.put(this.#state, name, bytes));
     if (old === undefined) this.#keys?.add(name);
     else this.#tally(name, old, -1);
     this.#tally(name, bytes, 1);
@@ -231,7 +232,7 @@ function checkedBytes(bytes: Uint8Array): Buffer {
 }
 
 function storageError(name: FunctionName, code: StorageErrorCode, cause: unknown): StorageError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = reasonOf(cause).replace(/\.$/, '');
   return new StorageError(code, `The storage's function ${name} failed: ${reason}.`, {
     definite: true,
     cause,

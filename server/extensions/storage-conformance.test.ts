@@ -28,7 +28,9 @@ const mistakes: [string, Partial<MapStorage>, RegExp][] = [
   ],
   ['a storage that never looks empty', { isEmpty: () => false }, /empty at first/],
   ['a text in place of bytes', { get: (map, key) => map.get(key)?.toString() as never }, /put last/],
-  ['an asynchronous put', { put: (async () => {}) as never }, /put last/],
+  ['an asynchronous put', { put: () => Promise.resolve() }, /put last/],
+  ['an asynchronous delete', { delete: (map, key) => Promise.resolve(map.delete(key)) }, /delete removes/],
+  ['an asynchronous dispose', { dispose: () => Promise.resolve() }, /at first/],
 ];
 
 test.each(mistakes)('%s is found', (_, wrong, title) => {

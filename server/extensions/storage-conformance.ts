@@ -13,7 +13,7 @@ export type DefineTest = (title: string, check: () => void) => unknown;
 
 /** Defines the tests of an engine. They use partitions whose `uid` begins with `test-`. */
 export function storageConformance<State>(storage: StorageDefinition<State>, test: DefineTest): void {
-  const definition = checkedStorage(storage, 'The tested object');
+  const definition = withoutPromises(checkedStorage(storage, 'The tested object'));
   for (const [title, check] of Object.entries(checks))
     test(title, () => {
       const opened: Opened[] = [];
@@ -27,6 +27,20 @@ export function storageConformance<State>(storage: StorageDefinition<State>, tes
         for (const one of opened) one.dispose();
       }
     });
+}
+
+/** The same functions, each of which fails the test if it returns a promise, as it would fail a server. */
+function withoutPromises(definition: StorageDefinition): StorageDefinition {
+  const checked = Object.entries(definition).map(([name, run]) => [
+    name,
+    (...values: unknown[]) => {
+      const result: unknown = run(...values);
+      if (!(result instanceof Promise)) return result;
+      result.catch(() => {});
+      assert.fail(`${name} returned a promise, and must be synchronous`);
+    },
+  ]);
+  return Object.fromEntries(checked);
 }
 
 /** One storage, with its functions as a caller uses them. */
@@ -51,8 +65,7 @@ class Opened {
   }
 
   put(key: string, text: string): void {
-    const result: unknown = this.#definition.put(this.#state, key, Buffer.from(text, 'latin1'));
-    assert(!(result instanceof Promise), 'put returned a promise, and must be synchronous');
+    this.#definition.put(this.#state, key, Buffer.from(text, 'latin1'));
   }
 
   delete(key: string): void {

@@ -11,6 +11,9 @@ test('all missing functions are named at once', () => {
   expect(() => checkedStorage(undefined, 'kv.ts')).toThrow(
     /^kv\.ts has no storage: export default defineStorage/,
   );
+  expect(() => checkedStorage({ ...template, dispose: async () => {} }, 'kv.ts')).toThrow(
+    /^kv\.ts is a storage with async dispose: /,
+  );
   const asInTheTutorial = { ...rest, dispose, is_empty: () => true };
   expect(checkedStorage(asInTheTutorial, 'kv.ts').isEmpty(new Map())).toBe(true);
 });

@@ -6,6 +6,7 @@
  * them. Keys are strings with one character for each byte, so that a Map can hold them; `Buffer.from(key, 'latin1')` has
  * the bytes. A storage starts empty: after a restart of the node, the other members send what belongs there.
  */
+import { types } from 'node:util';
 import { definiteError } from '../server-error.js';
 
 export interface StorageDefinition<State = unknown> {
@@ -51,7 +52,7 @@ const functionNames = ['init', 'get', 'put', 'delete', 'isEmpty', 'reduce', 'dis
 
 /**
  * What a module exports as an engine; the tutorial's `is_empty` counts as `isEmpty`. Throws a ServerError that names all
- * missing functions.
+ * missing functions, or all asynchronous ones.
  */
 export function checkedStorage(exported: unknown, source: string): StorageDefinition {
   if (typeof exported !== 'object' || exported === null)
@@ -69,6 +70,12 @@ export function checkedStorage(exported: unknown, source: string): StorageDefini
     throw definiteError(
       'bad-data',
       `${source} is a storage without ${missing.join(', ')}: each of ${functionNames.join(', ')} must be a function.`,
+    );
+  const asynchronous = found.filter(([, one]) => types.isAsyncFunction(one)).map(([name]) => name);
+  if (asynchronous.length > 0)
+    throw definiteError(
+      'bad-data',
+      `${source} is a storage with async ${asynchronous.join(', ')}: all its functions must be synchronous; remove "async".`,
     );
   return Object.fromEntries(
     found.map(([name, one]) => [name, (one as (...values: unknown[]) => unknown).bind(exported)]),

@@ -129,6 +129,7 @@ export interface NodeStore {
  * - `too-large`: the record is larger than the engine can ever store.
  * - `overloaded`: too many writes are waiting for the disk; try again later.
  * - `corrupt`: the record was damaged on the disk. It is not served; a put replaces it.
+ * - `engine-threw`: the put of a user's engine has thrown, for a reason that only its message tells.
  * - `storage-failed`: the disk failed to make something durable. The store accepts no writes until it is opened
  *   again, since a second try could report a success that is none.
  * - `foreign-store`: the directory belongs to another node or cluster, or to another version of the format.
@@ -140,6 +141,7 @@ export type StorageErrorCode =
   | 'too-large'
   | 'overloaded'
   | 'corrupt'
+  | 'engine-threw'
   | 'storage-failed'
   | 'foreign-store'
   | 'unusable'

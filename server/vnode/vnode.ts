@@ -78,6 +78,8 @@ export class Vnode {
   tree: VnodeTree | undefined;
   /** Counts keys that appear, disappear, or gain or lose their value. Overwriting a value does not count. */
   keyChanges = 0;
+  /** Whether the last write that was refused found the storage full. */
+  wasFull = false;
   #watchers: Set<(key: Buffer) => void> | undefined;
 
   /** Records expire by the wall clock. Without options everything in the storage counts as durable at once. */
@@ -118,7 +120,10 @@ export class Vnode {
 
   /** Applies the write of a request unless a newer record is there. Deleting a missing key leaves a tombstone, too. */
   apply(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): number {
-    if (this.#options?.isGateFull() === true) return refused;
+    if (this.#options?.isGateFull() === true) {
+      this.wasFull = false;
+      return refused;
+    }
     this.hasHints = true;
     return this.merge(key, keyStart, keyEnd, record, true);
   }
@@ -143,8 +148,9 @@ export class Vnode {
       }
       return existed ? appliedExisted : applied;
     } catch (error) {
-      if (error instanceof StorageError && error.definite) return refused;
-      throw error;
+      if (!(error instanceof StorageError && error.definite)) throw error;
+      this.wasFull = error.code === 'storage-full';
+      return refused;
     }
   }
 
