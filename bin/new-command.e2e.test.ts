@@ -1,4 +1,5 @@
-import { readdir } from 'node:fs/promises';
+import { appendFile, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
 
@@ -21,8 +22,9 @@ test('a new driver and a new configuration run as they are', async () => {
 
 test('a new storage, new commands and a new app pass their tests, and a server runs them', async () => {
   await withFolder(async (folder) => {
+    const absolute = join(folder, 'kv');
+    expect((await runRkv(['new', 'storage', absolute], folder)).stdout).toContain(`--storage ${absolute}.ts`);
     for (const [kind, name] of [
-      ['storage', 'kv'],
       ['vnode', 'counter'],
       ['app', 'shop'],
     ] as const)
@@ -30,6 +32,9 @@ test('a new storage, new commands and a new app pass their tests, and a server r
     const { code, stdout } = await runRkv(['test', '.'], folder);
     expect(stdout).toMatch(/what one node has taken, every node has/);
     expect({ code, failed: /fail (\d+)/.exec(stdout)?.[1] }).toEqual({ code: 0, failed: '0' });
+    // Timers of a module keep neither a check nor a start that fails from ending.
+    for (const file of ['kv.ts', 'counter.ts'])
+      await appendFile(join(folder, file), 'setInterval(() => {}, 1000);\n');
     const flags = ['--storage', 'kv.ts', '--vnode', 'counter.ts', '--check-config'];
     expect(await runRkv(['server', ...flags], folder)).toMatchObject({ code: 0, stderr: '' });
     const swapped = await runRkv(
@@ -39,6 +44,13 @@ test('a new storage, new commands and a new app pass their tests, and a server r
     expect(swapped.code).toBe(3);
     expect(swapped.stderr).toMatch(/^rkv: counter\.ts is a storage without init, get/);
     expect(swapped.stderr).toMatch(/\nrkv: --vnode none\.ts: there is no such file/);
+    await appendFile(join(folder, 'kv.ts'), "setTimeout(() => { throw new Error('late'); });\n");
+    expect(await runRkv(['server', '--port', '0', '--storage', 'kv.ts'], folder)).toMatchObject({
+      code: 3,
+      stderr: expect.stringMatching(
+        /^rkv: \S+kv\.ts:\d+ threw in a timer, .*: late\. Catch the error there\.\n$/,
+      ),
+    });
     expect((await runRkv(['new', 'app', 'shop'], folder)).stderr).toContain('"shop" exists already');
   });
 });

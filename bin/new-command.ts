@@ -1,7 +1,7 @@
 // `rkv new KIND NAME`: files to start from, which run as they are. Each is a template that the project itself tests; its
 // imports become those of a user's project.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../bench/configuration-error.js';
@@ -47,6 +47,7 @@ export const newCommand: CommandModule<object, NewArguments> = {
   handler: ({ kind, name }) => {
     if (!/^[A-Za-z0-9][A-Za-z0-9_-]*$/.test(basename(name)))
       refuse(`"${name}" is not a valid file name; use letters, digits, - and _`);
+    if (!existsSync(dirname(name))) refuse(`there is no folder "${dirname(name)}"; create it first`);
     const { files, next } = creations[kind](name);
     const present = [...(kind === 'app' ? [name] : []), ...Object.keys(files)].find((file) =>
       existsSync(file),
@@ -69,7 +70,7 @@ interface Creation {
 const creations: Readonly<Record<Kind, (name: string) => Creation>> = {
   driver: (name) => ({
     files: { [`${name}.ts`]: driverText(basename(name)) },
-    next: `Run it with: npx rkv bench run --driver ./${name}.ts`,
+    next: `Run it with: npx rkv bench run --driver ${pathOf(name)}.ts`,
   }),
   bench: (name) => ({
     files: { [`${name}.bench.ts`]: templateBench.replaceAll('NAME', name) },
@@ -96,8 +97,12 @@ function extension(kind: 'storage' | 'vnode', name: string): Creation {
     .replaceAll(`${kind}.test.ts`, `${name}.test.ts`);
   return {
     files: { [`${name}.ts`]: extensionText(kind), [`${name}.test.ts`]: test },
-    next: `Test it with: npx rkv test ${name}.test.ts\nRun it with: npx rkv server --${kind} ./${name}.ts`,
+    next: `Test it with: npx rkv test ${name}.test.ts\nRun it with: npx rkv server --${kind} ${pathOf(name)}.ts`,
   };
+}
+
+function pathOf(name: string): string {
+  return isAbsolute(name) ? name : `./${name}`;
 }
 
 function extensionText(template: string): string {

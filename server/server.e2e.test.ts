@@ -230,6 +230,8 @@ describe('a launcher', () => {
   it('says what is wrong with what it is asked for', async () => {
     await expect(server.startLocalCluster({ nodes: 0 })).rejects.toThrow(/1 to 64 nodes/);
     await expect(server.startLocalCluster({ nodes: 1, ringSize: 12 })).rejects.toThrow(/power of two/);
+    for (const definition of [{ vnode: {} as never }, { data: { storage: {} as never } }])
+      await expect(server.startLocalCluster({ nodes: 1, ...definition })).rejects.toThrow(/give the path of/);
     await expect(server.startLocalCluster({ nodes: 1, n: 2, r: 3 })).rejects.toThrow(/^r is 3/);
   });
 });

@@ -9,7 +9,7 @@ import type { CommandModule } from 'yargs';
 import { parseJoinPlace } from '../admin/join.js';
 import type { Quorum } from '../coordinator/index.js';
 import type { JoinPlace } from '../environment.js';
-import { loadStorage, vnodeCommandsOf } from '../extensions/load-extension.js';
+import { endOnErrorsOf, loadStorage, vnodeCommandsOf } from '../extensions/load-extension.js';
 import { checkedQuorum } from '../process/local-cluster.js';
 import { logLines } from '../process/log.js';
 import type { DataOptions } from '../process/node-storage.js';
@@ -80,9 +80,22 @@ async function runServer({ config, checkConfig, ...given }: ServerArguments): Pr
   const merged = settingsOf(given, config === undefined ? {} : await readServerConfig(config));
   const linkPort = merged.linkPort ?? (merged.port === 0 ? 0 : merged.port + linkPortOffset);
   const settings = { ...merged, linkPort };
-  const prepared = await prepareServer(settings);
-  if (checkConfig) process.stdout.write(settingsText({ ...settings, ...prepared.quorum }, process.env));
-  else await serve(settings, prepared);
+  endOnErrorsOf([settings.storage, settings.vnode]);
+  try {
+    const prepared = await prepareServer(settings);
+    if (checkConfig) process.stdout.write(settingsText({ ...settings, ...prepared.quorum }, process.env));
+    else await serve(settings, prepared);
+  } finally {
+    exitAfterOutput();
+  }
+}
+
+/**
+ * A timer or a socket of a user's module would keep the process alive. The command line has printed an error, and set the
+ * exit code, before the next timer runs.
+ */
+function exitAfterOutput(): void {
+  setTimeout(() => process.stdout.write('', () => process.stderr.write('', () => process.exit()))).unref();
 }
 
 async function serve(settings: BoundSettings, prepared: PreparedServer): Promise<void> {

@@ -98,6 +98,8 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
       'bad-members',
       `The base port ${basePort} is too high for ${nodes} nodes: use at most ${65536 - linkPortOffset - nodes}.`,
     );
+  checkIsFile('data.storage', options.data?.storage);
+  checkIsFile('vnode', options.vnode);
   const cluster = new RunningLocalCluster(options, quorum);
   try {
     await cluster.form();
@@ -106,6 +108,15 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     await cluster.stop();
     throw error;
   }
+}
+
+/** Functions cannot be passed to another process. */
+function checkIsFile(option: string, given: unknown): void {
+  if (given !== undefined && typeof given !== 'string')
+    throw definiteError(
+      'bad-config',
+      `The option "${option}" is of type ${typeof given}: give the path of the module's file, since each server of a local cluster is a process of its own.`,
+    );
 }
 
 class RunningLocalCluster implements LocalCluster {

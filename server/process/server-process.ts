@@ -3,6 +3,7 @@
  * however that happened. It ignores SIGINT, which a terminal sends to all processes of the group, since the launcher
  * decides when to stop.
  */
+import { endOnErrorsOf } from '../extensions/load-extension.js';
 import { readClusterSecret } from '../security/cluster-secret.js';
 import {
   launcherMessageSchema,
@@ -14,6 +15,7 @@ import { missingMembers } from './local-membership.js';
 import { type ClusterOptions, type RunningServer, startServer } from './start-server.js';
 
 async function main(options: ProcessOptions): Promise<void> {
+  endOnErrorsOf([options.data?.storage, options.vnode]);
   const server = await startServer({
     ...options,
     clusterSecret: await readClusterSecret(undefined),

@@ -69,6 +69,8 @@ if (given.json) console.log(JSON.stringify(report.json(elapsedMs, cpuMs), undefi
 else for (const line of report.lines(elapsedMs, cpuMs)) console.log(line);
 if (report.failedSeeds.length > 0) process.exitCode = exit.broken;
 else process.exitCode = isInterrupted ? exit.interrupted : exit.ok;
+// A timer of a user's engine would keep the process alive.
+process.stdout.write('', () => process.exit());
 
 /** Ctrl-C ends it behind the seed that is running, and what was done so far is reported. */
 async function runMany(): Promise<void> {
