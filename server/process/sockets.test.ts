@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, Socket } from 'node:net';
+import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { readBytes } from './sockets.js';
+import { readBytes, SocketPort } from './sockets.js';
 
 /** Runs with a server that notes in `heard` what comes, one text a connection, and in `sockets` whom it came from. */
 async function withServer(
@@ -78,4 +79,14 @@ test('a socket without a handle is read as any other', async () => {
   socket.emit('data', Buffer.from('all'));
   expect(heard).toEqual(['all']);
   socket.destroy();
+});
+
+test('a port tells that all is sent, also if more was written while it waited', () => {
+  const sending: (() => void)[] = [];
+  const slow = new Writable({ write: (_chunk, _encoding, sent) => void sending.push(sent) });
+  const told: number[] = [];
+  const port = new SocketPort(slow as Socket, () => told.push(port.queuedBytes));
+  for (const text of ['one', 'two']) expect(port.write(Buffer.from(text))).toBe(false);
+  while (sending.length > 0) sending.shift()!();
+  expect(told).toEqual([0]);
 });

@@ -24,11 +24,7 @@ export class SocketPort implements ClientPort {
 
   write(bytes: Buffer): boolean {
     if (this.#writer.write(bytes, bytes.length)) return true;
-    if (!this.#isAwaitingDrain) {
-      this.#isAwaitingDrain = true;
-      // 'drain' is emitted only above the high-water mark. An empty write ends when all writes before it have.
-      this.#socket.write(nothing, () => this.#drained());
-    }
+    if (!this.#isAwaitingDrain) this.#awaitDrain();
     return false;
   }
 
@@ -57,10 +53,17 @@ export class SocketPort implements ClientPort {
     this.#socket.destroy();
   }
 
+  #awaitDrain(): void {
+    this.#isAwaitingDrain = true;
+    // 'drain' is emitted only above the high-water mark. An empty write ends when all writes before it have.
+    this.#socket.write(nothing, () => this.#drained());
+  }
+
   #drained(): void {
     this.#isAwaitingDrain = false;
-    if (this.#socket.writableLength > 0) return;
-    this.#onDrained();
+    if (this.#socket.writableLength === 0) this.#onDrained();
+    // More was written behind the empty write.
+    else if (this.#socket.writable) this.#awaitDrain();
   }
 }
 
