@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { rightsOf } from './commands/access.js';
+import { nodeLimitsDefault } from './node-options.js';
 import { readServiceLimits, serviceLimits } from './process/service-limits.js';
 import { SimulatedCluster } from './testing/simulation/cluster/simulated-cluster.js';
 
@@ -51,6 +52,13 @@ function oneNode(limits: object, more: object = {}) {
   };
   return { cluster, told };
 }
+
+describe('a link between members', () => {
+  it('has room for all that one client may wait for', () => {
+    const { linkOutputBytesMax, clientOutputBytesMax, valueBytesMax } = nodeLimitsDefault;
+    expect(linkOutputBytesMax).toBeGreaterThan(2 * 3 * (clientOutputBytesMax / 2 + valueBytesMax));
+  });
+});
 
 describe('a client that sends a byte a second', () => {
   it('is closed after the time for a request, and nobody else notices', () => {

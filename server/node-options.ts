@@ -60,7 +60,11 @@ export interface NodeLimits extends RequestLimits, ClientTimes {
   readonly adminReachMs: number;
   /** How long an operator's command waits until all members have seen the same state. */
   readonly adminPatienceMs: number;
-  /** Unsent bytes for one member; beyond, the link is closed, since its requests would time out anyway. */
+  /**
+   * Unsent bytes for one member; beyond, the link is closed, and the requests of all clients on it fail. So it is above
+   * what one client may wait for: half of `clientOutputBytesMax` and a value, from each of three vnodes, twice over while
+   * the socket still counts a batch that is partly sent. Higher: a member that is stuck costs more memory for a moment.
+   */
   readonly linkOutputBytesMax: number;
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
@@ -79,7 +83,7 @@ export const nodeLimitsDefault: NodeLimits = {
   adminTimeoutMs: 10_000,
   adminReachMs: 3000,
   adminPatienceMs: 3000,
-  linkOutputBytesMax: 64 * 1024 * 1024,
+  linkOutputBytesMax: 256 * 1024 * 1024,
   keyBytesMax: 64 * 1024,
   valueBytesMax: 8 * 1024 * 1024,
 };
