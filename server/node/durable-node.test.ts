@@ -291,3 +291,31 @@ describe('a member that is started again at once', () => {
     }
   });
 });
+
+describe('a data directory that is put back from a copy', () => {
+  /** Starts node 2 so many times, and then with the incarnation that its first restart had. */
+  function warningsAfter(starts: number, seed: number) {
+    const three = cluster({ nodes: 3, seed });
+    const warnings = () => three.logs.filter(({ event }) => event === 'data-directory-older');
+    for (let i = 0; i < starts; i++) {
+      three.crash(2);
+      three.restart(2);
+      three.form();
+      three.run(1500);
+    }
+    three.network.breakOf(2);
+    three.run(1500);
+    expect(warnings()).toEqual([]);
+    three.crash(2);
+    three.run(1500);
+    three.machines[2]!.incarnation = 2;
+    three.restart(2);
+    three.form();
+    return warnings();
+  }
+
+  it.each([1, 2])('is warned of after %i starts since the copy', (starts) => {
+    for (const seed of [1, 2, 3])
+      expect(warningsAfter(starts, seed)[0]?.reason).toMatch(/keys that were deleted since may come back/);
+  });
+});

@@ -10,7 +10,14 @@ import { RepairVerbs } from '../admin/repair-verbs.js';
 import { TransferVerbs } from '../admin/transfer-verbs.js';
 import type { Environment, JoinPlace } from '../environment.js';
 import type { Handoff } from '../handoff/index.js';
-import { type ClusterState, isAlone, parseAddress, ringEpoch, voters } from '../membership/index.js';
+import {
+  type ClusterState,
+  isAlone,
+  membersWith,
+  parseAddress,
+  ringEpoch,
+  voters,
+} from '../membership/index.js';
 import {
   linkTimesDefault,
   membershipTimesDefault,
@@ -92,6 +99,7 @@ export class NodeCluster {
       onMessage: (peer, message) => this.#onMessage(peer, message),
       onGossip: (from, digest, delta) => this.#membership.onGossip(from, digest, delta),
       onForeignGossip: (from, delta) => this.#membership.onForeignGossip(from, delta),
+      onRepeatedIncarnation: (member, incarnation) => this.#onRepeatedIncarnation(member, incarnation),
       onLaterIncarnation: (from, incarnation) => this.#onLaterIncarnation(from, incarnation),
       onRingEpoch: (from, epoch) =>
         this.#membership.onRingEpoch(from, epoch === ringEpoch(this.state.decision)),
@@ -274,7 +282,7 @@ export class NodeCluster {
   }
 
   /**
-   * A member knows a later start of this node than this one, so the data directory is an older copy. In memory
+   * A member knows this start of this node already, or a later one, so the data directory is an older copy. In memory
    * incarnations have no order, and a new directory begins with 1: these are refilled.
    */
   #onLaterIncarnation(from: NodeName, later: number): void {
@@ -290,6 +298,21 @@ export class NodeCluster {
       reason:
         'the data directory is an older copy of the one that this node used last: keys that were deleted since may come back',
       advice: 'stop this node and start it with an empty data directory: the other members refill it',
+    });
+  }
+
+  /** The same for another member. A joining one may have forgotten this node without a new start. */
+  #onRepeatedIncarnation(member: NodeName, start: number): void {
+    const { environment } = this.#options;
+    if (environment.store === undefined || start === 1) return;
+    if (!membersWith(this.#membership.state, 'valid', 'leaving', 'down').includes(member)) return;
+    environment.log({
+      level: 'warn',
+      event: 'data-directory-older',
+      member,
+      start,
+      reason: `the data directory of ${member} is an older copy of the one that it used last: keys that were deleted since may come back`,
+      advice: `stop ${member} and start it with an empty data directory: the other members refill it`,
     });
   }
 

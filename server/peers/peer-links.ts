@@ -18,6 +18,7 @@ import type { LinkTimes } from '../node-options.js';
 import {
   type Checksum,
   FrameWriter,
+  flagHeard,
   frameBad,
   frameFound,
   type Hello,
@@ -38,6 +39,9 @@ import { batchBytesMax, IncomingLink, type IncomingPort, Peer } from './peer.js'
  */
 export type ForeignState = 'other' | 'joined' | 'asked';
 
+/** The first link protocol whose hello has `heardIncarnation`. */
+const heardIncarnationSince = 6;
+
 interface PeerLinksOptions {
   registry: MemberRegistry;
   /** The first message of this node on a link, but for what it knows of the receiver. */
@@ -54,8 +58,10 @@ interface PeerLinksOptions {
   onGossip(from: NodeName, digest: string, delta: string): void;
   /** Takes the state of another cluster, while this node is alone. */
   onForeignGossip(from: NodeName, delta: string): ForeignState;
-  /** A member has linked with this node before, in a later incarnation than this one. */
+  /** A member has linked with an earlier process of this node, whose incarnation was this one or a later one. */
   onLaterIncarnation(from: NodeName, incarnation: number): void;
+  /** A new process of a member has the incarnation of its last one. It cannot always tell that itself. */
+  onRepeatedIncarnation(member: NodeName, incarnation: number): void;
   /** The epoch of the ring by which such a node sends its requests from here on. */
   onRingEpoch(from: NodeName, epoch: number): void;
   /** Our connection to a member is open, and nothing but the hello has been sent on it. */
@@ -73,6 +79,8 @@ export class PeerLinks {
   #peers: Peer[] = [];
   /** Links of nodes that are no members. */
   readonly #otherLinks = new Set<IncomingLink>();
+  /** The nodes that this process has sent a hello to: only they can know its incarnation. */
+  readonly #greeted = new Set<NodeName>();
   readonly #message = new LinkMessage();
   readonly #checksum: Checksum;
   /** Takes the messages for a member that has just been removed. */
@@ -193,12 +201,14 @@ export class PeerLinks {
       port.destroy();
       return;
     }
-    const { hello, onOpened } = this.#options;
+    const { hello, onOpened, registry } = this.#options;
     peer.isConnecting = false;
     peer.port = port;
     // Messages for the last connection were lost with it.
     peer.frames.release(true);
-    this.framesTo(member).hello({ ...hello(), heardIncarnation: peer.incarnation });
+    this.framesTo(member).hello({ ...hello(), heardIncarnation: peer.laterIncarnation ?? peer.incarnation });
+    peer.laterIncarnation = undefined;
+    this.#greeted.add(registry.nameOf(member));
     onOpened(member);
     this.#checkUp(peer);
   }
@@ -302,8 +312,9 @@ export class PeerLinks {
     const peer = this.#byMember[link.member];
     switch (message.kind) {
       case messageKind.heartbeat:
-        if (peer !== undefined)
-          this.#detector.onHeartbeat(message, { link, peer, nowMs: this.#options.environment.nowMs() });
+        if (peer === undefined) return undefined;
+        if ((message.flags & flagHeard) !== 0) peer.answeredIncarnation = link.incarnation;
+        this.#detector.onHeartbeat(message, { link, peer, nowMs: this.#options.environment.nowMs() });
         return undefined;
       case messageKind.ringEpoch:
         if (peer !== undefined) peer.ringEpoch = message.ringEpoch;
@@ -321,7 +332,7 @@ export class PeerLinks {
 
   /** The first message of a link must be the hello of another node of this cluster, or of one that may be this node's. */
   #onHello(link: IncomingLink, message: LinkMessage): string | undefined {
-    const { environment, strangersMax, onIncomingChanged, onLaterIncarnation } = this.#options;
+    const { environment, strangersMax, onIncomingChanged } = this.#options;
     const own = this.#options.hello();
     const hello = readHello(message, own, {
       port: link.port,
@@ -339,10 +350,27 @@ export class PeerLinks {
     });
     this.#otherLinks.add(link);
     if (link.foreignCluster !== undefined) return undefined;
-    if (hello.heardIncarnation > own.incarnation) onLaterIncarnation(hello.name, hello.heardIncarnation);
+    this.#checkIncarnations(hello, own.incarnation);
     this.#attach(link);
     if (link.member < 0) onIncomingChanged();
     return undefined;
+  }
+
+  /**
+   * A data directory that is put back from a copy repeats an incarnation. If it repeats the last one, the side that gets
+   * the first hello notices: a new process has heard of nobody, and nobody has heard of it.
+   */
+  #checkIncarnations(hello: Hello & { readonly name: NodeName }, own: number): void {
+    const { name, incarnation, heardIncarnation, protocolVersion } = hello;
+    const { registry, onLaterIncarnation, onRepeatedIncarnation } = this.#options;
+    if (heardIncarnation > own || (heardIncarnation === own && !this.#greeted.has(name)))
+      onLaterIncarnation(name, heardIncarnation);
+    const peer = this.#byMember[registry.find(name) ?? -1];
+    const isNewProcess = protocolVersion >= heardIncarnationSince && heardIncarnation === 0;
+    if (isNewProcess && peer?.answeredIncarnation === incarnation) {
+      peer.answeredIncarnation = 0;
+      onRepeatedIncarnation(name, incarnation);
+    }
   }
 
   /** Of a node of another cluster only the state counts, and only if it names this node. */
@@ -375,6 +403,8 @@ export class PeerLinks {
     const nowMs = environment.nowMs();
     link.member = member;
     link.sentAfterMs = nowMs;
+    const isUntold = peer.port === undefined && link.incarnation < peer.incarnation;
+    peer.laterIncarnation = isUntold ? peer.incarnation : undefined;
     peer.incarnation = link.incarnation;
     peer.protocolVersion = link.protocolVersion;
     peer.incoming = link;

@@ -26,6 +26,10 @@ export class Peer {
   incoming: IncomingLink | undefined;
   /** The incarnation of its process, from its hello. */
   incarnation = 0;
+  /** A higher incarnation that it had before this one, until the next hello tells it so. */
+  laterIncarnation: number | undefined;
+  /** Its last incarnation that has answered a heartbeat, and so has had the hello of this node. */
+  answeredIncarnation = 0;
   /** The newest link protocol that both nodes know; what a newer one brought may not be sent. */
   protocolVersion = linkProtocolOldest;
   /** When something was last received from it. */
