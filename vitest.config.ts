@@ -21,6 +21,8 @@ export default defineConfig({
     // Room for young objects, and less inlining of code that is never hot (scheduler.ts has the reason): simulated clusters
     // take a third less of the processors, the unit tests a tenth.
     execArgv: ['--min-semi-space-size=16', '--max-inlined-bytecode-size-cumulative=300'],
+    // Tests reach no server with a real certificate, and each of the processes that they start would parse all of them.
+    env: { NODE_EXTRA_CA_CERTS: '' },
     testTimeout: 180_000,
     hookTimeout: 120_000,
     projects: [
