@@ -1,6 +1,6 @@
 // The schema of a benchmark's configuration: of configuration files, of a driver's defaults, and of the flags. A setting
 // whose flag has another name is a key under both names; flags.ts says which belong together.
-import { z } from 'zod';
+import * as z from 'zod';
 import { outcomeKinds } from './commands/outcomes.js';
 import { faultKinds, parseFaultText } from './faults/index.js';
 import { arrivalModels, limitPolicies } from './schedule/index.js';

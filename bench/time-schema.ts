@@ -1,5 +1,5 @@
 // The schema of times in a configuration: spans of time, and `mode`, which decides when operations start.
-import { z } from 'zod';
+import * as z from 'zod';
 import { parseDurationMs, readRate } from './input/numbers.js';
 import type { RateProfile, RateSpan } from './schedule/index.js';
 

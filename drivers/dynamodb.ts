@@ -7,7 +7,7 @@
 // the user has named an endpoint or a region.
 import { Agent } from 'node:https';
 import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
 import {
   createOnce,

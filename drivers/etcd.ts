@@ -5,7 +5,7 @@
 // failures; 5xx and a lost connection leave open whether a write took effect. The workers of a load thread share a token,
 // since etcd takes long to check a password; when it expires, one of them gets the next.
 // Keys and values travel in base64, which costs the load generator CPU time.
-import { z } from 'zod';
+import * as z from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
 import { type Failed, failedStatus, HttpPool } from './http-pool.js';
 import {

@@ -3,7 +3,7 @@
 // for a get and ok for a delete. Other 4xx are definite failures; 5xx and a lost connection leave open whether a write
 // took effect. A user logs in with Basic authentication. Values have the type application/octet-stream unless `headers` say
 // otherwise.
-import { z } from 'zod';
+import * as z from 'zod';
 import { defineDriver } from '../bench/driver.js';
 import { checkHeader, type Headers } from './http/request.js';
 import { httpOperations, openHttpSession } from './http/session.js';

@@ -4,7 +4,7 @@
 // thread. (The package can share an opening between threads, but frees its cache when the first of them closes it, and the
 // process crashes.)
 import type { ClassicLevel } from 'classic-level';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 import { endOfPrefix, foundKeysMax, importPackage, scanLength } from './key-value.js';

@@ -2,7 +2,7 @@
 // Semantics: reads see what is committed. A put or delete has succeeded when its transaction is committed, which all writes
 // of one turn share, as the package does it; it survives a killed process then, and a power loss a moment later. With `sync`,
 // it has succeeded when it is flushed, too. With `noSync`, nothing is ever flushed.
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 import { endOfPrefix, foundKeysMax, scanLength } from './key-value.js';

@@ -5,7 +5,7 @@
 // keys. An error of the server is a definite failure under its number, unless the server ends, the statement was killed or
 // a commit has failed; these and a lost connection leave open whether the operation took effect.
 import type { Socket } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
 import { foundKeysMax, importPackage, readSettings } from './key-value.js';
 import { endpointInVariables, LoginSocket } from './sql/login-socket.js';

@@ -8,7 +8,7 @@
 // its two hexadecimal digits: `user:7` is kept as `user=3A7`.
 import type { KV, Kvm } from '@nats-io/kv';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
 import {
   createOnce,

@@ -5,7 +5,7 @@
 // An error of the server is a definite failure under its SQLSTATE, but for class 08, 40003 and 57P; these and a lost
 // connection leave open whether the operation took effect.
 import type { Socket } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
 import { foundKeysMax, importPackage, readSettings } from './key-value.js';
 import { endpointInVariables, LoginSocket } from './sql/login-socket.js';

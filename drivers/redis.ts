@@ -2,7 +2,7 @@
 // Semantics: `+OK` to SET is a successful put; a null reply to GET is `missing`. An error reply is a failure with its first
 // word as the code: a definite one if a Redis server has refused the command. Errors of proxies, which may have passed the
 // command on, and a lost connection leave open whether it took effect.
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   type DriverOptions,
   defineDriver,

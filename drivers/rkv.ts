@@ -16,7 +16,7 @@ import {
   RkvClient,
   type RoutingTable,
   routeOf,
-} from '../server/index.js';
+} from '../server/client/index.js';
 import { machineLimitMessage } from '../server/machine-limits.js';
 import { openKeyScan } from './key-scan.js';
 import { readSettings } from './key-value.js';

@@ -3,7 +3,7 @@
 // Semantics: each operation is a transaction of its own, and ends before the load thread does anything else. What a put
 // survives is up to `journalMode` and `synchronous`. There is one writer at a time. Others wait, without a queue, and may wait
 // in vain while it is busy: after the timeout of an operation they fail as SQLITE_BUSY.
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 import { endOfPrefix, foundKeysMax, importPackage, type KeyValueStore, scanLength } from './key-value.js';

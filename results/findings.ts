@@ -1,5 +1,5 @@
 // comparison.json and search.json, the reports of `rkv bench compare` and `rkv bench search`: the parts that charts draw.
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** An end of an interval. null stands for infinity, which JSON does not have. */
 const intervalEnd = z.number().nullable();

@@ -5,7 +5,8 @@
 // else that is wrong is a RunFileError, never a silent zero.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
+import { toDotPath } from 'zod/v4/core';
 import { type Results, resultsSchema } from './schema.js';
 import {
   type Column,
@@ -150,7 +151,7 @@ export async function readJson<Shape>(path: string, schema: z.ZodType<Shape>): P
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0]!;
-  const key = issue.path.length === 0 ? 'the file' : z.core.toDotPath(issue.path);
+  const key = issue.path.length === 0 ? 'the file' : toDotPath(issue.path);
   const problem = `${key} is not as this version of rkv writes it: ${issue.message}`;
   throw new RunFileError({ path }, problem, parsed.error);
 }

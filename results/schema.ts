@@ -1,7 +1,7 @@
 // results.json of a run folder: what CSV tables cannot hold, such as identity, configuration, verdict, and statistics of the
 // whole run. bench writes it, charts draw it; this file knows neither. The CSV tables are in tables.ts.
 // A part that is `optional` is absent in runs that did not have it, and in those of older versions.
-import { z } from 'zod';
+import * as z from 'zod';
 import { failureClasses } from './tables.js';
 
 /** Latencies of one operation in the measured phase, in milliseconds. */

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Msg } from '@nats-io/transport-node';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { FromLoadThread, LoadPlan, ToLoadThread } from '../load/load-plan.js';
 import type { ResourceTotals } from '../load/resource-probe.js';
 import type { Measurement } from '../output/index.js';

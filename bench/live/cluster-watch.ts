@@ -2,7 +2,7 @@
 // member a second, and another one when that does not answer.
 
 import type { PageCluster } from '../../charts/page/page-run.js';
-import { RkvClient } from '../../server/index.js';
+import { RkvClient } from '../../server/client/index.js';
 
 const intervalMs = 1000;
 const replyTimeoutMs = 5000;

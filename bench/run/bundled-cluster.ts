@@ -2,7 +2,8 @@
 // faults that are done to them. They end with the run, however it ends. Nothing else in bench/ knows the server, and this
 // file is loaded only when a run needs it: the server's code takes 15 MB of memory.
 import { type ChildProcess, spawn } from 'node:child_process';
-import { type LocalCluster, ServerError, startLocalCluster } from '../../server/index.js';
+import { type LocalCluster, startLocalCluster } from '../../server/process/local-cluster.js';
+import { ServerError } from '../../server/server-error.js';
 import type { PlannedCluster } from '../config/bench-plan.js';
 import type { Undo } from '../faults/fault-runner.js';
 import { type ClusterFault, needOwnNetwork, type PlannedFault } from '../faults/index.js';

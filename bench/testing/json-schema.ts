@@ -1,5 +1,5 @@
 // The shape of a configuration as a JSON schema, for editors: `"$schema"` of a YAML or JSON configuration.
-import { z } from 'zod';
+import * as z from 'zod';
 import { benchConfigSchema } from '../schema.js';
 
 /** What rkv-bench.schema.json holds. Spellings with underscores are accepted as well, but not suggested. */

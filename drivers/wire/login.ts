@@ -2,7 +2,7 @@
 // URL of the store; results keep none of them.
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeMarked, decodeSecret, TextEncodingError } from '../../server/decode-text.js';
 
 const file = z.string().min(1);

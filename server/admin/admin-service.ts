@@ -6,7 +6,7 @@
  * The reply to a staged change waits until all voting members have seen it, and a plan until they agree on the state,
  * both for a moment only: then one command can follow another at once.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { JoinPlace } from '../environment.js';
 import {
   abortResize,

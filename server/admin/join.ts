@@ -2,7 +2,7 @@
  * Joining a cluster: the offer that a member makes (the reply of RKV.STATE), its examination by the joining node, and
  * the commands of that node's operator while it waits for a cluster that it cannot reach.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { JoinOffer, JoinPlace } from '../environment.js';
 import {
   type ClusterState,

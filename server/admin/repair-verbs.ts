@@ -2,7 +2,7 @@
  * `repair` and `verify`: members refill their partitions from the other replicas, or compare them with those. Both go
  * on after the reply; `verify` replies with the result if it is there in time, and else with the progress.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { TreeExchangeReport } from '../anti-entropy/index.js';
 import { type ClusterState, membersWith } from '../membership/index.js';
 import { type NodeName, partitionName, positionOfPartition, RingError } from '../ring/index.js';

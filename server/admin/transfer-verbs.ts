@@ -2,7 +2,7 @@
  * `transfers` and `transfer-limit`: collects the transfers and the limits of all members in one report, after Riak
  * Core's commands of these names. Members that cannot be reached are named.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { type TransferStatus, transferReport } from '../handoff/index.js';
 import { type ClusterState, membersWith } from '../membership/index.js';
 import { isNodeName, type NodeName } from '../ring/index.js';

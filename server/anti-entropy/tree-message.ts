@@ -10,7 +10,7 @@
  *
  * Numbers are big-endian.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { VnodeTable } from '../vnode/index.js';
 import {
   emptyDigest,

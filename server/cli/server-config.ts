@@ -6,7 +6,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { parseDocument } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 import { decodeText } from '../decode-text.js';
 import { serviceLimitMax, serviceLimits } from '../process/service-limits.js';
 import { definiteError } from '../server-error.js';

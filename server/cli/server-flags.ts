@@ -4,7 +4,7 @@
  * defaults. The functions below the table turn flags that belong together into the options of a server.
  */
 
-import { z } from 'zod';
+import * as z from 'zod';
 import { parseJoinPlace } from '../admin/join.js';
 import { consistencies, consistencyDefault, quorumDefault, replicasMax } from '../coordinator/index.js';
 import { logFormats, logLevels } from '../process/log.js';

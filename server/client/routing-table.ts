@@ -2,7 +2,7 @@
  * The routing table of a cluster: the owners of all partitions, and where the members serve clients. With it a client
  * can send each request to an owner of its key. `RingWatch` keeps it up to date while members come and go.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { type Quorum, quorumDefault } from '../coordinator/quorum.js';
 import { decodeRing, KeyPlacement, type Ring } from '../ring/index.js';
 import { ServerError } from '../server-error.js';

@@ -4,7 +4,7 @@
  * from a damaged disk or a node of another version.
  */
 import { hash } from 'node:crypto';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   checkedClusterId,
   checkedRingSize,

@@ -3,7 +3,7 @@
  * B's digest from B to A, then A's differing parts to B. Any message may be lost, doubled or late: parts merge, and the
  * next round starts again.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { NodeName } from '../ring/index.js';
 import { type ClusterDelta, type PartName, partDigest, partNames } from './cluster-encoding.js';
 import { canMerge, mergeStates } from './cluster-merge.js';

@@ -6,7 +6,7 @@
  * A file is a line `rkv-ring <format> <checksum, 8 hex digits> <bytes>`, and that many bytes of JSON. The disk is an
  * argument: it must write a file completely or not at all, and durably.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { isNodeName, type NodeName } from '../ring/index.js';
 import { decodeState, encodeState } from './cluster-encoding.js';
 import { type ClusterState, MembershipError } from './cluster-state.js';

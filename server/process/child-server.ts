@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { z } from 'zod';
+import * as z from 'zod';
 import { consistencies } from '../coordinator/index.js';
 import type { NodeLimits } from '../node-options.js';
 import { ServerError } from '../server-error.js';

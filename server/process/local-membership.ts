@@ -2,7 +2,7 @@
  * Joins and leaves of the servers of a local cluster, through the same commands as an operator uses: stage, plan, commit,
  * and wait until all transfers are done.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { RkvClient } from '../client/index.js';
 import { definiteError, ServerError } from '../server-error.js';
 import type { ServerMember } from './start-server.js';

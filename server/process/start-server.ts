@@ -23,7 +23,7 @@ import { ClientListener } from './client-listener.js';
 import { joinAtStart, joinOfferFetcher } from './join-at-start.js';
 import { LinkSockets } from './link-sockets.js';
 import { logLines, RateLimitedLog } from './log.js';
-import { MetricsListener } from './metrics-listener.js';
+import type { MetricsListener } from './metrics-listener.js';
 import { type DataOptions, type NodeStorage, openNodeStorage } from './node-storage.js';
 import { realEnvironment } from './real-environment.js';
 import { checkRingAge, knownCluster, withAddresses } from './saved-ring.js';
@@ -153,7 +153,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const storage = await openNodeStorage(name, options.data, log);
   let node: RkvNode | undefined;
   let ticker: NodeJS.Timeout | undefined;
-  const listeners = createListeners(options, () => node, log);
+  const listeners = await createListeners(options, () => node, log);
   let isStopped = false;
   const stop = async () => {
     isStopped = true;
@@ -208,11 +208,13 @@ interface Listeners {
   readonly metrics: MetricsListener | undefined;
 }
 
-function createListeners(
+async function createListeners(
   { host, tls, clusterSecret, clientsMax = clientsMaxDefault, metricsPort }: ServerOptions,
   node: () => RkvNode | undefined,
   log: (event: LogEvent) => void,
-): Listeners {
+): Promise<Listeners> {
+  // Most servers have no metrics, and start sooner without Prometheus' client.
+  const metrics = metricsPort === undefined ? undefined : await import('./metrics-listener.js');
   return {
     clients: new ClientListener({ connectionsMax: clientsMax, node, tls, log }),
     links: new LinkSockets({
@@ -223,7 +225,7 @@ function createListeners(
       unprovenMax: unprovenLinksMax,
       log,
     }),
-    metrics: metricsPort === undefined ? undefined : new MetricsListener(node),
+    metrics: metrics && new metrics.MetricsListener(node),
   };
 }
 

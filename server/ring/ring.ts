@@ -4,7 +4,7 @@
  * and its encoding as JSON.
  */
 import assert from 'node:assert/strict';
-import { z } from 'zod';
+import * as z from 'zod';
 import { checkedRingSize, type NodeName, nodeName, RingError } from './identifiers.js';
 import { hashVersion } from './key-placement.js';
 

@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict';
 import { createHmac, randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { defaultUser, rightsOf, userRights } from '../commands/access.js';
 import { decodeText } from '../decode-text.js';
 import type { Access, LoginResult } from '../environment.js';

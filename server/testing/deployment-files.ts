@@ -3,7 +3,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { parse, parseAllDocuments } from 'yaml';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** One server that a file starts: the host at which others find it, and what follows `rkv`. */
 export interface DeployedServer {

@@ -14,7 +14,7 @@
  * to a check is JSON: the stamp, and the places in the chunk of those that must stay; or why all must. A request to
  * delete has no reply.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { KeyPlacement, NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
 import { compareVersions, emptyRecordView, type RecordView, StorageError } from '../storage/index.js';

@@ -24,7 +24,7 @@
  *
  * Numbers are big-endian. The digest of a transfer folds those of its chunks, in their order (foldDigest).
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { type KeyPlacement, type NodeName, nodeName } from '../ring/index.js';
 import { leafOf, leavesOfTree } from '../vnode/index.js';
 

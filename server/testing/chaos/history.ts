@@ -6,7 +6,7 @@
 import { createReadStream, createWriteStream, statSync, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { finished } from 'node:stream/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** Of the file, for one pass: some 700,000 operations, which take five times as much memory. */
 const passBytesMax = 100_000_000;
