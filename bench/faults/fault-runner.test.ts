@@ -1,6 +1,9 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { FaultRunner, type Undo } from './fault-runner.js';
-import type { PlannedFault } from './planned-fault.js';
+import { withFolder } from '../testing/run-rkv.js';
+import { FaultRunner, performCommand, type Undo } from './fault-runner.js';
+import type { CommandFault, PlannedFault } from './planned-fault.js';
 
 type Perform = (fault: PlannedFault) => Promise<Undo | undefined>;
 
@@ -125,5 +128,14 @@ describe('the runner of faults', () => {
     });
     await until(() => done.length === 1);
     expect(await runner.end()).toMatchObject([{ state: 'done', toMs: null }]);
+  });
+});
+
+test('the password of a command is neither in its file nor in its error', async () => {
+  await withFolder(async (folder) => {
+    const command = ['false', '--password', 'hunter2 pw'];
+    const planned = fault(0, { kind: 'command', command, undo: command, timeoutMs: 30_000 }) as CommandFault;
+    await expect(performCommand(planned, 1, folder)).rejects.toThrow('"false --password (not kept)" ended');
+    expect(readFileSync(join(folder, 'fault-1.txt'), 'utf8')).not.toMatch(/hunter2|pw/);
   });
 });

@@ -4,7 +4,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { reasonOfFailure } from '../output/index.js';
+import { commandWithoutSecrets, reasonOfFailure } from '../output/index.js';
 import { type CommandFault, faultOutputFile, type PlannedFault, rulesOf } from './planned-fault.js';
 
 /** Undoes a fault. */
@@ -206,7 +206,8 @@ function keepOutput(path: string, output: string | Uint8Array): void {
 
 function run(command: readonly string[], timeoutMs: number, path: string): Promise<void> {
   const [program = '', ...words] = command;
-  keepOutput(path, `$ ${command.join(' ')}\n`);
+  const shown = commandWithoutSecrets(command).join(' ');
+  keepOutput(path, `$ ${shown}\n`);
   return new Promise((resolve, reject) => {
     const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], detached: true });
     let left = outputBytesMax;
@@ -237,7 +238,7 @@ function run(command: readonly string[], timeoutMs: number, path: string): Promi
       child.stderr.destroy();
       keepOutput(path, `# ${problem ?? 'ended with exit code 0'}\n`);
       if (problem === undefined) resolve();
-      else reject(new Error(`"${command.join(' ')}" ${problem}`));
+      else reject(new Error(`"${shown}" ${problem}`));
     };
     child.once('error', (error: NodeJS.ErrnoException) =>
       end(error.code === 'ENOENT' ? `cannot be run: there is no program "${program}"` : error.message),

@@ -25,6 +25,11 @@ function problems(faults: unknown[], more: BenchConfigInput = {}, driver: Driver
 }
 
 describe('faults of a configuration', () => {
+  test('have no password in the label, which the log shows', () => {
+    const { faults } = plan([{ at: '1s', command: ['redis-cli', '-a', 'hunter2 pw', 'ping'] }]);
+    expect(faults[0]!.label).toBe('redis-cli -a (not kept) ping');
+  });
+
   test('are planned in the order of their times, with nodes from 0 and a label for charts', () => {
     const { faults } = plan([
       { at: '20s', kind: 'kill', target: 'node3' },
@@ -161,6 +166,10 @@ describe('--fault', () => {
   test.each([
     ['10s pause node2 2s', { at: '10s', kind: 'pause', target: 'node2', duration: '2s' }],
     ['  5s   kill   1 ', { at: '5s', kind: 'kill', target: '1' }],
+    [
+      `5s command curl -H 'A: b' --data="it's so" '' {"a":1}`,
+      { at: '5s', kind: 'command', command: ['curl', '-H', 'A: b', "--data=it's so", '', '{"a":1}'] },
+    ],
     ['1m join', { at: '1m', kind: 'join' }],
     [
       '5s command redis-cli -p 1 shutdown',
@@ -174,6 +183,7 @@ describe('--fault', () => {
     ['10s', /is not a fault; write AT KIND TARGET/],
     ['10s kil node1', /has the unknown kind "kil"; did you mean "kill"\?/],
     ['10s kill node1 2s now', /has "now" too much/],
+    ["10s command curl -H 'A: b", /has a quote that is not closed/],
     ['10s join node4', /has "node4" too much; write AT join/],
   ])('says what is wrong with "%s"', (text, message) => {
     expect(parseFaultText(text)).toMatch(message);

@@ -2,6 +2,7 @@
 // this cluster. All mistakes are reported at once, each with its place.
 import { type ConfigurationProblem, nearestName } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';
+import { commandWithoutSecrets } from '../output/secret-texts.js';
 import {
   type FaultConfig,
   type FaultKind,
@@ -124,7 +125,9 @@ function nodesOf(target: FaultConfig['target'], path: string, problems: Configur
 function plannedFault(one: FaultConfig, kind: FaultKind, nodes: number[]): PlannedFault {
   const { at: atMs, duration, command = [], undo = null, timeout = timeoutMsDefault } = one;
   const what =
-    kind === 'command' ? command.join(' ') : [kind, nodes.map(nodeText).join(',')].join(' ').trim();
+    kind === 'command'
+      ? commandWithoutSecrets(command).join(' ')
+      : [kind, nodes.map(nodeText).join(',')].join(' ').trim();
   const span = duration === undefined ? '' : ` ${formatDurationMs(duration)}`;
   const label = one.label ?? `${what}${span}`;
   const durationMs = duration ?? null;
