@@ -66,6 +66,16 @@ describe('the promise loop', () => {
     expect(error!.example).toMatch(/^no such table \(\S*promise-loop\.test\.ts:\d+:\d+\)$/);
   });
 
+  test('keeps an example of its own for each operation', async () => {
+    const operations = ['get', 'put'].map((name) => ({ name, weight: 1 }));
+    const { windows } = await runPromises({ operations, operationsMax: 200 }, () => ({
+      run: (operation) => ({ kind: 'failed', code: 'no', message: `no ${operation}` }),
+    }));
+    const errors = windows.flatMap(({ measured }) => measured.errors);
+    const examples = new Set(errors.map(({ operation, example }) => `${operation} ${example}`));
+    expect(examples).toEqual(new Set(['0 no get', '1 no put']));
+  });
+
   test('counts an operation that never settles as timed out, and ends all the same', async () => {
     const { end, windows } = await runPromises({ timeoutMs: 60 }, () => ({
       run: () => new Promise(() => {}),

@@ -70,12 +70,15 @@ export class WindowRecorder {
     this.#samples = new Float64Array(options.raw ? samplesPerMessage * sampleNumbers : 0);
   }
 
-  /** The index of a kind of failure; registers a new kind. */
+  /** The index of a kind of failure; registers a new kind. The example is for the operation that fails with it next. */
   failure(code: string, definite: boolean, example: string): number {
     const known = this.#failures.findIndex((one) => one.code === code && one.definite === definite);
-    if (known >= 0) return known;
+    if (known >= 0) {
+      this.#failures[known]!.example = example;
+      return known;
+    }
     if (this.#failures.length < failuresMax - 1) return this.#failures.push({ code, definite, example }) - 1;
-    this.#failures[failuresMax - 1] ??= { code: 'other', definite: false, example };
+    this.#failures[failuresMax - 1] = { code: 'other', definite: false, example };
     return failuresMax - 1;
   }
 
@@ -172,6 +175,7 @@ export class WindowRecorder {
 interface Failure {
   code: string;
   definite: boolean;
+  /** The latest one. */
   example: string;
 }
 
@@ -204,6 +208,8 @@ export class PhaseCounters {
   readonly lag: LatencyHistogram | undefined;
   readonly #options: PhaseCountersOptions;
   /** By operation and kind of failure. */
+  /** The first example of each failure counter in the window. */
+  readonly #examples = new Map<number, string>();
   readonly #failureCounts: Float64Array;
   /** By operation and class of failure. */
   readonly #failureTimes: (LatencyHistogram | undefined)[];
@@ -227,7 +233,8 @@ export class PhaseCounters {
   fail(operation: number, failure: number, responseUs: number): void {
     const { classes, failures } = this.#options;
     this.failed[operation]! += 1;
-    this.#failureCounts[operation * failuresMax + failure]! += 1;
+    const counter = operation * failuresMax + failure;
+    if (this.#failureCounts[counter]!++ === 0) this.#examples.set(counter, failures[failure]!.example);
     const at = operation * classes.length + classes.indexOf(classOf(failures[failure]!));
     this.#failureTimes[at] ??= new LatencyHistogram();
     this.#failureTimes[at].record(responseUs);
@@ -273,7 +280,12 @@ export class PhaseCounters {
       const count = this.#failureCounts[at]!;
       if (count === 0) continue;
       const failure = this.#options.failures[at % failuresMax]!;
-      errors.push({ operation: Math.floor(at / failuresMax), ...failure, count });
+      errors.push({
+        operation: Math.floor(at / failuresMax),
+        ...failure,
+        example: this.#examples.get(at)!,
+        count,
+      });
       this.#failureCounts[at] = 0;
     }
     return errors;
