@@ -93,7 +93,7 @@ export interface Driver {
   readonly name: string;
   /** One sentence for `rkv bench drivers` and for error messages. */
   readonly description?: string;
-  /** The operations that `run` understands; omit to accept any name. */
+  /** The operations that `run` understands; omit to accept any name, also `get_own_puts` of the default load. */
   readonly operations?: readonly string[];
   /** Where the driver connects when no endpoint is given, as `host:port`; omit if it connects nowhere. */
   readonly defaultEndpoint?: string;

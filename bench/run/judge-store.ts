@@ -10,6 +10,8 @@ const silentEndMsMax = 5000;
 const missingShareMax = 0.99;
 
 const checkStore = 'Check the store';
+const listOperations =
+  'If the driver lacks get_own_puts, give it a list of its operations, or use --operations get=1,put=2';
 
 /** Reasons for which the figures are no measure of anything. */
 export function invalidReasons(input: VerdictInput): Reason[] {
@@ -99,6 +101,16 @@ export function failingReasons({ operations, errors }: VerdictInput): Reason[] {
   return Object.entries(operations).flatMap(([name, { ok }]) => {
     const own = errors.filter(({ operation }) => operation === name);
     if (ok > 0 || own.length === 0) return [];
-    return [{ mend: 'Look into the errors', found: `no ${name} succeeded (${errorText(own)})` }];
+    // A driver without a list is asked for every operation of the default load.
+    const mayBeUnknown =
+      name === 'get_own_puts' &&
+      (operations.get?.ok ?? 0) > 0 &&
+      own.every(({ code }) => code !== 'own_put_missing');
+    return [
+      {
+        mend: mayBeUnknown ? listOperations : 'Look into the errors',
+        found: `no ${name} succeeded (${errorText(own)})`,
+      },
+    ];
   });
 }

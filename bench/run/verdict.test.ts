@@ -96,6 +96,16 @@ describe('the verdict', () => {
       /^Check the store: servers lost during the run: node2$/,
     ],
     [
+      'the driver does not know get_own_puts',
+      {
+        failed: 250,
+        operations: { get: { ok: 1000, missing: 0 }, get_own_puts: { ok: 0, missing: 0 } },
+        errors: [{ operation: 'get_own_puts', code: 'crash', definite: false, count: 250, example: '' }],
+      },
+      'UNSTABLE',
+      /give it a list of its operations, or use --operations get=1,put=2: no get_own_puts succeeded/,
+    ],
+    [
       'one operation always failed',
       {
         failed: 250,
