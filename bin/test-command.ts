@@ -12,6 +12,7 @@ interface TestArguments {
 }
 
 const runner = fileURLToPath(new URL('./user-modules/run-tests.js', import.meta.url));
+const reporters = ['spec', new URL('./user-modules/end-of-tests.js', import.meta.url).href];
 
 export const testCommand: CommandModule<object, TestArguments> = {
   command: 'test [paths..]',
@@ -31,7 +32,11 @@ export const testCommand: CommandModule<object, TestArguments> = {
       throw new ConfigurationError(
         `there are no files that end in .test.ts or .test.js in ${paths.join(', ')}`,
       );
-    const words = ['--test-reporter=spec', runner, ...files];
+    const flags = reporters.flatMap((one) => [
+      `--test-reporter=${one}`,
+      '--test-reporter-destination=stdout',
+    ]);
+    const words = [...flags, runner, ...files];
     const { status } = spawnSync(process.execPath, words, { stdio: 'inherit' });
     process.exitCode = status ?? 2;
   },

@@ -1,5 +1,6 @@
 // Loads the test files that are its arguments. Node.js runs the tests that they define, and prints the results.
 import { resolve } from 'node:path';
+import { endAfterTests } from './end-of-tests.js';
 import { loadUserModule } from './load-user-module.js';
 
 for (const file of process.argv.slice(2)) {
@@ -10,3 +11,4 @@ for (const file of process.argv.slice(2)) {
     process.exitCode = 3;
   }
 }
+endAfterTests();
