@@ -2,7 +2,9 @@
 
 declare module '@babel/core' {
   export interface NodePath {
-    node: { meta: { name: string } };
+    node: { meta: { name: string }; await?: boolean };
+    getFunctionParent(): NodePath | null;
+    buildCodeFrameError(message: string): Error;
     replaceWith(node: object): void;
   }
 

@@ -2,7 +2,7 @@
 // checked. Every statement stays on its line, so a stack trace names the lines of the user's file.
 //
 // The build bundles Babel into this module: users of the package install neither Babel nor another compiler.
-import { type Plugin, transformSync, types } from '@babel/core';
+import { type NodePath, type Plugin, transformSync, types } from '@babel/core';
 import decorators from '@babel/plugin-proposal-decorators';
 import explicitResourceManagement from '@babel/plugin-transform-explicit-resource-management';
 import commonJs from '@babel/plugin-transform-modules-commonjs';
@@ -24,7 +24,7 @@ export function compileTypeScript(source: string, file: string, format: ModuleFo
         [decorators, { version: '2023-11' }],
         [typescript, { allowDeclareFields: true, isTSX: file.endsWith('x') }],
         explicitResourceManagement,
-        ...(format === 'commonjs' ? [importMeta, commonJs] : []),
+        ...(format === 'commonjs' ? [importMeta, refuseTopLevelAwait, commonJs] : []),
       ],
     }).code;
   } catch (error) {
@@ -39,6 +39,24 @@ function importMeta(): Plugin {
     visitor: {
       MetaProperty(path) {
         if (path.node.meta.name === 'import') path.replaceWith(types.identifier(`(${replacement})`));
+      },
+    },
+  };
+}
+
+/** Node.js would advise import(), which is no help to the author of the file. */
+function refuseTopLevelAwait(): Plugin {
+  const refuse = (path: NodePath): void => {
+    if (path.getFunctionParent() !== null) return;
+    throw path.buildCodeFrameError(
+      'await at the top level needs an ES module; let the file end in .mts, or put "type": "module" into package.json',
+    );
+  };
+  return {
+    visitor: {
+      AwaitExpression: refuse,
+      ForOfStatement(path) {
+        if (path.node.await) refuse(path);
       },
     },
   };

@@ -180,6 +180,12 @@ describe('an error names the line in the file of the user', () => {
     expect(message).toMatch(/wrong\.ts:5:1\d\b/);
   });
 
+  test.each(['await 1;', 'for await (const _ of []);'])('when CommonJS has "%s" at the top', async (text) => {
+    const path = write('old/waits.ts', `${types}${text}\nexport default async () => await 1;`);
+    const [message] = await load('old', path);
+    expect(message).toMatch(/needs an ES module; .*\.mts.*"type": "module".*waits\.ts:5/);
+  });
+
   test('or the name that is not exported, or the module that is not there', async () => {
     const name = write('modern/name.ts', `import { nope } from './store.js'; export default nope;`);
     const missing = write('modern/missing.ts', `import x from './nowhere.js'; export default x;`);
