@@ -5,12 +5,11 @@ import { declareFlags } from '../config/declare-flags.js';
 import { describeMode, describeOrder, describePhases } from '../config/describe-load.js';
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
-import { withoutSecrets } from '../config/secret-options.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs, formatEndpoint } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
-import { withoutSecretWords } from '../run/kept-config.js';
+import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../run/kept-config.js';
 import { checkWorkload, prepareRun } from '../run/prepare-run.js';
 import { RunFiles } from '../run/run-files.js';
 import { prepareTests, testSeriesOf } from '../run/run-tests.js';
@@ -62,7 +61,7 @@ function checkedJson(checked: readonly CheckedPlan[]): string {
   const all = checked.map(({ plan, notes, hash }) => ({
     workloadHash: hash,
     notes,
-    plan: { ...plan, driverOptions: withoutSecrets(plan.driverOptions) },
+    plan: planWithoutSecrets(plan),
   }));
   return JSON.stringify({ ok: true, ...all[0], ...(all.length > 1 ? { tests: all } : {}) }, null, 2);
 }
@@ -126,9 +125,10 @@ function describeStore({ cluster, endpoints }: BenchPlan): string {
 function describeOperations({ operations }: BenchPlan): string[] {
   const sum = operations.reduce((total, { weight }) => total + weight, 0);
   return operations.map((one) => {
-    const { name, weight, operation, command, steps, thinkTime, keyGenerator, valueGenerator } = one;
+    const { name, weight, operation, command, steps, thinkTime, keyGenerator, valueGenerator } =
+      withWrittenCommand(one);
     const parts = [`${name} ${((100 * weight) / sum).toFixed(1)} %`];
-    if (command?.written !== undefined) parts.push(`runs ${[command.written].flat(2).join(' ')}`);
+    if (command !== undefined) parts.push(`runs ${[command].flat(2).join(' ')}`);
     else if (operation !== undefined) parts.push(`runs ${operation}`);
     if (steps !== undefined) parts.push(`runs ${steps.map(describeStep).join(', ')}`);
     if (thinkTime !== undefined) parts.push(`think time ${thinkTime.meanMs} ms`);

@@ -35,6 +35,23 @@ describe('rkv bench check', () => {
     });
   });
 
+  test('prints no token of a command, as text or as JSON', async () => {
+    await withFolder(async (folder) => {
+      const config = {
+        driver: 'http',
+        endpoint: '127.0.0.1:19001',
+        operations: [{ name: 'read', weight: 1, command: 'GET /kv/{key}?token=hunter2pw' }],
+        faults: [{ at: '1s', command: ['redis-cli', '-a', 'hunter2pw', 'ping'] }],
+      };
+      await writeFile(join(folder, 'a.json'), JSON.stringify(config));
+      for (const flags of [[], ['--json']]) {
+        const { stdout } = await runRkv(['bench', 'check', 'a.json', ...flags], folder);
+        expect(stdout).toContain('GET /kv/{key}?token=(not kept)');
+        expect(stdout).not.toContain('hunter2pw');
+      }
+    });
+  });
+
   test('names what is wrong in the file, the flags, the driver and the plan at once, as JSON on request', async () => {
     await withFolder(async (folder) => {
       const wrong =

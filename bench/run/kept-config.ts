@@ -6,7 +6,7 @@ import type { PlannedCommand } from '../config/plan-operations.js';
 import { withoutSecrets } from '../config/secret-options.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
-import { commandWithoutSecrets, textWithoutSecrets } from '../output/index.js';
+import { commandWithoutSecrets, notKept, textWithoutSecrets } from '../output/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
 
 /** The plan in force, as results.json has it. */
@@ -53,10 +53,38 @@ export function configOf(plan: BenchPlan): Results['config'] {
   };
 }
 
+/** The plan as `bench check --json` prints it. */
+export function planWithoutSecrets(plan: BenchPlan): object {
+  const { preload, setup, teardown } = plan;
+  const storeCommand = (command: PlannedCommand) =>
+    shownCommand(command, withoutSecretWords(command.written ?? ''));
+  const operation = <T extends { command?: PlannedCommand }>(one: T) => ({
+    ...one,
+    command: one.command && shownCommand(one.command, withWrittenCommand(one).command),
+  });
+  return {
+    ...plan,
+    operations: plan.operations.map(operation),
+    preload: preload && operation(preload),
+    setup: setup?.map(storeCommand),
+    teardown: teardown?.map(storeCommand),
+    faults: plan.faults.map(faultWithoutSecrets),
+    agents: textsWithoutSecrets(plan.agents),
+    serverMetrics: textsWithoutSecrets(plan.serverMetrics),
+    sinks: plan.sinks.map((sink) => ('url' in sink ? textsWithoutSecrets(sink) : sink)),
+    driverOptions: textsWithoutSecrets(withoutSecrets(plan.driverOptions)),
+  };
+}
+
+/** The parsed form of a command has its secret in pieces, so only the written form is shown then. */
+function shownCommand(command: PlannedCommand, written: WrittenCommand = ''): object {
+  return JSON.stringify(written).includes(notKept) ? { written } : command;
+}
+
 type WrittenCommand = NonNullable<PlannedCommand['written']>;
 
 /** A command as its user wrote it, from which a replay makes it again. */
-function withWrittenCommand<T extends { command?: PlannedCommand }>({
+export function withWrittenCommand<T extends { command?: PlannedCommand }>({
   command,
   ...one
 }: T): Omit<T, 'command'> & { command?: WrittenCommand } {
