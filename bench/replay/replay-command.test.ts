@@ -3,7 +3,7 @@ import { sampleResults } from '../../charts/testing/samples.js';
 import type { Results } from '../../results/schema.js';
 import { renderReport } from '../run/console-report.js';
 import { prepareTrace } from './prepare-trace.js';
-import { replayNotes } from './replay-command.js';
+import { prepareReplay, replayNotes } from './replay-command.js';
 
 const sample = sampleResults();
 const { cluster: _, ...config } = sample.config;
@@ -34,4 +34,22 @@ test('a replay names the commands that lost a secret', () => {
 test('a limit of operations for a recorded run is told of --no-recorded', async () => {
   const recorded = { settings: {}, durationMs: 1000, warmUpMs: 0, coolDownMs: 0 };
   await expect(prepareTrace({ trace: 'a', maxOperations: '100' }, recorded)).rejects.toThrow('--no-recorded');
+});
+
+test('a replay keeps the connections of its run, and advises --record only where that is possible', async () => {
+  const replay = (one: object) => {
+    const operations = [{ name: 'get', weight: 1, ...one }];
+    const own = { ...run.config, mode: 'max', connections: 'per-worker', operations, driverOptions: {} };
+    return prepareReplay({ ...run, config: own } as Results, {
+      endpoint: ['127.0.0.1:19001'],
+      charts: false,
+      json: false,
+      quiet: true,
+      strict: false,
+    });
+  };
+  const plain = await replay({});
+  expect(plain.plan.connections).toBe('per-worker');
+  expect(plain.notes.join()).toContain('--record');
+  expect((await replay({ command: 'GET {key}' })).notes.join()).not.toContain('--record');
 });

@@ -119,7 +119,7 @@ function spansOf({ run, config }: Results): { durationMs: number; warmUpMs: numb
 }
 
 /** The run's own plan, with another results folder and perhaps another driver. Rejects with ConfigurationError. */
-async function prepareReplay(results: Results, given: RunArguments): Promise<PreparedRun> {
+export async function prepareReplay(results: Results, given: RunArguments): Promise<PreparedRun> {
   const { config } = results;
   const prepared = await prepareRun(undefined, given, configOf(results, given));
   const plan: BenchPlan = {
@@ -143,8 +143,10 @@ async function prepareReplay(results: Results, given: RunArguments): Promise<Pre
   };
   const notes = [...prepared.notes, ...replayNotes(results, given)];
   if (plan.mode.kind === 'max') {
+    const canRecord = plan.operations.every(({ command }) => command === undefined);
+    const advice = canRecord ? ' A run with --record can be repeated with its times.' : '';
     notes.push(
-      'The run was a closed loop: the operations of each worker and their order are the same, but their times depend on the store. A run with --record can be repeated with its times.',
+      `The run was a closed loop: the operations of each worker and their order are the same, but their times depend on the store.${advice}`,
     );
   }
   const hash = workloadHash(plan, await checkWorkload(plan));
@@ -176,6 +178,7 @@ function settingsOf({ config }: Results, { driver = config.driver }: BenchFlags)
     ...(driver === config.driver ? { driverOptions: keptOptions(config.driverOptions).kept } : {}),
     concurrentWorkers: config.concurrentWorkers,
     threads: config.threads,
+    ...(config.connections === 'per-worker' ? { connections: config.connections } : {}),
     keyGenerator: config.keyGenerator,
     ...(config.keyPrefix === undefined ? {} : { keyPrefix: config.keyPrefix }),
     valueGenerator: config.valueGenerator,
