@@ -124,9 +124,9 @@ export const mode = z.union([max, ratePerWorker, constantRate, stages, steps, sp
     "is not a mode; for example 'max', { rate: 1000 } or ['rate', 100], { stages: [{ duration: '30s', rampTo: 1000 }] }, { steps: ... }, { spikes: ... } or { sine: ... }",
 });
 
-/** `30s@1k` holds a rate; `30s@..1000` changes it in a straight line. Several are joined by commas. */
+/** `30s@1k` holds a rate; `30s@..1000` changes it in a straight line. Commas join stages, and may group the digits of a rate. */
 const stagesText = z.string().transform((text, context) =>
-  text.split(',').map((part): Stage => {
+  text.split(/,(?!\d{3}[^@,]*(?:,|$))/).map((part): Stage => {
     const [, duration = '', ramp, written = ''] = /^([^@]+)@(\.\.)?([^@]+)$/.exec(part.trim()) ?? [];
     const perSecond = readRate(written);
     if (perSecond === undefined) {

@@ -148,6 +148,12 @@ describe('a setting whose flag has another name', () => {
 });
 
 describe('numbers of a configuration', () => {
+  test('may have commas between their digits in stages', () => {
+    const { config, problems } = readLayer({ stages: '30s@..1,000,100s@1,000,000/s,500ms@5' }, '');
+    expect(problems).toEqual([]);
+    expect(config).toEqual(readLayer({ stages: '30s@..1000,100s@1000000,500ms@5' }, '').config);
+  });
+
   test('may be texts, wherever they stand', () => {
     const { config, problems } = readLayer(
       {
