@@ -1,5 +1,7 @@
 // Sends the figures of each window to an OpenTelemetry collector over HTTP, with OpenTelemetry's own SDK. The SDK is
 // large, so it is not installed with rkv: install it beside rkv to use this sink.
+import http from 'node:http';
+import https from 'node:https';
 import type { MeterProvider, PushMetricExporter } from '@opentelemetry/sdk-metrics';
 import { withoutHttpLogin } from '../input/http-login.js';
 import { latencyFigures, quantiles, type Sink, type SinkRun, type WindowFigures } from './sink.js';
@@ -31,7 +33,12 @@ export class OtlpSink implements Sink {
     const problems: Error[] = [];
     const reader = new sdk.PeriodicExportingMetricReader({
       exporter: keepingErrors(
-        new exporter.OTLPMetricExporter({ url, headers, timeoutMillis: exportMsMax }),
+        new exporter.OTLPMetricExporter({
+          url,
+          headers,
+          timeoutMillis: exportMsMax,
+          httpAgentOptions: () => agentWithQuery(new URL(url)),
+        }),
         problems,
       ),
       exportIntervalMillis: ownIntervalMs,
@@ -113,6 +120,19 @@ export class OtlpSink implements Sink {
     const [problem] = this.#problems.splice(0);
     if (problem !== undefined) throw problem;
   }
+}
+
+/** The SDK sends the path of an address alone, so the agent adds the query to each request. */
+function agentWithQuery({ protocol, search }: URL): http.Agent {
+  const agent = new (protocol === 'https:' ? https : http).Agent({ keepAlive: true }) as http.Agent & {
+    addRequest(request: http.ClientRequest, options: unknown): void;
+  };
+  const addRequest = agent.addRequest.bind(agent);
+  agent.addRequest = (request, options) => {
+    if (!request.path.includes('?')) request.path += search;
+    addRequest(request, options);
+  };
+  return agent;
 }
 
 /** Keeps the errors of exports, which the SDK's reader would only log. */

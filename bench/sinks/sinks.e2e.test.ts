@@ -52,7 +52,7 @@ test('a scraper, a collector and a file get the figures of a run while it lasts'
       const file = join(folder, 'windows.jsonl');
       const sinks = [
         `prometheus:${port}`,
-        `otlp:http://me:pass1@127.0.0.1:${collectorPort}/otlp`,
+        `otlp:http://me:pass1@127.0.0.1:${collectorPort}/otlp?tenant=a`,
         `jsonl:${file}`,
       ];
       const flags = [
@@ -90,7 +90,7 @@ test('a scraper, a collector and a file get the figures of a run while it lasts'
       expect(results.sinks?.map(({ failed, problem }) => [failed, problem])).toEqual(
         sinks.map(() => [0, null]),
       );
-      expect([...requests]).toEqual(['Basic bWU6cGFzczE= /otlp/v1/metrics']);
+      expect([...requests]).toEqual(['Basic bWU6cGFzczE= /otlp/v1/metrics?tenant=a']);
       expect(stdout).not.toContain('pass1');
       const total = results.total.ok + results.total.failed;
 
