@@ -28,7 +28,7 @@ test.each([1, 127, 255, 256, 257, 1000, 5003])('%i windows are few rows, and no 
   const expected: Record<number, number> = {};
   for (let i = 0; i < count; i++) {
     const values = [100, 1000 + (i % 7)];
-    windows.add(i, 1, histogramOf(values));
+    windows.add(i, 1, encodeIntoCompressedBase64(histogramOf(values)));
     for (const us of values) expected[us] = (expected[us] ?? 0) + 1;
   }
   const rows = windows.all();
@@ -66,4 +66,16 @@ test('reads the measured phase, each operation by itself and all of them togethe
     const without = await readLatencyWindows(join(folder, 'missing'), results, [metricOf('rate')]);
     expect(without(metricOf('rate'))).toEqual([]);
   });
+});
+
+test('reads the latencies and counts that hdr-histogram-js has written', () => {
+  const histogram = histogramOf([]);
+  const expected: Record<number, number> = {};
+  for (const [i, us] of [0, 1, 3, 1023, 2047, 2048, 3071, 4096, 77_777, 3_600_000_000].entries()) {
+    histogram.recordValueWithCount(us, 8 ** i);
+    expected[histogram.highestEquivalentValue(us)] = 8 ** i;
+  }
+  const windows = new JoinedWindows();
+  windows.add(0, 1, encodeIntoCompressedBase64(histogram));
+  expect(samples(windows.all())).toEqual(expected);
 });

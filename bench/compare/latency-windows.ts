@@ -3,9 +3,9 @@
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { decodeFromCompressedBase64, type JsHistogram } from 'hdr-histogram-js';
 import type { Results } from '../../results/schema.js';
 import { fileLabel } from '../../results/tables.js';
+import { highestOfCounter, visitCounters } from '../output/index.js';
 import type { Metric } from '../statistics/index.js';
 
 /** One window, or several neighbours together. */
@@ -40,8 +40,7 @@ export async function readLatencyWindows(
       const wanted = seriesOf(tag, series);
       const [begin, seconds] = [Number(start), Number(length)];
       if (wanted.length === 0 || begin < from || begin + seconds > to) continue;
-      const histogram = decodeFromCompressedBase64(encoded!, 32, false) as JsHistogram;
-      for (const one of wanted) one.add(begin, seconds, histogram);
+      for (const one of wanted) one.add(begin, seconds, encoded!);
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -76,26 +75,26 @@ export class JoinedWindows {
   #open = { windows: 0, from: Number.NaN, seconds: 0 };
   /** Samples of the open row, by counter. All histograms of a log have the same counters. */
   #counts = new Float64Array(0);
-  #us: number[] = [];
 
-  add(fromSeconds: number, seconds: number, histogram: JsHistogram): void {
+  /** `encoded` is a histogram as the log has it. */
+  add(fromSeconds: number, seconds: number, encoded: string): void {
     if (fromSeconds !== this.#open.from) {
       if (this.#open.windows === this.#windowsPerRow) this.#close();
       this.#open.windows++;
       this.#open.from = fromSeconds;
       this.#open.seconds += seconds;
     }
-    const last = histogram.countsArrayIndex(histogram.maxValue);
-    for (let counter = this.#us.length; counter <= last; counter++)
-      this.#us.push(histogram.highestEquivalentValue(histogram.valueFromIndex(counter)));
-    if (last >= this.#counts.length) {
-      const grown = new Float64Array(2 * (last + 1));
+    visitCounters(encoded, this.#count);
+  }
+
+  readonly #count = (counter: number, count: number): void => {
+    if (counter >= this.#counts.length) {
+      const grown = new Float64Array(counter + 1024);
       grown.set(this.#counts);
       this.#counts = grown;
     }
-    for (let counter = 0; counter <= last; counter++)
-      this.#counts[counter]! += histogram.getCountAtIndex(counter);
-  }
+    this.#counts[counter]! += count;
+  };
 
   all(): readonly RunWindow[] {
     if (this.#open.windows > 0) this.#close();
@@ -108,8 +107,8 @@ export class JoinedWindows {
       if (this.#counts[counter]! > 0) used.push(counter);
     this.#rows.push({
       seconds: this.#open.seconds,
-      us: Float64Array.from(used, (counter) => this.#us[counter]!),
-      counts: Float64Array.from(used, (counter) => this.#counts[counter]!),
+      us: new Float64Array(used.map(highestOfCounter)),
+      counts: new Float64Array(used.map((counter) => this.#counts[counter]!)),
     });
     this.#counts.fill(0);
     this.#open = { windows: 0, from: Number.NaN, seconds: 0 };
@@ -132,5 +131,5 @@ function joined(a: RunWindow, b: RunWindow): RunWindow {
     us.push(next);
     counts.push(count);
   }
-  return { seconds: a.seconds + b.seconds, us: Float64Array.from(us), counts: Float64Array.from(counts) };
+  return { seconds: a.seconds + b.seconds, us: new Float64Array(us), counts: new Float64Array(counts) };
 }

@@ -82,8 +82,9 @@ function quantiles(
   const upTo = windows.map(({ us, counts }) => {
     values.set(us, filled);
     filled += us.length;
-    let seen = 0;
-    return Float64Array.from(counts, (count) => (seen += count));
+    const seen = new Float64Array(counts);
+    for (let i = 1; i < seen.length; i++) seen[i]! += seen[i - 1]!;
+    return seen;
   });
   values.sort();
   return (times, count) => {

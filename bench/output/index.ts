@@ -1,4 +1,5 @@
 export { type AppendedFile, reasonOfFailure } from './appended-file.js';
+export { highestOfCounter, visitCounters } from './histogram-encoding.js';
 export { checkJunit, writeJunit } from './junit-file.js';
 export {
   collidingOperations,
