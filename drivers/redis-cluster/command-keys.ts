@@ -16,7 +16,13 @@ export interface CommandRoute {
   readonly key: Word | undefined;
   /** Replicas take all of the commands, too. */
   readonly isReadOnly: boolean;
+  /** The commands change a whole server, so each of these must get them. Undefined: one node does. */
+  readonly everyOf?: 'masters' | 'nodes';
 }
+
+/** Replicas get these from their master. */
+const ofEveryMaster = /^(?:FLUSH(?:DB|ALL)|FUNCTION (?:LOAD|DELETE|FLUSH|RESTORE))(?: |$)/i;
+const ofEveryNode = /^(?:SCRIPT (?:LOAD|FLUSH)|CONFIG (?:SET|RESETSTAT))(?: |$)/i;
 
 /**
  * By operation; undefined for one that has the key of its ticket. Rejects with an error of one sentence when an operation has
@@ -40,7 +46,7 @@ export async function commandRoutes(
     const keys = commands.flatMap((command, i) => keysOf(command, replies[from + i]));
     checkSlots(name, keys);
     const isReadOnly = commands.every((_, i) => hasFlag(replies[all.length + from + i], 'readonly'));
-    return { key: keys[0], isReadOnly };
+    return { key: keys[0], isReadOnly, ...reachOf(commands) };
   });
 }
 
@@ -69,6 +75,14 @@ export function slotOfWord(word: Word, slots: readonly ByteSlots[]): (ticket: nu
     }
     return keySlot(key, 0, length);
   };
+}
+
+function reachOf(commands: Commands): Pick<CommandRoute, 'everyOf'> {
+  const texts = commands.map((command) => command.map((word) => sampleOf(word, 0)).join(' '));
+  if (texts.every((text) => ofEveryNode.test(text))) return { everyOf: 'nodes' };
+  return texts.every((text) => ofEveryNode.test(text) || ofEveryMaster.test(text))
+    ? { everyOf: 'masters' }
+    : {};
 }
 
 /** The words that are keys. The server gives them as they were in the sample, so equal words stand for each other. */

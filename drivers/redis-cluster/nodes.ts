@@ -67,6 +67,14 @@ export class ClusterNodes {
     return undefined;
   }
 
+  /** A slot of each master, with the replicas that are read from. */
+  shards(): { slot: number; replicas: readonly ClusterNode[] }[] {
+    const masters = [...new Set(this.#masters)].filter((node) => node !== undefined);
+    return masters
+      .map((node) => this.#masters.indexOf(node))
+      .map((slot) => ({ slot, replicas: this.#replicas[slot]! }));
+  }
+
   connectionOf({ connections }: ClusterNode, ticket: number): RespConnection {
     return connections[this.#options.perNode === 1 ? 0 : ticket]!;
   }

@@ -1,5 +1,6 @@
 // The redis driver on real clusters of Redis and Valkey: three masters and three replicas, whose slots move and whose
 // servers die under load.
+import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -70,6 +71,23 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
   }
 
   driverConformance('redis', redisDriver, { endpoints });
+
+  test('a setup reaches every master, and a script also the replicas that are read from', async () => {
+    await withFolder(async (folder) => {
+      const { port } = cluster.masters[0]!;
+      // Their slots are in the first, second and last third.
+      for (const key of ['b', 'c', 'a']) await redisCli(port, '-c', 'SET', key, 'old');
+      const script = 'return 1';
+      const hash = createHash('sha1').update(script).digest('hex');
+      const run = startRkv([
+        ...['bench', 'run', '--endpoint', `redis://127.0.0.1:${port}?readFrom=replicas`, '--results', folder],
+        ...[...common, '--max-operations', '200', '--setup', 'FLUSHDB', '--setup', `SCRIPT LOAD "${script}"`],
+        ...['--command', `write=EVALSHA ${hash} 1 {key}`, '--command', `read=EVALSHA_RO ${hash} 1 {key}`],
+      ]);
+      expect((await resultsOf(folder, run)).errors).toEqual([]);
+      for (const master of cluster.masters) expect(Number(await redisCli(master.port, 'DBSIZE'))).toBe(0);
+    });
+  });
 
   test('no operation fails while slots move and a replica takes over, and no write is lost', async () => {
     await withFolder((folder) =>

@@ -12,7 +12,7 @@ import {
   type RespOperationsOptions,
 } from '../resp/operations.js';
 import { placeOf } from '../wire/connect-errors.js';
-import { commandRoutes, slotOfWord } from './command-keys.js';
+import { type CommandRoute, commandRoutes, slotOfWord } from './command-keys.js';
 import { keySlot, slotCount } from './key-slot.js';
 import { type ClusterNode, ClusterNodes } from './nodes.js';
 import { type Redirection, redirectionOf } from './redirection.js';
@@ -25,7 +25,7 @@ const redirectionsAtOnceMax = 5;
 const questionTimeoutMs = 5000;
 
 interface ClusterSessionOptions
-  extends Omit<RespOperationsOptions, 'onRefusals' | 'hasVersions'>,
+  extends Omit<RespOperationsOptions, 'onRefusals' | 'onSuccess' | 'hasVersions'>,
     ServerAccess {
   /** Number of the database (default 0). */
   database: number | undefined;
@@ -50,6 +50,7 @@ export async function openClusterSession(options: ClusterSessionOptions): Promis
       return (ticket: number) => Math.floor((ticket * slotCount) / context.workers);
     }),
     isReadOnly: routes.map((route) => route?.isReadOnly),
+    everyOf: routes.map((route) => route?.everyOf),
   });
   try {
     await session.nodes.open(shards, context.options.timeoutMs);
@@ -70,6 +71,13 @@ interface Routing {
   readonly slotOf: readonly (((ticket: number) => number) | undefined)[];
   /** Whether replicas take the commands of the user; undefined for the others. */
   readonly isReadOnly: readonly (boolean | undefined)[];
+  readonly everyOf: readonly CommandRoute['everyOf'][];
+}
+
+/** The master of a slot, whichever node that is by then, or one of its replicas. */
+interface Target {
+  readonly slot: number;
+  readonly replica?: ClusterNode;
 }
 
 /** An operation that waits for a node. */
@@ -86,6 +94,9 @@ class ClusterSession implements TicketedSession {
   readonly #context: TicketedContext;
   readonly #operations: RespOperations;
   readonly #slotOf: Routing['slotOf'];
+  readonly #everyOf: Routing['everyOf'];
+  /** By ticket, of an operation for every node: those that have not replied yet. The first one has it in flight. */
+  readonly #targets = new Map<number, Target[]>();
   /** By operation: goes to replicas. */
   readonly #isForReplicas: readonly boolean[];
   /** By operation: its commands stand between MULTI and EXEC, so all have an effect or none. */
@@ -103,15 +114,17 @@ class ClusterSession implements TicketedSession {
   #unsentCount = 0;
   #isFlushing = false;
 
-  constructor(options: ClusterSessionOptions, { slotOf, isReadOnly }: Routing) {
+  constructor(options: ClusterSessionOptions, { slotOf, isReadOnly, everyOf }: Routing) {
     const { context, login, secure, database, readsFromReplicas } = options;
     const { operations, workers } = context;
     this.#context = context;
     this.#operations = createRespOperations({
       ...options,
       onRefusals: (ticket, refusals) => this.#onRefusals(ticket, refusals),
+      onSuccess: everyOf.some(Boolean) ? (ticket) => this.#sendToNext(ticket) : undefined,
     });
     this.#slotOf = slotOf;
+    this.#everyOf = everyOf;
     this.#isForReplicas = this.#operations.isRead.map(
       (isRead, operation) => readsFromReplicas && (isReadOnly[operation] ?? isRead),
     );
@@ -138,6 +151,7 @@ class ClusterSession implements TicketedSession {
   submit(ticket: number, operation: number): void {
     this.#operations.operationOf[ticket] = operation;
     this.#refusedMs[ticket] = 0;
+    if (this.#everyOf[operation] !== undefined) this.#targets.set(ticket, this.#targetsOf(operation));
     const node = this.#route(ticket, operation);
     const connection = node && this.nodes.connectionOf(node, ticket);
     if (connection === undefined || !connection.ready) {
@@ -169,6 +183,7 @@ class ClusterSession implements TicketedSession {
   }
 
   #route(ticket: number, operation: number): ClusterNode | undefined {
+    if (this.#everyOf[operation] !== undefined) return this.#nextTarget(ticket);
     const slotOf = this.#slotOf[operation];
     const { buffers, start, end } = this.#context.keys;
     const slot =
@@ -179,6 +194,33 @@ class ClusterSession implements TicketedSession {
         ? this.nodes.replicaOf(slot, ticket)
         : undefined;
     return replica ?? this.nodes.masterOf(slot);
+  }
+
+  #targetsOf(operation: number): Target[] {
+    const hasReplicas = this.#everyOf[operation] === 'nodes';
+    return this.nodes
+      .shards()
+      .flatMap(({ slot, replicas }) => [
+        { slot },
+        ...(hasReplicas ? replicas : []).map((replica) => ({ slot, replica })),
+      ]);
+  }
+
+  /** A replica that is down is not waited for: its master takes the same commands twice without harm. */
+  #nextTarget(ticket: number): ClusterNode | undefined {
+    const { slot, replica } = this.#targets.get(ticket)![0]!;
+    const isUp = replica !== undefined && this.nodes.connectionOf(replica, ticket).ready;
+    return isUp ? replica : this.nodes.masterOf(slot);
+  }
+
+  /** False when no node is left that must get the operation. */
+  #sendToNext(ticket: number): boolean {
+    if (this.#everyOf[this.#operations.operationOf[ticket]!] === undefined) return false;
+    const targets = this.#targets.get(ticket)!;
+    targets.shift();
+    if (targets.length === 0) return false;
+    this.#sendAgain(ticket, notConnected(undefined));
+    return true;
   }
 
   /** Takes the operation on if its commands were refused without an effect, and another node or a later moment can help. */

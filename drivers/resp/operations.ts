@@ -22,6 +22,8 @@ export interface RespOperationsOptions {
    * on; otherwise it has failed.
    */
   onRefusals?(ticket: number, refusals: readonly Refusal[]): boolean;
+  /** All replies of an operation are there, and none is an error. True: the session sends it to another server as well. */
+  onSuccess?: ((ticket: number) => boolean) | undefined;
 }
 
 /** An error reply to the command of this number, from 0, of an operation. */
@@ -157,7 +159,7 @@ function replyHandlers(
     context.complete(ticket, context.failure(code, isOne && !isIndefinite(code, text), example));
   };
   return {
-    ...(hasVersions ? readVersionedReplies(context, sent) : readReplies(context, sent, fail)),
+    ...(hasVersions ? readVersionedReplies(context, sent) : readReplies(options, sent, fail)),
     onErrorReply: (ticket, text) => fail(ticket, refuse(ticket, text)),
     onPart(ticket, error) {
       if (error !== undefined) refuse(ticket, error);
@@ -169,7 +171,7 @@ function replyHandlers(
 type ValueHandlers = Pick<ReplyHandlers, 'onReply' | 'onValue'>;
 
 function readReplies(
-  context: TicketedContext,
+  { context, onSuccess }: RespOperationsOptions,
   { commands, operation, refusals }: SentOperations,
   fail: (ticket: number, all: readonly Refusal[]) => void,
 ): ValueHandlers {
@@ -185,6 +187,7 @@ function readReplies(
         fail(ticket, refusals.get(ticket)!);
         return;
       }
+      if (onSuccess?.(ticket) === true) return;
       const isMissing = reply === replyNull && commands[operation[ticket]!]!.isRead;
       if (reply === replyZero) context.complete(ticket, ofZero[operation[ticket]!]!);
       else context.complete(ticket, isMissing ? ticketMissing : ticketOk);
