@@ -35,18 +35,18 @@ export async function connectNats({ url, name, note }: ConnectNatsOptions): Prom
   const shown = withoutLogin(url);
   let connection: NatsConnection;
   try {
-    const urls = url.split(',').map((one) => new URL(one.includes('://') ? one : `nats://${one}`));
+    const urls = url.split(',').map(serverUrlOf);
     connection = await openNatsConnection({
       name,
       servers: urls.map(({ host }) => host),
       timeout: connectMsMax,
       reconnectTimeWait: reconnectMs,
       maxReconnectAttempts: -1,
-      ...loginOfUrl(url),
+      ...loginOf(urls),
       secure: urls.some(({ protocol }) => protocol === 'tls:') ? {} : undefined,
     });
   } catch (error) {
-    throw new NatsError(`cannot connect to NATS at ${shown}: ${withMachineLimit((error as Error).message)}`);
+    throw new NatsError(`cannot connect to NATS at ${shown}: ${withAdvice((error as Error).message)}`);
   }
   const reported = new Set<string>();
   void (async () => {
@@ -59,17 +59,46 @@ export async function connectNats({ url, name, note }: ConnectNatsOptions): Prom
   return connection;
 }
 
-/** Files with credentials go before it. */
-function loginOfUrl(url: string): { user?: string | undefined; pass?: string | undefined } {
-  const { NATS_CREDS, NATS_NKEY } = process.env;
-  if (NATS_CREDS || NATS_NKEY) return {};
-  const [, user, pass] = /\/\/([^:/@,]*)(?::([^/@,]*))?@/.exec(url) ?? [];
-  return user ? { user: decodeURIComponent(user), pass: pass && decodeURIComponent(pass) } : {};
+/** Its error quotes nothing: any part of a wrong URL may be a part of a password. */
+function serverUrlOf(written: string): URL {
+  const text = written.includes('://') ? written.trim() : `nats://${written.trim()}`;
+  try {
+    const url = new URL(text);
+    decodeURIComponent(`${url.username}:${url.password}`);
+    if (url.host !== '' && !`${url.pathname}${url.search}${url.hash}`.includes('@')) return url;
+  } catch {
+    // It is said below.
+  }
+  throw new Error(
+    'that is not a URL such as nats://USER:PASSWORD@HOST:4222; in a password, % , / ? # are written as %25 %2C %2F %3F %23',
+  );
 }
 
-/** The URL without user and password, for messages. */
+function withAdvice(reason: string): string {
+  if (/authorization violation/i.test(reason))
+    return `${reason}; check the login: USER:PASSWORD@ in the URL, NATS_USER and NATS_PASSWORD, NATS_CREDS or NATS_NKEY`;
+  if (/self.signed|unable to (verify|get)/i.test(reason))
+    return `${reason}; name the authority of its certificate with NATS_CA=FILE`;
+  if (/does not support 'tls'/.test(reason))
+    return `${reason}; write nats:// for tls://, and unset NATS_CA and NATS_CERT`;
+  return withMachineLimit(reason);
+}
+
+/** Files with credentials go before it. */
+function loginOf(urls: readonly URL[]): { user?: string | undefined; pass?: string | undefined } {
+  const { NATS_CREDS, NATS_NKEY } = process.env;
+  if (NATS_CREDS || NATS_NKEY) return {};
+  const { username, password } = urls.find((url) => url.username !== '') ?? {};
+  if (username === undefined) return {};
+  return { user: decodeURIComponent(username), pass: password ? decodeURIComponent(password) : undefined };
+}
+
+/** The URL without user and password, for messages. A password may have any character, so all before the last @ goes. */
 export function withoutLogin(url: string): string {
-  return url.replace(/\/\/[^/@,]*@/g, '//');
+  return url
+    .split(/,(?=\s*(?:nats|tls):\/\/)/i)
+    .map((one) => one.replace(/^(\s*[a-z]+:\/\/)?.*@/is, '$1'))
+    .join(',');
 }
 
 /** Sends what is waiting, unless the server is gone, and closes the connection. */
