@@ -37,7 +37,11 @@ export function tableDriver({ store: open, ...driver }: TableDriver): Driver {
     async openMaintenance(options) {
       const store = await open(options);
       const endpoints = [...new Set(options.endpoints)];
-      return tableMaintenance(() => Promise.all(endpoints.map(store.openTable)), store.queries);
+      return tableMaintenance(
+        () => Promise.all(endpoints.map(store.openTable)),
+        store.queries,
+        options.timeoutMs,
+      );
     },
     async openTicketed(context) {
       const { endpoints } = context.options;

@@ -32,17 +32,28 @@ export interface TableQueries {
 }
 
 const deletedAtOnce = 10_000;
+/** Deleting so many rows takes longer than an operation. */
+const replyMsMin = 30_000;
 
-/** `open` connects to every server of the run, which may share the rows between them. */
+/** `open` connects to every server of the run, which may share the rows between them. `timeoutMs` is that of the run. */
 export async function tableMaintenance(
   open: () => Promise<readonly TableClient[]>,
   queries: TableQueries,
+  timeoutMs: number,
 ): Promise<StoreMaintenance> {
-  const clients = await open();
+  const clients = (await open()).map((client) => withDeadline(client, Math.max(timeoutMs, replyMsMin)));
+  const close = async (): Promise<void> => {
+    for (const client of clients) await client.close();
+  };
   const withTable: TableClient[] = [];
-  for (const client of clients) {
-    const { rows } = await client.query(queries.exists, []);
-    if (rows[0]?.found != null) withTable.push(client);
+  try {
+    for (const client of clients) {
+      const { rows } = await client.query(queries.exists, []);
+      if (rows[0]?.found != null) withTable.push(client);
+    }
+  } catch (error) {
+    await close();
+    throw error;
   }
   return {
     place: queries.place,
@@ -77,9 +88,23 @@ export async function tableMaintenance(
       }
       return deleted;
     },
-    async close() {
-      for (const client of clients) await client.close();
-    },
+    close,
+  };
+}
+
+/** The clients themselves wait without end for a server that has stopped, or for a table that is locked. */
+function withDeadline(client: TableClient, replyMsMax: number): TableClient {
+  const message = `the database sends no reply within ${replyMsMax / 1000} s; check that it works and that nothing locks the table, or raise --timeout`;
+  return {
+    query: (text, values) =>
+      new Promise((resolve, reject) => {
+        const late = setTimeout(() => reject(new Error(message)), replyMsMax);
+        void client
+          .query(text, values)
+          .then(resolve, reject)
+          .finally(() => clearTimeout(late));
+      }),
+    close: () => client.close(),
   };
 }
 
