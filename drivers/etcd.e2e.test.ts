@@ -81,7 +81,15 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
     await ask('user/add', { name: 'root', password: 'p@ss' });
     await ask('role/add', { name: 'root' });
     await ask('user/grant', { user: 'root', role: 'root' });
+    await ask('user/add', { name: 'guest', password: 'x' });
     await ask('enable', {});
+    const guest = await etcdDriver.openMaintenance!({
+      endpoints: [{ host: '127.0.0.1', port: store.port }],
+      ...{ connections: 'shared', timeoutMs: 30_000, concurrentWorkers: 1 },
+      settings: { user: 'guest', password: 'x' },
+    });
+    onTestFinished(() => guest.close());
+    await expect(guest.findKeys!(Buffer.from('a'))).rejects.toThrow(/denies .*; choose a --key-prefix/);
     const place = `127.0.0.1:${store.port}`;
     await expect(open(`etcd://${place}`)).rejects.toThrow(/wants a login; name the user with --user/);
     await expect(open(`etcd://root:wrong@${place}`)).rejects.toThrow(/refuses the login .*; check user/);

@@ -76,17 +76,25 @@ export const etcdDriver = keyValueDriver({
         scan: (key, drawValue) =>
           range({ key: base64(key), range_end: lastKey, limit: scanLength(drawValue()) }),
       },
-      maintenance: maintenanceOf(client),
+      maintenance: maintenanceOf(client, endpointOf(workerId, options)),
       close: () => client.close(),
     };
   },
 });
 
-function maintenanceOf(client: EtcdClient): KeyValueStore['maintenance'] {
+function maintenanceOf(
+  client: EtcdClient,
+  endpoint: { host: string; port: number },
+): KeyValueStore['maintenance'] {
   const ask = async (path: string, body: object): Promise<Reply> => {
     const reply = await client.send(path, body);
-    if ('kind' in reply) throw new Error(reply.message ?? reply.code);
-    return reply;
+    if (!('kind' in reply)) return reply;
+    const { code, message = code } = reply;
+    throw new Error(
+      /permission denied/.test(message)
+        ? `etcd on ${placeOf(endpoint)} denies this user the keys of the prefix; choose a --key-prefix that the user may read and write`
+        : `etcd on ${placeOf(endpoint)} fails (${message})`,
+    );
   };
   const keysOf = (prefix: Buffer): object => {
     const end = endOfPrefix(prefix);

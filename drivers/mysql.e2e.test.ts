@@ -204,6 +204,7 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     const { run } = await open({
       user: "CREATE USER app@localhost IDENTIFIED BY 'p@ss'",
       grant: 'GRANT ALL ON *.* TO app@localhost',
+      requireTls: 'ALTER USER app@localhost REQUIRE SSL',
     });
     expect(await run('user')).toBe('ok');
     expect(await run('grant')).toBe('ok');
@@ -223,6 +224,8 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     await expect(openDriver(mysqlDriver, endpoints(), { ...login, tls: true })).rejects.toThrow(
       /is not trusted .*--tls-ca/,
     );
+    expect(await run('requireTls')).toBe('ok');
+    await expect(openDriver(mysqlDriver, endpoints(), login)).rejects.toThrow(/add --tls$/);
     const elsewhere = { ...login, tls: { ca: authority!.ca, serverName: 'other.example' } };
     await expect(openDriver(mysqlDriver, endpoints(), elsewhere)).rejects.toThrow(/other\.example/);
   });

@@ -179,7 +179,15 @@ function openSocket(socket: Socket, { host, port }: SqlEndpoint): Socket {
   return socket.setNoDelay(true).connect(port, host);
 }
 
-const tooManyConnections = 1040;
+const loginHint = 'check --user, --password-file or MYSQL_PWD, and the database';
+/** By the number of the server's error. */
+const hints: Readonly<Record<number, string>> = {
+  1040: 'raise its max_connections, or use fewer --workers, which have a connection each',
+  // An account with REQUIRE SSL is refused in the same words as a wrong password.
+  1045: `${loginHint}; if the account requires TLS, add --tls`,
+  // The server has require_secure_transport.
+  3159: 'add --tls',
+};
 
 function refusalOf(
   endpoint: SqlEndpoint,
@@ -198,10 +206,7 @@ function refusalOf(
     );
   // Errors of the socket have negative numbers.
   if (errno <= 0) return new Error(unreachableMessage(endpoint, message || 'no reply'));
-  const hint =
-    errno === tooManyConnections
-      ? 'raise its max_connections, or use fewer --workers, which have a connection each'
-      : 'check --user, --password-file or MYSQL_PWD, and the database';
+  const hint = hints[errno] ?? loginHint;
   return new Error(`the MySQL server on ${place} refuses (${message}); ${hint}`);
 }
 

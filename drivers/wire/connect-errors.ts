@@ -18,8 +18,12 @@ export function unreachableMessage(endpoint: Endpoint, reason: string): string {
   const place = placeOf(endpoint);
   if (/certificate/i.test(reason))
     return `the certificate of ${place} is not trusted (${reason}); name its authority with --tls-ca FILE`;
-  if (/does not support (SSL|secure connection|TLS)/i.test(reason))
-    return `${place} has no TLS (${reason}); leave out --tls, or what asks for it in the URL or in a variable`;
+  const leaveOut = 'leave out --tls, or what asks for it in the URL or in a variable';
+  if (/does not support '?(SSL|secure connection|TLS)/i.test(reason))
+    return `${place} has no TLS (${reason}); ${leaveOut}`;
+  // OpenSSL's own words are several lines about its source code.
+  if (/wrong version number|packet length too long/.test(reason))
+    return `${place} does not answer in TLS; ${leaveOut}`;
   const hint = 'start the store, or name another one with --endpoint HOST:PORT';
   return machineLimitMessage(place, reason) ?? `cannot connect to ${place} (${reason}); ${hint}`;
 }
