@@ -4,7 +4,6 @@
 import { closeSync, ftruncateSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
-import { staysText } from '../input/stays-text.js';
 
 /** Bytes that may wait for room; beyond them the file ends. A higher value bridges a longer time and takes memory. */
 const waitingBytesMax = 8 * 2 ** 20;
@@ -126,9 +125,18 @@ export function quotedRows(rows: readonly (readonly Cell[])[]): string {
   return stringify(rows as Cell[][], { record_delimiter: '\n', cast: { object } });
 }
 
-/** A text from outside, such as a key or a label: in quotes where a spreadsheet would take it for something else. */
+/** What spreadsheets make a date or a truth value of. */
+const mistaken = /^(?:true|false|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[-/ ]?\d+)$/i;
+
+/**
+ * A text from outside, such as a key or a label: in quotes where a spreadsheet would take it for a formula, a date or another
+ * number than is written there. `42` stays bare, `007` and `=1+1` do not.
+ */
 export function textCell(text: string): Cell {
-  return staysText(text) ? text : { quotedText: text };
+  const isNumber = String(Number(text)) === text && Number.isSafeInteger(Number(text));
+  // The pattern of all letters takes a millisecond to compile, which the first row of a run would cost its load.
+  const isWord = (/^[a-z_]/.test(text) || /^\p{L}/u.test(text)) && !mistaken.test(text);
+  return text === '' || isNumber || isWord ? text : { quotedText: text };
 }
 
 /** Why a file could not be written, for people. Rethrows errors that are not the file system's. */

@@ -2,7 +2,6 @@
 // `offset_us`, `offset_s`), `operation`, `key`, and optionally `value_bytes`. A key that is not plain text, or that a
 // spreadsheet would take for a formula, is written as `hex:` and its bytes.
 import { CsvError, type CsvFormat, type CsvRow, numberIn, readCsv } from '../input/csv.js';
-import { staysText } from '../input/stays-text.js';
 import { keyStart, type Trace, TraceBuilder, TraceError } from './trace.js';
 
 /** Microseconds per unit of the column of that name. */
@@ -112,8 +111,11 @@ export function traceCsvLine(entry: {
   return `${(atUs / 1000).toFixed(3)},${textField(operation)},${textField(showKey(key))},${valueBytes}\n`;
 }
 
+/** Quotes what a spreadsheet would make another number of, as `007`. Other keys stay bare: programs read these lines. */
 function textField(text: string): string {
-  return staysText(text) && !/[",\r\n]/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
+  const isOtherNumber =
+    /^[\d.]+(e\d+)?$/i.test(text) && !Number.isNaN(Number(text)) && String(Number(text)) !== text;
+  return !isOtherNumber && !/[",\r\n]/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
 }
 
 function showKey(key: Buffer): string {
