@@ -146,7 +146,7 @@ test.each<[string, string, object]>([
     { database: 'shop', user: 'app', password: 'a&b' },
   ],
   ['mysql+pymysql://app:secret@db/shop', 'mysql', { database: 'shop', user: 'app', password: 'secret' }],
-  ['postgresql://db?dbname=shop', 'postgres', { database: 'shop' }],
+  ['postgresql://db?dbname=shop&table=kv', 'postgres', { database: 'shop', table: 'kv' }],
   ['unix:///run/redis.sock?db=1&password=secret', 'redis', { database: 1, password: 'secret' }],
   ['http://web/{key}?user=a', 'http', { path: '/{key}?user=a' }],
 ])('%s is read as its application reads it', (url, driver, settings) => {

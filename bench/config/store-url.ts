@@ -282,8 +282,10 @@ function settingsOfPath(text: string, url: URL, { path }: Scheme): Settings | st
     const readFrom = url.searchParams.get('readFrom');
     return typeof database === 'string' || readFrom === null ? database : { ...database, readFrom };
   }
-  const database = path === 'database' ? url.searchParams.get('dbname') : null;
-  if (database) return { database };
+  if (path === 'database') {
+    const [database, table] = [url.searchParams.get('dbname') || first, url.searchParams.get('table')];
+    return { ...(database ? { database } : {}), ...(table ? { table } : {}) };
+  }
   if (first === '') return {};
   return path === undefined ? 'has a path, which means nothing to this store' : { [path]: first };
 }
