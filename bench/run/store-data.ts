@@ -88,12 +88,18 @@ export class StoreData {
     const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
     // The driver's table says nothing about the tables of statements.
     if (found.driver.takesCommands === 'sql' && hasOnlyCommands(plan)) return where;
-    const asked = this.#use(async (store) => ({ place: store.place, keys: await store.countKeys?.() }));
-    const { place, keys } =
-      (await inTime(
-        asked.catch(() => undefined),
-        countMsMax,
-      )) ?? {};
+    let isOpen = false;
+    const asked = this.#use(async (store) => {
+      isOpen = true;
+      return { place: store.place, keys: await store.countKeys?.() };
+    });
+    const answer = await inTime(
+      asked.catch(() => null),
+      countMsMax,
+    );
+    // A store that refuses the load, too, gets no write: then its refusal is all that is said.
+    if (answer === null && !isOpen) await this.#openLoad();
+    const { place, keys } = answer ?? {};
     const holds =
       keys === undefined ? '' : `, which holds ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
     return `${where}${place === undefined ? '' : `, ${place}`}${holds}`;
@@ -154,8 +160,13 @@ export class StoreData {
   async #checkCommands(): Promise<void> {
     const { operations, preload } = this.#options.plan;
     if (preload === undefined || operations.every(({ command }) => command === undefined)) return;
+    await this.#openLoad();
+  }
+
+  /** Opens the driver for the load, and runs nothing; rejects with the driver's refusal. */
+  async #openLoad(): Promise<void> {
     const nothing = { operationsMax: 0, concurrentWorkers: 1, threads: 1, verify: undefined };
-    await runUnmeasured(this.#context, { operations, ...nothing });
+    await runUnmeasured(this.#context, { operations: this.#options.plan.operations, ...nothing });
   }
 
   /** The reason of the first command that fails. */
