@@ -18,6 +18,8 @@ export function compileTypeScript(source: string, file: string, format: ModuleFo
       configFile: false,
       browserslistConfigFile: false,
       compact: false,
+      // `readableError` reads the excerpt.
+      highlightCode: false,
       retainLines: true,
       sourceType: 'module',
       plugins: [
