@@ -30,7 +30,8 @@ describe('a cluster of three servers', () => {
     const directory = mkdtempSync(join(tmpdir(), 'rkv-resize-'));
     endings.push(() => rmSync(directory, { recursive: true, force: true }));
     const data = { directory, durability: { kind: 'os' as const } };
-    const cluster = await server.startLocalCluster({ nodes: 3, ringSize: 16, data });
+    // On addresses of their own, where no other test takes the ports of the killed server.
+    const cluster = await server.startLocalCluster({ nodes: 3, ringSize: 16, data, ownHosts: true });
     endings.push(() => cluster.stop());
     const connect = async (index: number) => {
       const { host, clientPort } = cluster.members[index]!;
