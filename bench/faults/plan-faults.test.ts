@@ -179,11 +179,14 @@ describe('--fault', () => {
     expect(parseFaultText(text)).toEqual(fault);
   });
 
+  test('keeps a quote that is never closed in its word', () => {
+    expect(parseFaultText("10s command echo 'tis late")).toMatchObject({ command: ['echo', "'tis", 'late'] });
+  });
+
   test.each([
     ['10s', /is not a fault; write AT KIND TARGET/],
     ['10s kil node1', /has the unknown kind "kil"; did you mean "kill"\?/],
     ['10s kill node1 2s now', /has "now" too much/],
-    ["10s command curl -H 'A: b", /has a quote that is not closed/],
     ['10s join node4', /has "node4" too much; write AT join/],
   ])('says what is wrong with "%s"', (text, message) => {
     expect(parseFaultText(text)).toMatch(message);

@@ -105,9 +105,7 @@ const example = '"10s pause node2 2s", "20s kill node1" or "30s command redis-cl
 
 /** A fault in one line, as `--fault` takes it; or a sentence that says what is wrong with the text. */
 export function parseFaultText(text: string): FaultInput | string {
-  const all = wordsOf(text);
-  if (all === undefined) return `"${text}" has a quote that is not closed at the end of a word`;
-  const [at, name, ...words] = all;
+  const [at, name, ...words] = wordsOf(text);
   if (at === undefined || name === undefined)
     return `"${text}" is not a fault; write AT KIND TARGET [DURATION], for example ${example}`;
   const kind = faultKinds.find((one) => one === name);
@@ -132,14 +130,11 @@ export function parseFaultText(text: string): FaultInput | string {
 }
 
 /**
- * Splits at blanks outside of quotes; undefined if a quote is left open. A quote opens at the start of a word or of a
- * flag's value (`--header='A: b'`). Other quotes are part of their word, as in `{"a":1}`.
+ * Splits at blanks outside of quotes. A quote opens at the start of a word or of a flag's value (`--header='A: b'`). Other
+ * quotes, and one that is never closed, are part of their word, as in `{"a":1}`.
  */
-function wordsOf(text: string): string[] | undefined {
-  const words: string[] = [];
-  for (const [word, flag = '', , quoted] of text.matchAll(/(-[\w-]+=?)?(["'])(.*?)\2(?!\S)|\S+/gs)) {
-    if (quoted === undefined && /^(-[\w-]+=?)?["']/.test(word)) return undefined;
-    words.push(quoted === undefined ? word : flag + quoted);
-  }
-  return words;
+function wordsOf(text: string): string[] {
+  return [...text.matchAll(/(-[\w-]+=?)?(["'])(.*?)\2(?!\S)|\S+/gs)].map(([word, flag = '', , quoted]) =>
+    quoted === undefined ? word : flag + quoted,
+  );
 }
