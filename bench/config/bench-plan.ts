@@ -475,7 +475,9 @@ function verificationProblems(plan: BenchPlan, driver: Driver): ConfigurationPro
     )
     .map((name) => `cannot check the operation "${name}", only the driver's ${operationsKnown.join(', ')}`);
   if (plan.operations.some(({ outcomes }) => outcomes !== undefined))
-    messages.push('takes each reply for what its protocol says; remove --outcome, or --verify');
+    messages.push(
+      'cannot be combined with outcomes, which could hide a lost write; remove --outcome, or --verify',
+    );
   if (driver.handsOverReads === false)
     messages.push(`needs the values that were read, and driver "${driver.name}" does not report them`);
   if (plan.retries.max > 0 && plan.retries.on === 'any')

@@ -169,7 +169,7 @@ function readOperation(
   };
 }
 
-/** Gives each operation the outcomes of the run, below its own. */
+/** Gives each operation the outcomes of the run; its own override them. */
 function addOutcomes(
   operations: PlannedOperation[],
   ofRun: Outcomes | undefined,

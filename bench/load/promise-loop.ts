@@ -8,7 +8,14 @@ import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { OperationRecorder } from './operation-recorder.js';
 import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
-import { counted, crash, driverBug, isOutcome, isThenable, PromiseVerifier } from './promise-outcome.js';
+import {
+  applyOutcomes,
+  crash,
+  driverBug,
+  isOutcome,
+  isThenable,
+  PromiseVerifier,
+} from './promise-outcome.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { WindowRecorder } from './window-recorder.js';
 import type { Workload, WorkloadStep } from './workload.js';
@@ -291,7 +298,7 @@ export class PromiseLoop {
       const { name, outcomes } = this.#workload.operations[step.operation]!;
       const value = this.#verifier === undefined ? drawValue : () => this.#workload.value(worker);
       const run = (): unknown => session.run(name, () => key, value);
-      outcome = counted(
+      outcome = applyOutcomes(
         await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run()),
         outcomes,
       );
@@ -315,7 +322,11 @@ export class PromiseLoop {
     // Each step was verified and counted when it ended.
     if (this.#workload.steps[operation] !== undefined) return this.#record(worker, returned, serviceUs);
     this.#verifier?.ended(worker, operation, returned, { callUs: startedUs, returnUs: loop.nowUs });
-    return this.#record(worker, counted(returned, this.#workload.operations[operation]!.outcomes), serviceUs);
+    return this.#record(
+      worker,
+      applyOutcomes(returned, this.#workload.operations[operation]!.outcomes),
+      serviceUs,
+    );
   }
 
   #record(worker: number, returned: unknown, serviceUs: number): Following {

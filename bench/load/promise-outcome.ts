@@ -130,7 +130,7 @@ export function isOutcome(value: unknown): value is Outcome {
 }
 
 /** What the user wants the result of a driver to count as. */
-export function counted(returned: unknown, outcomes: Outcomes | undefined): unknown {
+export function applyOutcomes(returned: unknown, outcomes: Outcomes | undefined): unknown {
   if (outcomes === undefined || !isOutcome(returned)) return returned;
   if (returned.kind !== 'missing' && returned.kind !== 'failed') return returned;
   const kind = outcomes[returned.kind === 'missing' ? missingReply : returned.code];

@@ -202,7 +202,9 @@ export class TicketedLoop implements TicketedContext {
     const loop = this.#loop;
     const operation = this.#workload.operation[ticket]!;
     let result =
-      this.#hasOutcomes && reported !== ticketOk ? this.#counted(ticket, operation, reported) : reported;
+      this.#hasOutcomes && reported !== ticketOk
+        ? this.#applyOutcomes(ticket, operation, reported)
+        : reported;
     const isExpired = this.#expired[ticket] === 1;
     if (isExpired) {
       this.#expired[ticket] = 0;
@@ -234,7 +236,7 @@ export class TicketedLoop implements TicketedContext {
   }
 
   /** The result that the user wants a reply to count as. */
-  #counted(ticket: number, operation: number, result: number): number {
+  #applyOutcomes(ticket: number, operation: number, result: number): number {
     const step = this.#workload.steps[operation]?.[this.#step[ticket]!];
     const { outcomes } =
       this.operations[step !== undefined && 'operation' in step ? step.operation : operation]!;

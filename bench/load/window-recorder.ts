@@ -207,9 +207,9 @@ export class PhaseCounters {
   readonly service: readonly LatencyHistogram[];
   readonly lag: LatencyHistogram | undefined;
   readonly #options: PhaseCountersOptions;
-  /** By operation and kind of failure. */
   /** The first example of each failure counter in the window. */
   readonly #examples = new Map<number, string>();
+  /** By operation and kind of failure. */
   readonly #failureCounts: Float64Array;
   /** By operation and class of failure. */
   readonly #failureTimes: (LatencyHistogram | undefined)[];

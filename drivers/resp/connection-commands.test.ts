@@ -11,9 +11,9 @@ function check(texts: readonly string[], connections: 'shared' | 'per-worker', w
 }
 
 test.each([
-  ['subscribe news', /^SUBSCRIBE ends the order of one reply/],
-  ['PING ; CLIENT REPLY OFF', /^CLIENT REPLY ends/],
-  ['MONITOR', /^MONITOR ends/],
+  ['subscribe news', /^SUBSCRIBE cannot be measured/],
+  ['PING ; CLIENT REPLY OFF', /^CLIENT REPLY cannot be measured/],
+  ['MONITOR', /^MONITOR cannot be measured/],
   ['MULTI ; SET {key} 1', /^MULTI has no EXEC/],
 ])('%s is refused on any connection', (text, message) => {
   expect(check([text], 'per-worker')).toThrow(message);

@@ -1,5 +1,5 @@
-// Commands that change what their connection does. Some end its order of one reply for each request; others would hold up, or
-// take in, the commands of other workers on it, whose latencies would be wrong without any error.
+// Commands that a load cannot measure. After some, the server no longer sends one reply for each command. Others block or
+// change a connection, so workers that share it would get wrong latencies without any error.
 import type { TicketedContext } from '../../bench/driver.js';
 
 type Words = readonly (readonly (string | number)[])[];
@@ -18,7 +18,7 @@ export function checkConnectionCommands({
   const endless = all.flat().find((text) => withoutOneReply.test(text));
   if (endless !== undefined)
     throw new Error(
-      `${withoutOneReply.exec(endless)![1]} ends the order of one reply for each command, which rkv measures; leave it out`,
+      `${withoutOneReply.exec(endless)![1]} cannot be measured: rkv needs one reply for each command; leave it out`,
     );
   if (all.flat().includes('MULTI') && !all.flat().some(endsTransaction))
     throw new Error('MULTI has no EXEC, so nothing would run; write MULTI ; COMMAND ; EXEC');

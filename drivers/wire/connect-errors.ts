@@ -39,10 +39,6 @@ export function silenceMessage(
   return [`${placeOf(endpoint)} accepts the connection, but ${does}`, ...hints, check].join('; ');
 }
 
-export function noReplyWithin(timeoutMs: number): string {
-  return `sends no reply within ${timeoutMs / 1000} s`;
-}
-
 /** What answers there speaks another protocol. */
 export function foreignMessage(endpoint: Endpoint, server: string, reason?: string): string {
   const why = reason === undefined ? '' : `: ${reason}`;

@@ -7,13 +7,7 @@ import type { TicketedContext } from '../../bench/driver.js';
 import { withMachineLimit } from '../../server/machine-limits.js';
 import { SocketWriter } from '../../server/socket-writer.js';
 import type { ByteWriter } from './byte-writer.js';
-import {
-  foreignMessage,
-  noReplyWithin,
-  placeOf,
-  silenceMessage,
-  unreachableMessage,
-} from './connect-errors.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './connect-errors.js';
 import { type SecureOptions, serverNameOf } from './login.js';
 
 const connectTimeoutMs = 5000;
@@ -106,8 +100,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   #closed = false;
   #reconnectMs = reconnectMsFirst;
   #reconnectTimer: NodeJS.Timeout | undefined;
-  /** Some server has accepted a socket, and the protocol has begun on one, after the handshake of TLS. */
+  /** A server has accepted a socket. */
   #isAccepted = false;
+  /** The protocol has begun on one, so TLS, if any, has worked. */
   #hasBegun = false;
   #isRefused = false;
   /** The server has sent something that none of this protocol sends. */
@@ -423,7 +418,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     if (this.#options.secure === undefined) {
       if (!isSilent) hints.unshift('if it wants TLS, add --tls');
     } else if (!this.#hasBegun) hints.unshift('if it has no TLS, leave out --tls');
-    const does = isSilent ? noReplyWithin(connectTimeoutMs) : 'closes it without a reply';
+    const does = isSilent
+      ? `sends no reply within ${connectTimeoutMs / 1000} s`
+      : 'closes it without a reply';
     return new UnreachableError(silenceMessage(this.#options, does, server, hints));
   }
 
