@@ -54,10 +54,10 @@ export async function askServer(options: AskOptions): Promise<readonly ReplyValu
       }),
     inFlightMax: handshake.length + questions.length,
   });
-  const timer = setTimeout(() => connection.abandon('it did not reply in time'), timeoutMs);
+  let timer: NodeJS.Timeout | undefined;
   try {
     await connection.open();
-    timer.refresh();
+    timer = setTimeout(() => connection.abandon('it did not reply in time'), timeoutMs);
     for (const question of questions) {
       connection.writer.raw(commandOf(...question));
       connection.expect(questionTicket);
