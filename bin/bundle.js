@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -74,26 +74,62 @@ const forNode = {
 export async function bundleAll(folder) {
   await bundleBench(folder);
   for (const used of partlyUsedPackages) copyPackage(used, join(folder, 'node_modules', used.name));
+  await writeFontSubsets(folder);
+  await bundleYargs(join(folder, 'node_modules', 'yargs'));
   for (const { module, ...options } of bundledModules) bundle(join(folder, module), options);
   bundlePage(join(folder, pageFolder));
 }
 
 function copyPackage({ name, entry, files = [entry] }, to) {
   const from = join(root, 'node_modules', name);
-  const { version, license } = readManifest(from);
   for (const file of files) {
     mkdirSync(dirname(join(to, file)), { recursive: true });
     copyFileSync(join(from, file), join(to, file));
   }
   writeFileSync(join(to, 'LICENSE'), licencesOf(from));
-  const exported = entry === undefined ? {} : { exports: { import: './index.mjs', default: `./${entry}` } };
-  writeFileSync(join(to, 'package.json'), `${JSON.stringify({ name, version, license, ...exported })}\n`);
+  writeManifest(from, to, entry && { import: './index.mjs', default: `./${entry}` });
   if (entry === undefined) return;
   // An import of a CommonJS file does not see the names that it exports, and takes 50 ms to look for them.
   const names = Object.keys(createRequire(import.meta.url)(join(to, entry)));
   const all = `createRequire(import.meta.url)('./${entry}')`;
   const index = `import { createRequire } from 'node:module';\nexport const { ${names.join(', ')} } = ${all};\n`;
   writeFileSync(join(to, 'index.mjs'), index);
+}
+
+/**
+ * yargs as one file, which every command loads. Its measure of text widths is replaced: that one prepares for every emoji,
+ * which takes longer than the start of Node.js, and rkv's help has none.
+ */
+async function bundleYargs(to) {
+  const { build } = createRequire(import.meta.url)('esbuild');
+  const from = join(root, 'node_modules', 'yargs');
+  const plainWidth = `import { stripVTControlCharacters as strip } from 'node:util';
+    export default (text) => (text.includes('\\x1b') ? strip(text) : text).length;`;
+  const setup = ({ onResolve, onLoad }) => {
+    onResolve({ filter: /^string-width$/ }, ({ path }) => ({ path, namespace: 'plain' }));
+    onLoad({ filter: /./, namespace: 'plain' }, () => ({ contents: plainWidth }));
+  };
+  // yargs looks for its messages two folders above this file.
+  const entry = './lib/bundle/yargs.mjs';
+  const { metafile } = await build({
+    stdin: { contents: "export { default } from 'yargs'; export * from 'yargs/helpers';", resolveDir: root },
+    outfile: join(to, entry),
+    bundle: true,
+    plugins: [{ name: 'plain-width', setup }],
+    ...forNode,
+  });
+  mkdirSync(join(to, 'locales'));
+  copyFileSync(join(from, 'locales', 'en.json'), join(to, 'locales', 'en.json'));
+  writeFileSync(join(to, 'LICENSE'), licenceTexts(packagesOf(metafile)));
+  writeManifest(from, to, { '.': entry, './helpers': entry });
+}
+
+/** charts/font.ts says what they are for. */
+async function writeFontSubsets(folder) {
+  const subsetFont = createRequire(import.meta.url)('subset-font');
+  const font = await import(pathToFileURL(join(folder, 'charts', 'font.js')).href);
+  for (const file of Object.values(font.fontFiles))
+    writeFileSync(font.subsetFileOf(file), await subsetFont(readFileSync(file), font.subsetCharacters));
 }
 
 function bundlePage(to) {
@@ -177,6 +213,12 @@ function packagesOf({ inputs }, workingFolder = '.') {
 
 function readManifest(folder) {
   return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+}
+
+/** The package.json of a copy. */
+function writeManifest(from, to, exports) {
+  const { name, version, license } = readManifest(from);
+  writeFileSync(join(to, 'package.json'), `${JSON.stringify({ name, version, license, exports })}\n`);
 }
 
 /** Each licence text of the package in that folder and of all that it depends on, under the packages' names. */

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type * as fonts from '../charts/font.js';
 import { latencyChart } from '../charts/operation-chart.js';
 import * as render from '../charts/render.js';
 import { summaryChart } from '../charts/summary-chart.js';
@@ -102,6 +103,23 @@ test('the package draws the same charts as the sources, with its own part of veg
   ];
   const packed = (await import(pathToFileURL(join(root, 'dist/charts/render.js')).href)) as typeof render;
   for (const spec of specs) expect(await packed.toPng(spec)).toEqual(await render.toPng(spec));
+});
+
+test('the package paints with a subset of the font where that is enough, and the pixels are the same', async () => {
+  const font = (await import(pathToFileURL(join(root, 'dist/charts/font.js')).href)) as typeof fonts;
+  const packed = (await import(pathToFileURL(join(root, 'dist/charts/render.js')).href)) as typeof render;
+  const svgOf = (text: string): string => {
+    const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+    const lines = [400, 700].map(
+      (weight) => `<text y="${weight / 20}" font-weight="${weight}">${escaped}</text>`,
+    );
+    return `<svg xmlns="http://www.w3.org/2000/svg" width="2400" height="40">${lines.join('')}</svg>`;
+  };
+  const latin = svgOf(`${font.subsetCharacters} office AV To`);
+  const greek = svgOf('put λάθος');
+  expect(font.fontFilesFor(latin)).toEqual(Object.values(font.fontFiles).map(font.subsetFileOf));
+  expect(font.fontFilesFor(greek)).toEqual(Object.values(font.fontFiles));
+  for (const svg of [latin, greek]) expect(await packed.svgToPng(svg)).toEqual(await render.svgToPng(svg));
 });
 
 test('rkv --version prints the version of rkv in a project of another version', () => {

@@ -4,7 +4,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { TopLevelSpec } from 'vega-lite';
 import { writeWholeFile } from '../results/write-whole-file.js';
-import { type FontFace, fontFiles, textWidth } from './font.js';
+import { type FontFace, fontFilesFor, textWidth } from './font.js';
 import { encodePng } from './png.js';
 import { fontFamily } from './theme.js';
 
@@ -37,7 +37,7 @@ export async function svgToPng(svg: string): Promise<Buffer> {
   const { renderAsync } = await import('@resvg/resvg-js');
   const font = {
     loadSystemFonts: false,
-    fontFiles: Object.values(fontFiles),
+    fontFiles: fontFilesFor(svg),
     defaultFontFamily: fontFamily,
     sansSerifFamily: fontFamily,
   };
