@@ -34,6 +34,11 @@ describe('a configuration', () => {
       expect((await load(name, content)).config).toEqual(expected);
   });
 
+  test('in YAML may end its lines with CR alone', async () => {
+    const { config } = await load('mac.yaml', yaml.replaceAll('\n', ''));
+    expect(config).toEqual({ driver: 'redis', workers: 5 });
+  });
+
   test('in another code page is refused with its line', async () => {
     const latin = Buffer.from('driver: redis\ntestDir: M\xfcnchen\n', 'latin1');
     await expect(load('latin.yaml', latin)).rejects.toThrow(

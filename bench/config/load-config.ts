@@ -2,7 +2,6 @@
 // basho_bench. The content is checked later, together with the flags.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
-import { type Document, isScalar, parseDocument } from 'yaml';
 import { decodeText, TextEncodingError } from '../../server/decode-text.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
@@ -11,7 +10,8 @@ import { importUserModule, moduleExtensions } from './import-user-module.js';
 
 /** Larger than any configuration. */
 const configBytesMax = 16 * 1024 * 1024;
-const readers: Readonly<Record<string, (text: string, file: string) => LoadedConfig>> = {
+type Reader = (text: string, file: string) => LoadedConfig | Promise<LoadedConfig>;
+const readers: Readonly<Record<string, Reader>> = {
   '.json': readJson,
   '.yaml': readYaml,
   '.yml': readYaml,
@@ -36,7 +36,7 @@ export async function loadConfig(file: string): Promise<LoadedConfig> {
   if (reader !== undefined) {
     if (!statSync(path).isFile()) refuse(`"${file}" is not a file`);
     if (size > configBytesMax) refuse(`"${file}" has ${size} bytes, and at most ${configBytesMax} are read`);
-    return withUnitNotes(reader(readText(path, file), file));
+    return withUnitNotes(await reader(readText(path, file), file));
   }
   if (!moduleExtensions.includes(extension)) {
     refuse(
@@ -85,34 +85,9 @@ function readJson(text: string, file: string): LoadedConfig {
   }
 }
 
-function readYaml(text: string, file: string): LoadedConfig {
-  const document = parseDocument(text, { prettyErrors: true, merge: true });
-  const problems = document.errors.map(({ message, linePos }) => ({
-    path: linePos === undefined ? file : `${file}, line ${linePos[0].line}, column ${linePos[0].col}`,
-    message: `invalid YAML: ${yamlHint(text, linePos?.[0].line) ?? message.split('\n')[0]}`,
-  }));
-  if (problems.length > 0) return { config: {}, notes: [], problems };
-  // The limit refuses aliases that expand to a huge configuration.
-  const config = (document.toJS({ maxAliasCount: 100 }) ?? {}) as BenchConfigInput;
-  return {
-    config: namesNullDriver(document) ? { ...config, driver: 'null' } : config,
-    notes: [],
-    problems: [],
-  };
-}
-
-/** Blanks that look right and are not, as in texts that were copied from a web page, are the cause of an error beside them. */
-function yamlHint(text: string, line = 0): string | undefined {
-  const lines = text.split(/\r\n?|\n/);
-  const copied = lines.findIndex((one) => one.includes('\u00a0')) + 1;
-  if (copied > 0) return `line ${copied} has a no-break space; write a plain one`;
-  return /^ *\t/.test(lines[line - 1] ?? '') ? 'a tab begins the line; indent it with spaces' : undefined;
-}
-
-/** `driver: null` is the driver of that name; `driver:` alone is a mistake. */
-function namesNullDriver(document: Document): boolean {
-  const driver = document.get('driver', true);
-  return isScalar(driver) && driver.value === null && driver.source === 'null';
+async function readYaml(text: string, file: string): Promise<LoadedConfig> {
+  const { readYamlConfig } = await import('./yaml-config.js');
+  return { ...readYamlConfig(text, file), notes: [] };
 }
 
 function readBasho(text: string): LoadedConfig {

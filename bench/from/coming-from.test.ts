@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseCommand } from '../commands/command-template.js';
-import { configurationText, findTool } from './from-command.js';
+import { configurationText } from './configuration-text.js';
+import { findTool } from './from-command.js';
 import { toolNames } from './tool-words.js';
 
 const page = readFileSync(new URL('../COMING-FROM.md', import.meta.url), 'utf8');

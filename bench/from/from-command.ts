@@ -1,7 +1,5 @@
 // `rkv bench from redis-benchmark -c 50 -n 100000`: the load of another tool's command line, here. Prints the configuration that it
 // makes, so that the next run needs that tool's flags no more.
-
-import { Document, isCollection, isSeq, visit } from 'yaml';
 import type { Argv, CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { readFlags } from '../config/config-layer.js';
@@ -64,6 +62,7 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
   const { config: translated, notes, secrets = {} } = await tool.translate(words);
   const config = withFlags(translated, flags);
   if (!flags.quiet) for (const note of notes) process.stderr.write(`${note}\n`);
+  const { configurationText } = await import('./configuration-text.js');
   if (dryRun) {
     process.stdout.write(configurationText(config));
     return 0;
@@ -122,23 +121,4 @@ export function findTool(written: string | undefined): Promise<Tool> {
   throw new ConfigurationError(
     `rkv does not know the flags of "${written}"${suggestion(written, known)} It knows ${known.join(', ')}`,
   );
-}
-
-/** A key a line, and an operation a line. Each text in it goes through `shown`. */
-export function configurationText(config: BenchConfigInput, shown = (text: string) => text): string {
-  const document = new Document(config);
-  visit(document, {
-    Scalar(_key, node) {
-      if (typeof node.value === 'string') node.value = shown(node.value);
-    },
-  });
-  visit(document, {
-    Collection(_key, node, path) {
-      const depth = path.filter(isCollection).length;
-      const isList = depth === 1 && isSeq(node) && node.items.every(isCollection);
-      if (depth > 0 && !isList) node.flow = true;
-      return node.flow ? visit.SKIP : undefined;
-    },
-  });
-  return document.toString({ lineWidth: 0, flowCollectionPadding: false, doubleQuotedAsJSON: true });
 }

@@ -8,7 +8,8 @@ import { redisTestsOf } from '../config/workloads-redis-benchmark.js';
 import type { Driver } from '../driver.js';
 import { textWithoutSecrets } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
-import { configurationText, findTool, withFlags } from './from-command.js';
+import { configurationText } from './configuration-text.js';
+import { findTool, withFlags } from './from-command.js';
 
 async function translated(line: string) {
   const [tool = '', ...words] = line.match(/'[^']*'|\S+/g)!.map((word) => word.replace(/^'|'$/g, ''));

@@ -1,0 +1,22 @@
+// Writes a configuration as YAML, for people to keep. It is loaded only then, since the package is large.
+import { Document, isCollection, isSeq, visit } from 'yaml';
+import type { BenchConfigInput } from '../schema.js';
+
+/** A key a line, and an operation a line. Each text in it goes through `shown`. */
+export function configurationText(config: BenchConfigInput, shown = (text: string) => text): string {
+  const document = new Document(config);
+  visit(document, {
+    Scalar(_key, node) {
+      if (typeof node.value === 'string') node.value = shown(node.value);
+    },
+  });
+  visit(document, {
+    Collection(_key, node, path) {
+      const depth = path.filter(isCollection).length;
+      const isList = depth === 1 && isSeq(node) && node.items.every(isCollection);
+      if (depth > 0 && !isList) node.flow = true;
+      return node.flow ? visit.SKIP : undefined;
+    },
+  });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false, doubleQuotedAsJSON: true });
+}
