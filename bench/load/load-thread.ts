@@ -1,6 +1,7 @@
-// The entry point of a load thread: runs the load in `workerData` and communicates over the thread's own port.
-import { parentPort, workerData } from 'node:worker_threads';
+// The entry point of a load thread: runs the load of its first message, and communicates over the thread's own port.
+import { parentPort } from 'node:worker_threads';
 import { type ServedLoad, serveLoad } from './serve-load.js';
 
-const given = workerData as Pick<ServedLoad, 'plan' | 'line'>;
-await serveLoad({ ...given, ownsThread: true, port: parentPort!, abandon: () => process.exit() });
+parentPort!.once('message', (given: Pick<ServedLoad, 'plan' | 'line'>) =>
+  serveLoad({ ...given, ownsThread: true, port: parentPort!, abandon: () => process.exit() }),
+);

@@ -1,9 +1,8 @@
 // The load threads of a run as its main thread sees them: opened, started and ended together. They run in this
 // process, or on the machines of another `LoadHost`.
-import { MessageChannel, Worker } from 'node:worker_threads';
+import { MessageChannel } from 'node:worker_threads';
 import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { thrownAt } from '../thrown-at.js';
 import type { RecordedChunk } from '../trace/index.js';
 import { isPaced } from './dispatch-load.js';
 import { compileLate, isSlowLoad } from './late-compiling.js';
@@ -17,9 +16,9 @@ import {
   type ToLoadThread,
   type WindowReport,
 } from './load-plan.js';
+import { openWorker } from './load-worker.js';
 import { type TimerLine, timerThread } from './precise-timer.js';
 import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from './resource-probe.js';
-import type { ServedLoad } from './serve-load.js';
 
 /** Where load threads run. Messages are plain data, so it may be another machine. */
 export interface LoadHost {
@@ -203,12 +202,6 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
   return { ...shared, isBundled: cluster !== undefined, countsSlices: faults.length > 0 };
 }
 
-/**
- * V8's young generation in a load thread, which is collected when a third of it is full. Nearly nothing survives, so
- * each collection takes well below a millisecond. A higher value makes collections rarer and costs as much memory.
- */
-const youngGenerationMb = 12;
-
 export const localHost: LoadHost = {
   startDelayMs: 25,
   openThread: (plan) => {
@@ -224,22 +217,6 @@ export const localHost: LoadHost = {
   },
   watch: (options) => new ResourceProbe(options),
 };
-
-function openWorker(plan: LoadPlan, line: TimerLine | undefined): Worker {
-  const worker = new Worker(new URL('./load-thread.js', import.meta.url), {
-    workerData: { plan, line } satisfies Pick<ServedLoad, 'plan' | 'line'>,
-    transferList: line === undefined ? [] : [line.port],
-    resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
-    stdout: false,
-    stderr: false,
-  });
-  // Before all other listeners, which pass on the message alone.
-  return worker.once('error', (error) => {
-    const place = thrownAt(error);
-    // An assignment would throw where the message is read-only.
-    if (place !== undefined) Reflect.set(error, 'message', `${error.message} (${place})`);
-  });
-}
 
 /** A driver object cannot be sent to another thread, so its load runs in this one, behind the same interface. */
 function openInThisThread(plan: LoadPlan, line: TimerLine | undefined): LoadThread {

@@ -4,6 +4,7 @@ import type { RemoteAgents } from '../agents/index.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { localHost } from '../load/load-threads.js';
+import { startSpareWorker } from '../load/load-worker.js';
 import type { BundledCluster } from './bundled-cluster.js';
 import { storeDataLines } from './console-report.js';
 import { drawCharts } from './draw-charts.js';
@@ -26,6 +27,17 @@ interface RunBenchOptions extends RunOptions {
  * `exitCode` says whether the store refused (3) or a load thread died (2); files and servers are in order then too.
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
+  // The first load thread loads its code while the store is made ready.
+  const hasWorkers = options.plan.agents === undefined && !('object' in options.found.reference);
+  const endSpare = hasWorkers ? startSpareWorker() : undefined;
+  try {
+    return await runPlan(options);
+  } finally {
+    await endSpare?.();
+  }
+}
+
+async function runPlan(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, onWrites = note } = options;
   await RunFiles.check(plan);
   const hash = workloadHash(plan, await checkWorkload(plan));

@@ -93,7 +93,7 @@ export class ChildServer {
       // V8 would take a server that allocates little for idle, and stop it for full collections 8 s after its start.
       execArgv: ['--no-memory-reducer'],
       // Not an argument: every user of the machine can read those.
-      env: { ...withoutNodeOptions(process.env), RKV_CLUSTER_SECRET: secret },
+      env: { ...environmentOf(options), RKV_CLUSTER_SECRET: secret },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.#process.stderr?.setEncoding('utf8').on('data', (text: string) => this.#keepErrors(text));
@@ -214,6 +214,9 @@ export function exitText({ code, signal }: Pick<ChildExit, 'code' | 'signal'>): 
   return signal === null ? `exited with code ${code}` : `was ended by ${signal}`;
 }
 
-function withoutNodeOptions({ NODE_OPTIONS: _, ...environment }: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+/** Node.js reads all extra certificates when it starts. These servers use no TLS, unless a module of the user does. */
+function environmentOf({ data, vnode }: ProcessOptions): NodeJS.ProcessEnv {
+  const { NODE_OPTIONS: _, ...environment } = process.env;
+  if (data?.storage === undefined && vnode === undefined) delete environment.NODE_EXTRA_CA_CERTS;
   return environment;
 }
