@@ -11,6 +11,8 @@ export class CsvError extends Error {
 export interface CsvRow {
   /** Without the blanks around them. */
   readonly cells: readonly string[];
+  /** A cell with the blanks that stand within its quotes. */
+  exact(column: number): string;
   /** The number of its first line in the text, from 1; it takes time, and is meant for messages. */
   line(): number;
 }
@@ -39,8 +41,14 @@ export function readCsv(text: string, onRow: (row: CsvRow, format: CsvFormat) =>
           `line ${line()}: a quote does not end, or text follows it; write a quote within quotes twice`,
         );
       const cells = data.map((cell) => cell.trim());
+      const exact = (column: number): string => {
+        const [cell, trimmed] = [data[column]!, cells[column]!];
+        if (cell === trimmed) return cell;
+        // The parser does not say which cells had quotes.
+        return lines.slice(start, meta.cursor).includes(`"${cell.replaceAll('"', '""')}"`) ? cell : trimmed;
+      };
       const isNamingDelimiter = start === 0 && /^sep=/i.test(cells[0]!);
-      if (!isNamingDelimiter && cells.some((cell) => cell !== '')) onRow({ cells, line }, format);
+      if (!isNamingDelimiter && cells.some((cell) => cell !== '')) onRow({ cells, exact, line }, format);
       start = meta.cursor;
     },
   });

@@ -30,11 +30,14 @@ const commands: Readonly<Record<string, CommandShape>> = {
   unlink: { operation: 'delete', keys: all },
 };
 
+/** Within a command, MONITOR writes both characters as escapes. */
+const lineEnd = /\r\n?|\n/;
+
 /** Lines of the terminal: the prompt with the command, its reply, and the message at its end. */
 const terminalLine = /^\s*(?:\S+> ?monitor|OK|\^C|Error: .*)?\s*$/i;
 
 export function isRedisMonitor(text: string): boolean {
-  const first = text.split(/\r?\n/).find((one) => !terminalLine.test(one)) ?? '';
+  const first = text.split(lineEnd).find((one) => !terminalLine.test(one)) ?? '';
   return /^\d+\.\d+ \[\d+ .*?\] "/.test(first);
 }
 
@@ -48,17 +51,16 @@ export interface MonitorTrace {
 export function parseRedisMonitor(text: string): MonitorTrace {
   const builder = new TraceBuilder();
   const skipped: Record<string, number> = {};
-  const lines = text.split('\n');
+  const lines = text.split(lineEnd);
   // A server's wall clock may be set back; the order of the commands stays.
   let latestUs = 0;
-  lines.forEach((raw, index) => {
-    const trimmed = raw.replace(/\r$/, '');
-    const match = line.exec(trimmed);
+  lines.forEach((written, index) => {
+    const match = line.exec(written);
     if (match === null) {
-      if (terminalLine.test(trimmed)) return;
+      if (terminalLine.test(written)) return;
       // An interrupted capture ends in the middle of a line.
       if (index === lines.length - 1) return;
-      throw new TraceError(`line ${index + 1} is not MONITOR output: ${trimmed.slice(0, 60)}`);
+      throw new TraceError(`line ${index + 1} is not MONITOR output: ${written.slice(0, 60)}`);
     }
     const words = [...match[2]!.matchAll(/"((?:\\[\s\S]|[^"\\])*)"/g)].map(([, word]) => unescaped(word!));
     latestUs = Math.max(latestUs, Number(match[1]) * 1e6);

@@ -14,14 +14,14 @@ const valueBytesMax = 512 * 1024 * 1024;
 export function parseTraceCsv(text: string): Trace {
   const builder = new TraceBuilder();
   let heading: Heading | undefined;
-  const take = ({ cells, line }: CsvRow, format: CsvFormat): void => {
-    if (heading === undefined) heading = readHeading(cells);
+  const take = (row: CsvRow, format: CsvFormat): void => {
+    if (heading === undefined) heading = readHeading(row.cells);
     else {
       try {
-        readRow(cells, heading, format, builder);
+        readRow(row, heading, format, builder);
       } catch (error) {
         if (!(error instanceof TraceError || error instanceof CsvError)) throw error;
-        throw new TraceError(`line ${line()}: ${error.message}`);
+        throw new TraceError(`line ${row.line()}: ${error.message}`);
       }
     }
   };
@@ -57,7 +57,7 @@ function readHeading(cells: readonly string[]): Heading {
 }
 
 function readRow(
-  cells: readonly string[],
+  { cells, exact }: CsvRow,
   { columns, offset, usPerUnit, operation: operationAt, key: keyAt, valueBytes: sizeAt }: Heading,
   format: CsvFormat,
   builder: TraceBuilder,
@@ -76,7 +76,7 @@ function readRow(
   const valueBytes = numberIn(cells[sizeAt] || '0', format, 'a value size in bytes');
   if (!Number.isSafeInteger(valueBytes) || valueBytes < 0 || valueBytes > valueBytesMax)
     throw new TraceError(`"${cells[sizeAt]}" is not a value size in bytes`);
-  builder.add({ atUs, operation, key: readKey(cells[keyAt]!), valueBytes });
+  builder.add({ atUs, operation, key: readKey(exact(keyAt)), valueBytes });
 }
 
 function readKey(cell: string): Buffer {

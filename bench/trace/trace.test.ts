@@ -40,6 +40,14 @@ describe('a trace as CSV', () => {
     );
   });
 
+  test('keeps the blanks of a key only within its quotes', () => {
+    const trace = parseTraceCsv('offset_ms,operation,key\n0," get"," a ""b"" "\n1, get, a \n');
+    expect(entriesOf(trace).map(({ operation, key }) => [operation, key])).toEqual([
+      ['get', ' a "b" '],
+      ['get', 'a'],
+    ]);
+  });
+
   test('has its columns found by their names', () => {
     const trace = parseTraceCsv('key,offset_s,operation\r\na,5,get\r\nhex:00ff,6.5,put\r\n');
     expect(entriesOf(trace)).toEqual([
@@ -134,7 +142,7 @@ describe('a capture of MONITOR', () => {
       'Error: Server closed the connection',
       '',
     ];
-    for (const end of ['\n', '\r\n']) {
+    for (const end of ['\n', '\r\n', '\r']) {
       const text = lines.join(end);
       expect(isRedisMonitor(text)).toBe(true);
       expect(entriesOf(parseRedisMonitor(text).trace).map(({ key }) => key)).toEqual(['a', 'b] "c']);
