@@ -6,7 +6,7 @@ import { scanLength } from './key-value.js';
 import { scanLengths } from './sql/scan-lengths.js';
 import { openSqlSession, type SqlProtocol, type SqlReplies } from './sql/session.js';
 import { type SqlStatement, type SqlTemplate, statementsOf } from './sql/statement.js';
-import { type TableClient, type TableQueries, tableMaintenance } from './table-maintenance.js';
+import { type TableClient, type TableQueries, tableMaintenance, withDeadline } from './table-maintenance.js';
 import type { WireConnection } from './wire/connection.js';
 
 export type SqlEndpoint = DriverOptions['endpoints'][number];
@@ -44,7 +44,7 @@ export function tableDriver({ store: open, ...driver }: TableDriver): Driver {
       );
     },
     async openTicketed(context) {
-      const { endpoints } = context.options;
+      const { endpoints, timeoutMs } = context.options;
       const store = await open(context.options);
       const lengths = scanLengths(context, scanLength);
       const slots = [...(context.slots ?? [context.keys, context.values]), lengths.slots];
@@ -57,7 +57,8 @@ export function tableDriver({ store: open, ...driver }: TableDriver): Driver {
       const isNeeded = planned.operations.some(
         (operation, index) => operation !== undefined && context.operations[index]!.commands === undefined,
       );
-      if (isNeeded) for (const endpoint of new Set(endpoints)) await store.createTable(endpoint);
+      if (isNeeded)
+        for (const endpoint of new Set(endpoints)) await withDeadline(store.createTable(endpoint), timeoutMs);
       // Worker i has endpoint i modulo their number, as in basho_bench.
       const endpointOf = (ticket: number): SqlEndpoint => endpoints[ticket % endpoints.length]!;
       return openSqlSession({

@@ -32,7 +32,7 @@ export interface TableQueries {
 }
 
 const deletedAtOnce = 10_000;
-/** Deleting so many rows takes longer than an operation. */
+/** To delete so many rows, or to create a table, takes longer than an operation. */
 const replyMsMin = 30_000;
 
 /** `open` connects to every server of the run, which may share the rows between them. `timeoutMs` is that of the run. */
@@ -41,7 +41,12 @@ export async function tableMaintenance(
   queries: TableQueries,
   timeoutMs: number,
 ): Promise<StoreMaintenance> {
-  const clients = (await open()).map((client) => withDeadline(client, Math.max(timeoutMs, replyMsMin)));
+  const clients = (await open()).map(
+    (client): TableClient => ({
+      query: (text, values) => withDeadline(client.query(text, values), timeoutMs),
+      close: () => client.close(),
+    }),
+  );
   const close = async (): Promise<void> => {
     for (const client of clients) await client.close();
   };
@@ -93,19 +98,13 @@ export async function tableMaintenance(
 }
 
 /** The clients themselves wait without end for a server that has stopped, or for a table that is locked. */
-function withDeadline(client: TableClient, replyMsMax: number): TableClient {
+export function withDeadline<T>(reply: Promise<T>, timeoutMs: number): Promise<T> {
+  const replyMsMax = Math.max(timeoutMs, replyMsMin);
   const message = `the database sends no reply within ${replyMsMax / 1000} s; check that it works and that nothing locks the table, or raise --timeout`;
-  return {
-    query: (text, values) =>
-      new Promise((resolve, reject) => {
-        const late = setTimeout(() => reject(new Error(message)), replyMsMax);
-        void client
-          .query(text, values)
-          .then(resolve, reject)
-          .finally(() => clearTimeout(late));
-      }),
-    close: () => client.close(),
-  };
+  return new Promise((resolve, reject) => {
+    const late = setTimeout(() => reject(new Error(message)), replyMsMax);
+    void reply.then(resolve, reject).finally(() => clearTimeout(late));
+  });
 }
 
 /** All keys that begin with `prefix`. */
