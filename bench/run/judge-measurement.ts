@@ -100,8 +100,16 @@ function roundedUp(value: number): number {
   return step * Math.ceil(value / step);
 }
 
-/** What changed while the run lasted. A machine that changed in the same direction explains what the store did. */
-export function trendReasons({ throughput, medianResponseTime, machine, stretch }: SteadyState): Reason[] {
+const steadyMachine = 'Measure again when this machine is steady';
+
+/**
+ * What changed while the run lasted. A machine that changed in the same direction explains what the store did. On one that
+ * was disturbed, the store is not blamed: other programs also cost it caches and wake-ups, which no reading shows.
+ */
+export function trendReasons(
+  { throughput, medianResponseTime, machine, stretch }: SteadyState,
+  isDisturbed: boolean,
+): Reason[] {
   const changes = [
     ...(throughput?.isTrend === true ? [`throughput ${changeOf(throughput)}`] : []),
     ...(medianResponseTime?.isTrend === true
@@ -116,11 +124,15 @@ export function trendReasons({ throughput, medianResponseTime, machine, stretch 
   if (explains(machine, change))
     return [
       {
-        mend: 'Measure again when this machine is steady',
+        mend: steadyMachine,
         found: `this machine became ${percent(Math.abs(machine!.relativeChange))} ${direction} during the run, and ${what} with it`,
       },
     ];
-  const steady = machine == null ? '' : ', and this machine did not';
+  if (isDisturbed)
+    return [
+      { mend: steadyMachine, found: `${what} during the run, through the store or through this machine` },
+    ];
+  const steady = machine == null ? '' : `, and this machine ${partOf(machine, change)}`;
   return [
     {
       mend: 'Use --warm-up or a longer run',
@@ -144,7 +156,7 @@ function stretchReason(stretch: Stretch): Reason {
   const sign = of === 'throughput' ? 1 : -1;
   if (machineChange !== null && (sign * machineChange) / relativeChange >= 0.5)
     return {
-      mend: 'Measure again when this machine is steady',
+      mend: steadyMachine,
       found: `${found}, and this machine changed with it`,
     };
   const warmUpSeconds = 5 * Math.ceil((1.5 * toSeconds) / 5);
@@ -161,6 +173,11 @@ function seconds(value: number): string {
 /** A machine explains a change if it had at least half of it, in the same direction. */
 function explains(machine: Trend | null | undefined, change: number): boolean {
   return machine?.isTrend === true && machine.relativeChange / change >= 0.5;
+}
+
+/** Of a machine that does not explain the change. */
+function partOf({ isTrend, relativeChange }: Trend, change: number): string {
+  return isTrend && relativeChange / change > 0 ? `only by ${percent(Math.abs(relativeChange))}` : 'did not';
 }
 
 function changeOf({ relativeChange }: Trend): string {

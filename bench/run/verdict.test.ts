@@ -285,7 +285,29 @@ describe('the verdict', () => {
       /, and this machine did not: throughput/,
     );
     expect(reasonWith({ ...faster, relativeChange: -0.4 }).reasons[0]).toMatch(theStore);
-    expect(reasonWith({ ...faster, relativeChange: 0.1 }).reasons[0]).toMatch(theStore);
+    expect(reasonWith({ ...faster, relativeChange: 0.1 }).reasons[0]).toMatch(
+      /the store became faster during the run, and this machine only by 10 %: throughput/,
+    );
+  });
+
+  test('does not blame the store for a change on a disturbed machine', () => {
+    const faster = { pValue: 0.0001, relativeChange: 0.44, isTrend: true };
+    const { reasons } = verdictOf({
+      ...good,
+      machineLoad: {
+        cpuShare: 0.8,
+        othersShare: 0,
+        stolenShare: 0.12,
+        waitingShare: 0,
+        throttledShare: 0,
+        speedChange: 0,
+      },
+      steadyState: { ...good.steadyState, throughput: faster, machine: { ...faster, isTrend: false } },
+    });
+    expect(reasons).toEqual([
+      expect.stringContaining('gave 12 % of its processors to others'),
+      'Measure again when this machine is steady: throughput rose by 44 % during the run, through the store or through this machine',
+    ]);
   });
 
   test('names a stretch that moves the result, and how to leave it out', () => {
