@@ -31,6 +31,7 @@ beforeEach(() => {
     'bin/build.js',
     'bin/bundle.js',
     'bin/rkv.js',
+    'charts/font.ts',
     'tsconfig.json',
     'package.json',
     'package-lock.json',

@@ -1,5 +1,6 @@
 // Real stores for end-to-end tests and figures, each on a free loopback port, ended by the test that started it.
 import { type SpawnOptions, spawn, spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -60,15 +61,26 @@ export async function startStore(
   return { port, pid: child.pid!, signal: (name) => void child.kill(name), stop };
 }
 
+/**
+ * Ports above those that Linux gives to outgoing connections, one of which could take a port before its server listens. Each
+ * worker of the test runner has a range of its own.
+ */
+const portRange = { from: 61_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * 500, count: 500 };
+let portsTried = randomInt(portRange.count);
+
 /** A loopback port that nothing listens on at this moment. */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, 'close');
-  return port;
+  for (let attempt = 1; ; attempt++) {
+    const port = portRange.from + (portsTried++ % portRange.count);
+    const server = createServer().listen(port, '127.0.0.1');
+    try {
+      await once(server, 'listening');
+      await once(server.close(), 'close');
+      return port;
+    } catch (error) {
+      if (attempt === portRange.count) throw error;
+    }
+  }
 }
 
 /** Why tests that need Redis are skipped here, or undefined when they are not. */
@@ -265,6 +277,8 @@ export async function startDynalite(): Promise<TestStore> {
   const name = 'dynalite'; // It comes without types.
   const { default: dynalite } = (await import(name)) as { default: (options: object) => Server };
   const server = dynalite({ createTableMs: 0 }).listen(0, '127.0.0.1');
+  // It would close an idle connection after 5 s, maybe just when a test sends on it.
+  server.keepAliveTimeout = 0;
   await once(server, 'listening');
   const { port } = server.address() as { port: number };
   return {
