@@ -4,6 +4,7 @@ import { askServer, type ServerAccess } from '../resp/ask-server.js';
 import type { RespConnection } from '../resp/connection.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { noTicket, UnreachableError } from '../wire/connection.js';
+import { ConnectionLoans, type IdleConnections, idleConnections } from './connection-loans.js';
 import { slotCount } from './key-slot.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
 
@@ -18,6 +19,7 @@ export interface ClusterNode {
   readonly endpoint: NodeEndpoint;
   /** One, or one for each ticket. */
   readonly connections: readonly RespConnection[];
+  readonly idle: IdleConnections;
   /** Resolves when all have been tried once. */
   readonly opened: Promise<void>;
   /** Why one of them could not be opened. */
@@ -29,6 +31,8 @@ export interface ClusterNode {
 export interface ClusterNodesOptions extends ServerAccess {
   /** Connections to each node. */
   perNode: number;
+  /** With one for each ticket: any ticket may use any of them, since operations leave no state in a connection. */
+  areLent: boolean;
   connectionTo(endpoint: NodeEndpoint): RespConnection;
   /** Connects to replicas as well. */
   hasReplicas: boolean;
@@ -38,6 +42,7 @@ const noNodes: readonly ClusterNode[] = [];
 
 export class ClusterNodes {
   readonly #options: ClusterNodesOptions;
+  readonly #loans: ConnectionLoans | undefined;
   readonly #byName = new Map<string, ClusterNode>();
   /** By slot. */
   readonly #masters: (ClusterNode | undefined)[] = Array.from({ length: slotCount }, () => undefined);
@@ -51,6 +56,7 @@ export class ClusterNodes {
 
   constructor(options: ClusterNodesOptions) {
     this.#options = options;
+    if (options.areLent && options.perNode > 1) this.#loans = new ConnectionLoans(options.perNode);
   }
 
   masterOf(slot: number): ClusterNode | undefined {
@@ -75,8 +81,14 @@ export class ClusterNodes {
       .map((slot) => ({ slot, replicas: this.#replicas[slot]! }));
   }
 
-  connectionOf({ connections }: ClusterNode, ticket: number): RespConnection {
-    return connections[this.#options.perNode === 1 ? 0 : ticket]!;
+  /** The connection that the ticket has to the node, or would get. */
+  connectionOf({ connections, idle }: ClusterNode, ticket: number): RespConnection {
+    return connections[this.#options.perNode === 1 ? 0 : (this.#loans?.peek(idle, ticket) ?? ticket)]!;
+  }
+
+  /** The connection for the next request of a ticket that awaits no reply. */
+  takeConnection({ connections, idle }: ClusterNode, ticket: number): RespConnection {
+    return connections[this.#options.perNode === 1 ? 0 : (this.#loans?.borrow(idle, ticket) ?? ticket)]!;
   }
 
   /** The node at this address, which may be one that no map has named yet. */
@@ -90,7 +102,8 @@ export class ClusterNodes {
       node.failure = error;
     };
     const opened = Promise.resolve().then(() => openAll(connections, failed));
-    const node: ClusterNode = { endpoint, connections, opened, failure: undefined, isBusy: false };
+    const idle = idleConnections(perNode);
+    const node: ClusterNode = { endpoint, connections, idle, opened, failure: undefined, isBusy: false };
     this.#byName.set(name, node);
     return node;
   }

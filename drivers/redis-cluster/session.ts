@@ -137,6 +137,7 @@ class ClusterSession implements TicketedSession {
       login,
       secure,
       perNode: context.options.connections === 'per-worker' ? workers : 1,
+      areLent: operations.every(({ commands }) => commands === undefined),
       hasReplicas: readsFromReplicas,
       connectionTo: ({ host, port }) =>
         respConnection({
@@ -153,7 +154,7 @@ class ClusterSession implements TicketedSession {
     this.#refusedMs[ticket] = 0;
     if (this.#everyOf[operation] !== undefined) this.#targets.set(ticket, this.#targetsOf(operation));
     const node = this.#route(ticket, operation);
-    const connection = node && this.nodes.connectionOf(node, ticket);
+    const connection = node && this.nodes.takeConnection(node, ticket);
     if (connection === undefined || !connection.ready) {
       this.#hold(ticket, notConnected(node));
       return;
@@ -262,7 +263,7 @@ class ClusterSession implements TicketedSession {
   /** Sends the operation to the node that it is to ask, or else to the one that has its slot. */
   #sendAgain(ticket: number, held: Held, asked?: ClusterNode): void {
     const node = asked ?? this.#route(ticket, this.#operations.operationOf[ticket]!);
-    const connection = node && this.nodes.connectionOf(node, ticket);
+    const connection = node && this.nodes.takeConnection(node, ticket);
     if (connection === undefined || !connection.ready) {
       this.#hold(ticket, { ...notConnected(node), only: held.only });
       return;
