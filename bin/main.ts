@@ -82,6 +82,8 @@ const parser = yargs(words.includes('--help-all') ? ['--help', ...words] : words
 
 // V8's default, which rkv.js lowers while modules are loaded.
 setFlagsFromString('--semi-space-growth-factor=2');
+// As for the charts after a run (draw-charts.ts).
+if (process.argv[2] === 'charts') (await import('../bench/load/late-compiling.js')).compileLate();
 
 try {
   await parser.parseAsync();
