@@ -16,6 +16,8 @@ export interface ObservedNode {
 
 export class MetricsListener {
   readonly server: Server;
+  /** Its port for clients is not open yet: it is not ready. */
+  isClosed = false;
   /** The node is shutting down: it is no longer ready. */
   isDraining = false;
   readonly #node: () => ObservedNode | undefined;
@@ -59,7 +61,8 @@ export class MetricsListener {
   get #reason(): string | undefined {
     if (this.isDraining) return 'the node is shutting down';
     const node = this.#node();
-    return node === undefined ? 'the node has not begun' : node.unreadyBecause;
+    if (node === undefined) return 'the node has not begun';
+    return node.unreadyBecause ?? (this.isClosed ? 'the port for clients is not open yet' : undefined);
   }
 
   #collect(): void {

@@ -177,8 +177,11 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       node.tick();
       ticker = setInterval(() => node?.tick(), tickMs);
       if (options.clientPort === 0) return;
+      const { clients, metrics } = listeners;
+      if (metrics !== undefined) metrics.isClosed = true;
       await untilServing(created, () => isStopped);
-      if (!isStopped) await listen(listeners.clients.server, options.host, options.clientPort);
+      if (!isStopped) await listen(clients.server, options.host, options.clientPort);
+      if (metrics !== undefined) metrics.isClosed = false;
     },
     ready: async (timeoutMs) => {
       if (!(await untilTrue(() => node?.isReady === true, timeoutMs)))
