@@ -56,6 +56,7 @@ interface PreparedStatement {
 
 export class MysqlProtocol implements SqlProtocol {
   readonly server = 'a MySQL server';
+  readonly silenceHint = 'a lock on a table may hold up the statements';
   readonly #connection: WireConnection;
   readonly #statements: readonly SqlStatement[];
   readonly #replies: SqlReplies;

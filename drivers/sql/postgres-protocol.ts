@@ -39,6 +39,7 @@ interface BoundStatement {
 
 export class PostgresProtocol implements SqlProtocol {
   readonly server = 'a PostgreSQL server';
+  readonly silenceHint = 'a lock on a table may hold up the statements';
   readonly lossCodes = { sent: 'connection_lost', unsent: 'disconnected' };
   readonly #connection: WireConnection;
   readonly #statements: readonly SqlStatement[];
