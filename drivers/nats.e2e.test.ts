@@ -37,6 +37,23 @@ describe.skipIf(missing !== undefined)(
       expect(said.mock.calls).toEqual([[`Created the bucket shop on 127.0.0.1:${store.port}.`]]);
     });
 
+    test.each([
+      ['nothing else', false, 0],
+      ['the marker of a key of others', true, 1],
+    ])('deletes the keys of a prefix in a bucket with %s', async (_, hasOther, left) => {
+      const address = { host: '127.0.0.1', port: store.port };
+      const settings = { user: 'a-token', bucket: `whole${left}` };
+      const { run, close } = await openDriver(natsDriver, [address], settings);
+      if (hasOther) await run('delete', Buffer.from('other'));
+      for (const key of ['t:1', 't:2', 't:1']) await run('put', Buffer.from(key), Buffer.from('x'));
+      await close();
+      const options = { endpoints: [address], timeoutMs: 5000, concurrentWorkers: 1, settings };
+      const maintenance = await natsDriver.openMaintenance!({ ...options, connections: 'shared' });
+      onTestFinished(() => maintenance.close());
+      expect(await maintenance.deleteKeys!(Buffer.from('t:'))).toBe(2);
+      expect(await maintenance.countKeys!()).toBe(left);
+    });
+
     test('finds and deletes the keys of a prefix alone, without a marker', async () => {
       const address = { host: '127.0.0.1', port: store.port };
       const settings = { user: 'a-token', bucket: 'prefix' };

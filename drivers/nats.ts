@@ -203,9 +203,15 @@ function maintenanceOf(kvm: Kvm, bucket: KV, name: string): KeyValueStore['maint
     findKeys: async (prefix) => (await namesOf(prefix)).slice(0, foundKeysMax).map(keyOfName),
     deleteKeys: async (prefix) => {
       const { streams } = await kvm.js.jetstreamManager();
+      const stream = `KV_${name}`;
+      const { state } = await streams.info(stream);
       const names = await namesOf(prefix);
-      // Unlike a delete, that leaves no marker.
-      for (const key of names) await streams.purge(`KV_${name}`, { filter: `$KV.${name}.${key}` });
+      const { state: after } = await streams.info(stream);
+      // Unlike a delete, a purge leaves no marker. One for each key takes milliseconds, so a bucket that holds nothing else,
+      // and that nobody has written to meanwhile, is purged at once: up to its last write.
+      if (names.length > 0 && names.length === state.num_subjects && after.last_seq === state.last_seq)
+        await streams.purge(stream, { seq: state.last_seq + 1 });
+      else for (const key of names) await streams.purge(stream, { filter: `$KV.${name}.${key}` });
       return names.length;
     },
   };
