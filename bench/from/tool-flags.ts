@@ -138,7 +138,8 @@ export class GivenFlags<Table extends FlagTable> {
         name,
         Object.values(this.#table).flatMap((one) => one.names),
       );
-      const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
+      const own = name.startsWith('--') ? '; flags of rkv stand behind a further --' : '';
+      const hint = nearest === undefined ? own : `; did you mean ${nearest}?`;
       this.#problems.push({ path: name, message: `${tool} has no such flag that rkv knows${hint}` });
       return false;
     }
