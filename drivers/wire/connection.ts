@@ -31,7 +31,7 @@ export interface WireProtocol {
   begin(): void;
   /** Reads bytes[0..length), with `takeTicket` for each reply. Throws an error of one sentence if they are not of this protocol. */
   read(bytes: Buffer, length: number): void;
-  /** What it may mean, too, that the server says nothing, or closes the connection before anything can begin on it. */
+  /** What it may mean, too, that the server says nothing before anything can begin on the connection. */
   readonly silenceHint?: string;
   /** Codes of operations that lost their connection, and of those that never had one, where these are others. */
   readonly lossCodes?: { readonly sent: string; readonly unsent: string };
@@ -414,7 +414,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** The server has accepted the connection, and then said nothing, or closed it. It may be starting or stopping. */
   #silenceError(isSilent: boolean): Error {
     const { server, silenceHint } = this.#protocol;
-    const hints = silenceHint === undefined ? [] : [silenceHint];
+    const hints = isSilent && silenceHint !== undefined ? [silenceHint] : [];
     if (this.#options.secure === undefined) {
       if (!isSilent) hints.unshift('if it wants TLS, add --tls');
     } else if (!this.#hasBegun) hints.unshift('if it has no TLS, leave out --tls');
