@@ -98,6 +98,8 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
           start(
             folder,
             ...verified,
+            // These borrow their connections, and those of the other run share them.
+            ...['--connections', 'per-worker'],
             '--verify',
             'linearizable',
             '--rate',
