@@ -8,7 +8,7 @@ import { rkvBench } from './programs.js';
 import { rate } from './server-figures.js';
 import { startRedis } from './servers.js';
 
-/** With three masters on the processors of one, each of them sleeps more often, and to wake it is work of the sender. */
+/** Three masters share the processors with the generator, and their caches. */
 const threeMasters = clusterFigure('redis-cluster', 3, 'a cluster of three masters');
 /** What the driver itself adds: the slot of each key, and the look-up of its node. */
 const oneMaster = clusterFigure('redis-cluster-1', 1, 'a cluster of one master');
