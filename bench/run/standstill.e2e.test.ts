@@ -8,8 +8,9 @@ import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
 describe('a store that stands still for a tenth of the run', () => {
-  // The truth of 1000/s over 10 s: those due in the stall wait for the rest of it, evenly from 1 s down to 0, so a
+  // The truth of 200/s over 10 s: those due in the stall wait for the rest of it, evenly from 1 s down to 0, so a
   // twentieth of all waits for more than 0.5 s and a hundredth for more than 0.9 s. `npm run perf` has it with 20 s.
+  // The rate is low, since the time to send the backlog adds to that: at 1000/s, 20 to 35 ms on a slow machine.
   const attemptsMax = 2;
 
   test.skipIf(redisMissing !== undefined)(
@@ -22,14 +23,12 @@ describe('a store that stands still for a tenth of the run', () => {
         const { generator, total } = await freeze();
         const { p50, p95, p99 } = total.responseTimeMs!;
         const seen = `p50 ${p50}, p95 ${p95}, p99 ${p99}`;
-        expect(total.ok).toBe(10_000);
+        expect(total.ok).toBe(2000);
         expect(p95, seen).toBeGreaterThan(475);
         expect(p99, seen).toBeGreaterThan(873);
         expect(total.serviceTimeMs!.p95).toBeLessThan(250);
         const lagMs = generator.scheduleLagMs!.p99;
         const serviceMs = total.serviceTimeMs!.p95;
-        // A short hold-up while the backlog is sent shows in neither figure; a fault of rkv shows in every attempt.
-        if (p95 >= 525 && attempt < attemptsMax) continue;
         if (lagMs <= 1 && serviceMs <= 1) {
           expect(p50, seen).toBeLessThan(2);
           expect(p95, seen).toBeLessThan(525);
@@ -54,7 +53,7 @@ describe('a store that stands still for a tenth of the run', () => {
           '--endpoint',
           `127.0.0.1:${redis.port}`,
           '--rate',
-          '1000',
+          '200',
           '--workers',
           '10',
         ];
