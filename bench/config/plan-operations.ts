@@ -41,8 +41,7 @@ export interface PlannedOperation {
 /** A command of the store, also as its user wrote it. */
 export type PlannedCommand = CommandTemplate & { written?: WrittenCommand };
 
-/** `outcomes` are the step's own, which override those of the whole operation. */
-export type PlannedStep = { operation: string; outcomes?: Outcomes } | { waitMs: number };
+export type PlannedStep = { operation: string } | { waitMs: number };
 
 /** Operations that are made of others where a driver does not have them itself. */
 const composed: Readonly<Record<string, PlannedStep[]>> = {
@@ -176,11 +175,6 @@ function addOutcomes(
   ofRun: Outcomes | undefined,
   problems: ConfigurationProblem[],
 ): void {
-  for (const step of operations.flatMap(({ steps = [] }) => steps)) {
-    if (!('operation' in step)) continue;
-    const own = operations.find(({ name, command }) => name === step.operation && command !== undefined);
-    if (own?.outcomes !== undefined) step.outcomes = withReportedCodes(own.outcomes);
-  }
   for (const one of operations) {
     const outcomes = { ...withReportedCodes(ofRun ?? {}), ...withReportedCodes(one.outcomes ?? {}) };
     if (Object.keys(outcomes).length > 0) one.outcomes = outcomes;

@@ -5,9 +5,8 @@ import { readFlags } from '../config/config-layer.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { type Driver, type Outcome, ticketMissing } from '../driver.js';
 import type { BenchConfigInput } from '../schema.js';
-import { basePlan, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
+import { errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
 import type { LoadPlan, WindowReport } from './load-plan.js';
-import { Workload } from './workload.js';
 
 const driver: Driver = { name: 'x', takesCommands: true };
 const planOf = (...layers: BenchConfigInput[]) => resolveBenchPlan(driver, ...layers);
@@ -23,18 +22,6 @@ test('the rules of an operation override those of the run, and leave the hash of
     { http_409: 'ok', missing: 'failed' },
   ]);
   expect(workloadHash(plan, {})).toBe(workloadHash(planOf({ operations: { a: 1, b: 1 } }), {}));
-});
-
-test('the rules of a step override those of its operation, which override those of the run', () => {
-  const plan = planOf({
-    outcomes: { a: 'ok', b: 'ok', c: 'ok' },
-    operations: [
-      { name: 'add', weight: 0, command: 'SADD {key} 1', outcomes: { a: 'failed' } },
-      { name: 'both', steps: ['add', 'add'], outcomes: { a: 'missing', b: 'missing' } },
-    ],
-  });
-  const { operations } = new Workload({ ...basePlan, operations: plan.operations });
-  expect(operations.at(-1)).toMatchObject({ name: 'add', outcomes: { a: 'failed', b: 'missing', c: 'ok' } });
 });
 
 test.each<[BenchConfigInput, RegExp]>([

@@ -3,7 +3,7 @@
 // seed, the worker and the number of the operation, not on the driver or its speed.
 import assert from 'node:assert/strict';
 import type { Outcomes } from '../commands/outcomes.js';
-import type { PlannedOperation, PlannedStep } from '../config/plan-operations.js';
+import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ByteSlots, TicketedOperation } from '../driver.js';
 import {
   createKeyGenerator,
@@ -111,7 +111,7 @@ export class Workload {
       steps?.map((step) =>
         'waitMs' in step
           ? step
-          : { operation: operations.push(this.#stepOperation(step, plan, outcomes)) - 1 },
+          : { operation: operations.push(this.#stepOperation(step.operation, plan, outcomes)) - 1 },
       ),
     );
     this.operations = operations;
@@ -178,15 +178,11 @@ export class Workload {
     return operation;
   }
 
-  /** A step is an operation of the driver, or one of the plan that has a command. `ofAll` are the outcomes of all steps. */
-  #stepOperation(
-    { operation: name, outcomes }: Extract<PlannedStep, { operation: string }>,
-    { operations }: LoadPlan,
-    ofAll: Outcomes | undefined,
-  ): TicketedOperation {
+  /** A step is an operation of the driver, or one of the plan that has a command. `outcomes` are those of all steps. */
+  #stepOperation(name: string, { operations }: LoadPlan, outcomes: Outcomes | undefined): TicketedOperation {
     const own = operations.find((one) => one.name === name && one.command !== undefined);
     const step = this.#ticketed(name, own);
-    return ofAll === undefined ? step : { ...step, outcomes: { ...step.outcomes, ...ofAll, ...outcomes } };
+    return outcomes === undefined ? step : { ...step, outcomes: { ...step.outcomes, ...outcomes } };
   }
 
   #ticketed(name: string, planned: PlannedOperation | undefined): TicketedOperation {
