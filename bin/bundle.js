@@ -97,8 +97,8 @@ function copyPackage({ name, entry, files = [entry] }, to) {
 }
 
 /**
- * yargs as one file, which every command loads. Its measure of text widths is replaced: that one prepares for every emoji,
- * which takes longer than the start of Node.js, and rkv's help has none.
+ * Bundles yargs, which every command loads. Its package string-width is replaced by a count of characters: its tables of emoji
+ * take longer to load than Node.js takes to start, and rkv's help has no emoji.
  */
 async function bundleYargs(to) {
   const { build } = createRequire(import.meta.url)('esbuild');

@@ -82,7 +82,7 @@ const parser = yargs(words.includes('--help-all') ? ['--help', ...words] : words
 
 // V8's default, which rkv.js lowers while modules are loaded.
 setFlagsFromString('--semi-space-growth-factor=2');
-// As for the charts after a run (draw-charts.ts).
+// Most of Vega's code runs too briefly to repay the optimising compiler.
 if (process.argv[2] === 'charts') (await import('../bench/load/late-compiling.js')).compileLate();
 
 try {

@@ -207,8 +207,8 @@ function maintenanceOf(kvm: Kvm, bucket: KV, name: string): KeyValueStore['maint
       const { state } = await streams.info(stream);
       const names = await namesOf(prefix);
       const { state: after } = await streams.info(stream);
-      // Unlike a delete, a purge leaves no marker. One for each key takes milliseconds, so a bucket that holds nothing else,
-      // and that nobody has written to meanwhile, is purged at once: up to its last write.
+      // Unlike a delete, a purge leaves no marker. Each takes milliseconds, so one purge empties the whole bucket if it has no
+      // other keys and nobody has written to it meanwhile.
       if (names.length > 0 && names.length === state.num_subjects && after.last_seq === state.last_seq)
         await streams.purge(stream, { seq: state.last_seq + 1 });
       else for (const key of names) await streams.purge(stream, { filter: `$KV.${name}.${key}` });

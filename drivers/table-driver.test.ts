@@ -5,6 +5,7 @@ import { type SqlStore, tableDriver } from './table-driver.js';
 test('a database that never creates the table is given up', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
+  // Store and context have only what the driver uses before it creates the table, hence the casts.
   const store: Partial<SqlStore> = {
     createTable: () => new Promise(() => {}),
     statements: () => ({ get: ['SELECT 1'] }),

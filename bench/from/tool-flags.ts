@@ -138,7 +138,7 @@ export class GivenFlags<Table extends FlagTable> {
         name,
         Object.values(this.#table).flatMap((one) => one.names),
       );
-      const own = name.startsWith('--') ? '; flags of rkv stand behind a further --' : '';
+      const own = name.startsWith('--') ? '; put flags of rkv at the end, after --' : '';
       const hint = nearest === undefined ? own : `; did you mean ${nearest}?`;
       this.#problems.push({ path: name, message: `${tool} has no such flag that rkv knows${hint}` });
       return false;

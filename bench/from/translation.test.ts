@@ -209,7 +209,7 @@ test.each([
   ['redis-benchmark -l -I', '-l: rkv runs each test once; repeat the command'],
   ['redis-benchmark -t sett', 'has no test "sett"; did you mean "set"?'],
   ['redis-benchmark -c many', '-c: "many" is not a whole number from 1 on; for example 50'],
-  ['redis-benchmark --dry-run', 'flags of rkv stand behind a further --'],
+  ['redis-benchmark --dry-run', 'put flags of rkv at the end, after --'],
   ['redis-benchmark -z 5', '-z: redis-benchmark has no such flag that rkv knows'],
   ['redis-benchmark --tls --insecure', '--insecure: rkv always checks the certificate'],
   ['memtier_benchmark --ratio 1', '--ratio: "1" is not SETS:GETS'],

@@ -129,10 +129,8 @@ export function trendReasons(
       },
     ];
   if (isDisturbed)
-    return [
-      { mend: steadyMachine, found: `${what} during the run, through the store or through this machine` },
-    ];
-  const steady = machine == null ? '' : `, and this machine ${partOf(machine, change)}`;
+    return [{ mend: steadyMachine, found: `${what} during the run, and this machine may be the cause` }];
+  const steady = machine == null ? '' : `, and this machine ${machinePart(machine, change)}`;
   return [
     {
       mend: 'Use --warm-up or a longer run',
@@ -175,8 +173,8 @@ function explains(machine: Trend | null | undefined, change: number): boolean {
   return machine?.isTrend === true && machine.relativeChange / change >= 0.5;
 }
 
-/** Of a machine that does not explain the change. */
-function partOf({ isTrend, relativeChange }: Trend, change: number): string {
+/** How much the machine changed, where that does not explain the change of the store. */
+function machinePart({ isTrend, relativeChange }: Trend, change: number): string {
   return isTrend && relativeChange / change > 0 ? `only by ${percent(Math.abs(relativeChange))}` : 'did not';
 }
 

@@ -27,20 +27,12 @@ interface RunBenchOptions extends RunOptions {
  * `exitCode` says whether the store refused (3) or a load thread died (2); files and servers are in order then too.
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
-  // The first load thread loads its code while the store is made ready.
-  const hasWorkers = options.plan.agents === undefined && !('object' in options.found.reference);
-  const endSpare = hasWorkers ? startSpareWorker() : undefined;
-  try {
-    return await runPlan(options);
-  } finally {
-    await endSpare?.();
-  }
-}
-
-async function runPlan(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, onWrites = note } = options;
   await RunFiles.check(plan);
   const hash = workloadHash(plan, await checkWorkload(plan));
+  // The first load thread loads its code while the store is made ready.
+  const hasWorkers = plan.agents === undefined && !('object' in found.reference);
+  const endSpare = hasWorkers ? startSpareWorker() : undefined;
   let cluster: BundledCluster | undefined;
   let agents: RemoteAgents | undefined;
   try {
@@ -70,6 +62,7 @@ async function runPlan(options: RunBenchOptions): Promise<RunOutcome | undefined
   } finally {
     await agents?.dismiss();
     await cluster?.stop();
+    await endSpare?.();
   }
 }
 

@@ -306,7 +306,7 @@ describe('the verdict', () => {
     });
     expect(reasons).toEqual([
       expect.stringContaining('gave 12 % of its processors to others'),
-      'Measure again when this machine is steady: throughput rose by 44 % during the run, through the store or through this machine',
+      'Measure again when this machine is steady: throughput rose by 44 % during the run, and this machine may be the cause',
     ]);
   });
 

@@ -62,8 +62,8 @@ export async function startStore(
 }
 
 /**
- * Ports above those that Linux gives to outgoing connections, one of which could take a port before its server listens. Each
- * worker of the test runner has a range of its own.
+ * Above the ports of outgoing connections on Linux, which could take one before its server listens. Each worker of the test
+ * runner has its own range. The server's tests have another `freePort`: they need consecutive ports that stay theirs.
  */
 const portRange = { from: 61_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * 500, count: 500 };
 let portsTried = randomInt(portRange.count);

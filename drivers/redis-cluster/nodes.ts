@@ -4,7 +4,7 @@ import { askServer, type ServerAccess } from '../resp/ask-server.js';
 import type { RespConnection } from '../resp/connection.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { noTicket, UnreachableError } from '../wire/connection.js';
-import { ConnectionLoans, type IdleConnections, idleConnections } from './connection-loans.js';
+import { ConnectionPool, type IdleConnections, idleConnections } from './connection-pool.js';
 import { slotCount } from './key-slot.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
 
@@ -32,7 +32,7 @@ export interface ClusterNodesOptions extends ServerAccess {
   /** Connections to each node. */
   perNode: number;
   /** With one for each ticket: any ticket may use any of them, since operations leave no state in a connection. */
-  areLent: boolean;
+  isPooled: boolean;
   connectionTo(endpoint: NodeEndpoint): RespConnection;
   /** Connects to replicas as well. */
   hasReplicas: boolean;
@@ -42,7 +42,7 @@ const noNodes: readonly ClusterNode[] = [];
 
 export class ClusterNodes {
   readonly #options: ClusterNodesOptions;
-  readonly #loans: ConnectionLoans | undefined;
+  readonly #pool: ConnectionPool | undefined;
   readonly #byName = new Map<string, ClusterNode>();
   /** By slot. */
   readonly #masters: (ClusterNode | undefined)[] = Array.from({ length: slotCount }, () => undefined);
@@ -56,7 +56,7 @@ export class ClusterNodes {
 
   constructor(options: ClusterNodesOptions) {
     this.#options = options;
-    if (options.areLent && options.perNode > 1) this.#loans = new ConnectionLoans(options.perNode);
+    if (options.isPooled && options.perNode > 1) this.#pool = new ConnectionPool(options.perNode);
   }
 
   masterOf(slot: number): ClusterNode | undefined {
@@ -83,12 +83,12 @@ export class ClusterNodes {
 
   /** The connection that the ticket has to the node, or would get. */
   connectionOf({ connections, idle }: ClusterNode, ticket: number): RespConnection {
-    return connections[this.#options.perNode === 1 ? 0 : (this.#loans?.peek(idle, ticket) ?? ticket)]!;
+    return connections[this.#options.perNode === 1 ? 0 : (this.#pool?.peek(idle, ticket) ?? ticket)]!;
   }
 
   /** The connection for the next request of a ticket that awaits no reply. */
   takeConnection({ connections, idle }: ClusterNode, ticket: number): RespConnection {
-    return connections[this.#options.perNode === 1 ? 0 : (this.#loans?.borrow(idle, ticket) ?? ticket)]!;
+    return connections[this.#options.perNode === 1 ? 0 : (this.#pool?.borrow(idle, ticket) ?? ticket)]!;
   }
 
   /** The node at this address, which may be one that no map has named yet. */

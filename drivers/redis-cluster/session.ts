@@ -137,7 +137,7 @@ class ClusterSession implements TicketedSession {
       login,
       secure,
       perNode: context.options.connections === 'per-worker' ? workers : 1,
-      areLent: operations.every(({ commands }) => commands === undefined),
+      isPooled: operations.every(({ commands }) => commands === undefined),
       hasReplicas: readsFromReplicas,
       connectionTo: ({ host, port }) =>
         respConnection({

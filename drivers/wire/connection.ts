@@ -31,7 +31,7 @@ export interface WireProtocol {
   begin(): void;
   /** Reads bytes[0..length), with `takeTicket` for each reply. Throws an error of one sentence if they are not of this protocol. */
   read(bytes: Buffer, length: number): void;
-  /** What it may mean, too, that the server says nothing before anything can begin on the connection. */
+  /** Another possible cause when the server sends no reply while the connection opens. */
   readonly silenceHint?: string;
   /** Codes of operations that lost their connection, and of those that never had one, where these are others. */
   readonly lossCodes?: { readonly sent: string; readonly unsent: string };

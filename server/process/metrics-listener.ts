@@ -16,8 +16,8 @@ export interface ObservedNode {
 
 export class MetricsListener {
   readonly server: Server;
-  /** Its port for clients is not open yet: it is not ready. */
-  isClosed = false;
+  /** The node has not opened its port for clients yet: it is not ready. */
+  isStarting = false;
   /** The node is shutting down: it is no longer ready. */
   isDraining = false;
   readonly #node: () => ObservedNode | undefined;
@@ -62,7 +62,7 @@ export class MetricsListener {
     if (this.isDraining) return 'the node is shutting down';
     const node = this.#node();
     if (node === undefined) return 'the node has not begun';
-    return node.unreadyBecause ?? (this.isClosed ? 'the port for clients is not open yet' : undefined);
+    return node.unreadyBecause ?? (this.isStarting ? 'the port for clients is not open yet' : undefined);
   }
 
   #collect(): void {

@@ -178,10 +178,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       ticker = setInterval(() => node?.tick(), tickMs);
       if (options.clientPort === 0) return;
       const { clients, metrics } = listeners;
-      if (metrics !== undefined) metrics.isClosed = true;
+      if (metrics !== undefined) metrics.isStarting = true;
       await untilServing(created, () => isStopped);
       if (!isStopped) await listen(clients.server, options.host, options.clientPort);
-      if (metrics !== undefined) metrics.isClosed = false;
+      if (metrics !== undefined) metrics.isStarting = false;
     },
     ready: async (timeoutMs) => {
       if (!(await untilTrue(() => node?.isReady === true, timeoutMs)))

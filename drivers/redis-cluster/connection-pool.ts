@@ -1,6 +1,5 @@
-// Which of a node's connections a worker uses, where each node has as many as there are workers. A worker needs only one at a
-// time, so it borrows the one that was returned last: then about as many connections are in use as there are workers, whatever
-// the number of nodes, and their memory stays in the processor's caches.
+// The pool of connections for `--connections per-worker`. A worker needs one at a time, and borrows the one that was returned
+// last. So about as many are in use as there are workers, and their memory stays in the processor's caches.
 
 /** Of one node: the indexes of its connections that nobody has borrowed, the one to lend next at the end. */
 export type IdleConnections = number[];
@@ -9,7 +8,7 @@ export function idleConnections(count: number): IdleConnections {
   return Array.from({ length: count }, (_, index) => count - 1 - index);
 }
 
-export class ConnectionLoans {
+export class ConnectionPool {
   /** By ticket: the node that it has borrowed from, and what. */
   readonly #lenders: (IdleConnections | undefined)[];
   readonly #indexes: Int32Array;
