@@ -63,6 +63,7 @@ process.stdin.once('data', async () => {
   write('server/process/server-process.ts', 'export const server = undefined;');
   write('server/cli/server-command.ts', 'export const serverCommand = undefined;');
   write('bench/cli/bench-command.ts', `export { parse } from 'yaml'; export const place = import.meta.url;`);
+  write('bench/cli/charts-command.ts', 'export {};');
   write('bench/load/load-thread.ts', 'export {};');
   for (const script of ['page.ts', 'report-page.ts']) write(`charts/page/${script}`, 'export {};');
   for (const file of ['page.css', 'report.css', 'index.html']) write(`charts/page/${file}`, '');

@@ -48,9 +48,9 @@ const bundledModules = [
   },
 ];
 
-/** `rkv bench` and its load thread, which would load 500 files before the first operation. */
+/** `rkv bench`, its load thread and `rkv charts`, which would load up to 500 files before they begin. */
 const benchBundle = {
-  entries: ['bench/cli/bench-command.js', 'bench/load/load-thread.js'],
+  entries: ['bench/cli/bench-command.js', 'bench/cli/charts-command.js', 'bench/load/load-thread.js'],
   /** Packages of many files that every run loads; all others stay outside. */
   packages: /^(zod|yaml|hdr-histogram-js|csv-stringify)\b/,
   /** Modules that must exist once, since those of users reach them from outside of the bundle. */

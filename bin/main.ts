@@ -34,7 +34,7 @@ const commands = {
   agent: async () => (await import('../bench/cli/agent-command.js')).agentCommand,
   new: async () => (await import('./new-command.js')).newCommand,
   test: async () => (await import('./test-command.js')).testCommand,
-  charts: async () => (await import('../charts/command.js')).chartsCommand,
+  charts: async () => (await import('../bench/cli/charts-command.js')).chartsCommand,
   ui: async () => (await import('../bench/cli/ui-command.js')).uiCommand,
   ...serverVerbs,
 } as unknown as Readonly<Record<string, () => Promise<CommandModule>>>;
@@ -82,8 +82,6 @@ const parser = yargs(words.includes('--help-all') ? ['--help', ...words] : words
 
 // V8's default, which rkv.js lowers while modules are loaded.
 setFlagsFromString('--semi-space-growth-factor=2');
-// Most of Vega's code runs too briefly to repay the optimising compiler.
-if (process.argv[2] === 'charts') (await import('../bench/load/late-compiling.js')).compileLate();
 
 try {
   await parser.parseAsync();

@@ -8,6 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type * as fonts from '../charts/font.js';
 import { latencyChart } from '../charts/operation-chart.js';
+import * as paint from '../charts/paint.js';
 import * as render from '../charts/render.js';
 import { summaryChart } from '../charts/summary-chart.js';
 import { operationTable, sampleResults, sampleRun } from '../charts/testing/samples.js';
@@ -107,7 +108,7 @@ test('the package draws the same charts as the sources, with its own part of veg
 
 test('the package paints with a subset of the font where that is enough, and the pixels are the same', async () => {
   const font = (await import(pathToFileURL(join(root, 'dist/charts/font.js')).href)) as typeof fonts;
-  const packed = (await import(pathToFileURL(join(root, 'dist/charts/render.js')).href)) as typeof render;
+  const packed = (await import(pathToFileURL(join(root, 'dist/charts/paint.js')).href)) as typeof paint;
   const svgOf = (text: string): string => {
     const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
     const lines = [400, 700].map(
@@ -119,7 +120,7 @@ test('the package paints with a subset of the font where that is enough, and the
   const greek = svgOf('put λάθος');
   expect(font.fontFilesFor(latin)).toEqual(Object.values(font.fontFiles).map(font.subsetFileOf));
   expect(font.fontFilesFor(greek)).toEqual(Object.values(font.fontFiles));
-  for (const svg of [latin, greek]) expect(await packed.svgToPng(svg)).toEqual(await render.svgToPng(svg));
+  for (const svg of [latin, greek]) expect(await packed.svgToPng(svg)).toEqual(await paint.svgToPng(svg));
 });
 
 test('rkv --version prints the version of rkv in a project of another version', () => {

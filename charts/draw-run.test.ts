@@ -152,7 +152,7 @@ describe('drawRun', () => {
       exitCode: 3,
       message: expect.stringContaining('latency_get.png cannot be written'),
     });
-    expect(await pictures()).toEqual(['latency_get.png']);
+    expect(await pictures()).toEqual(['latency_get.png', 'summary.png']);
   });
 });
 

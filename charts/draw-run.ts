@@ -24,8 +24,9 @@ import {
   throughputChart,
   weightShare,
 } from './operation-chart.js';
+import { type Painter, startPainter } from './painter.js';
 import { percentileChart } from './percentile-chart.js';
-import { svgToPng, toPng, toSvg, writeChart } from './render.js';
+import { toPng, toSvg, writeChart } from './render.js';
 import { readReportAssets } from './report/assets.js';
 import type { Figure } from './report/figures.js';
 import { reportHtml } from './report/report.js';
@@ -57,8 +58,8 @@ const reportName = 'report.html';
 /** More operations would take minutes, and nobody looks at hundreds of pictures. */
 const operationsMax = 12;
 
-/** While the main thread lays out a chart, other threads paint the one before it and compress the one before that. */
-const chartsAhead = 2;
+/** Charts that the main thread lays out before it waits for the painter. */
+const chartsAhead = 4;
 
 export interface DrawRunOptions {
   /** Draw every operation, not only the busiest dozen. */
@@ -86,13 +87,22 @@ export async function drawFolder(directory: string, options: DrawRunOptions = {}
 
 /** Draws every chart of a run into its folder, and report.html, which holds them all. Gives their paths. */
 export async function drawRun(directory: string, options: DrawRunOptions = {}): Promise<string[]> {
+  const painter = startPainter();
+  try {
+    return await drawRunWith(painter, directory, options);
+  } finally {
+    await painter.close();
+  }
+}
+
+async function drawRunWith(painter: Painter, directory: string, options: DrawRunOptions): Promise<string[]> {
   const whole = await readRun(directory);
   const run = withOperations(whole, drawnOperations([whole], options));
   const histogramLog = join(directory, 'histograms.hlog');
   const windows = existsSync(histogramLog) ? await readHistograms(histogramLog) : new Map();
   const paths: string[] = [];
   const figures: (Figure & { operation: string | undefined })[] = [];
-  const unwritten: { name: string; png: Promise<Buffer> }[] = [];
+  const unwritten: { name: string; png: Promise<Uint8Array> }[] = [];
   const writeNext = async (): Promise<void> => {
     const { name, png } = unwritten.shift()!;
     options.onChart?.(name);
@@ -101,13 +111,11 @@ export async function drawRun(directory: string, options: DrawRunOptions = {}): 
   for (const { name, title, operation, spec } of chartsOf(run, windows)) {
     const svg = await toSvg(spec);
     figures.push({ title, operation, svg });
-    const png = svgToPng(svg);
+    const png = painter.paint(svg);
     // Awaited when it is written; a failure in the meantime must not count as unhandled.
     png.catch(() => {});
     if (unwritten.push({ name, png }) > chartsAhead) await writeNext();
   }
-  while (unwritten.length > 0) await writeNext();
-  options.onChart?.(reportName);
   const figuresOf = (name: string | undefined) => figures.filter(({ operation }) => operation === name);
   const operations = run.operations.map(({ name }) => ({ name, figures: figuresOf(name) }));
   const measurements = join(directory, 'measurements.csv');
@@ -118,6 +126,8 @@ export async function drawRun(directory: string, options: DrawRunOptions = {}): 
     figures: { run: figuresOf(undefined), operations },
     assets: await readReportAssets(),
   });
+  while (unwritten.length > 0) await writeNext();
+  options.onChart?.(reportName);
   paths.push(await write(Buffer.from(report), join(directory, reportName)));
   return paths;
 }
@@ -144,11 +154,19 @@ interface NamedChart {
   spec: TopLevelSpec;
 }
 
-/** Gives one chart at a time, because the specs of a long run are large. */
+/**
+ * Gives one chart at a time, because the specs of a long run are large. The summary takes longest to paint, so it comes first,
+ * and nobody waits for it at the end.
+ */
 function* chartsOf(
   run: RunTables,
   windows: ReadonlyMap<string, readonly HistogramWindow[]>,
 ): Generator<NamedChart> {
+  for (const [what, chart] of Object.entries(runCharts)) {
+    const spec = chart(run);
+    if (spec !== undefined)
+      yield { name: `${what}.png`, title: `${what} of all operations`, operation: undefined, spec };
+  }
   for (const table of run.operations) {
     const { name: operation, label } = table;
     const subject: DrawnOperation = {
@@ -161,11 +179,6 @@ function* chartsOf(
       if (spec !== undefined)
         yield { name: `${what}_${label}.png`, title: `${what} of ${operation}`, operation, spec };
     }
-  }
-  for (const [what, chart] of Object.entries(runCharts)) {
-    const spec = chart(run);
-    if (spec !== undefined)
-      yield { name: `${what}.png`, title: `${what} of all operations`, operation: undefined, spec };
   }
 }
 
@@ -270,7 +283,7 @@ async function draw(spec: TopLevelSpec, pngPath: string): Promise<string> {
   return write(await toPng(spec), pngPath);
 }
 
-async function write(bytes: Buffer, path: string): Promise<string> {
+async function write(bytes: Uint8Array, path: string): Promise<string> {
   await writeChart(resolve(path), bytes);
   return path;
 }

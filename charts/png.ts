@@ -1,7 +1,6 @@
-// Encodes pixels as a PNG file. Charts are plain areas, which compress as well without PNG's filters; and the compression
-// runs beside the main thread, which draws the next chart meanwhile. resvg's own encoder takes ten times as long, there.
-import { promisify } from 'node:util';
-import { crc32, deflate, type ZlibOptions } from 'node:zlib';
+// Encodes pixels as a PNG file. Charts are plain areas, which compress as well without PNG's filters; resvg's own encoder
+// takes ten times as long.
+import { crc32, deflateSync } from 'node:zlib';
 
 interface Pixels {
   width: number;
@@ -13,27 +12,20 @@ interface Pixels {
 const signature = Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a]);
 const bitsPerChannel = 8;
 const redGreenBlueOpacity = 6;
-const compress = promisify<Uint8Array, ZlibOptions, Buffer>(deflate);
-/**
- * From level 4 on, zlib takes three times as long for files that are a third smaller. A chunk has room for a whole picture:
- * after each one, zlib waits for the main thread.
- */
-const compression = { level: 3, chunkSize: 2 ** 20 };
+/** From level 4 on, zlib takes three times as long for files that are a third smaller. */
+const compression = { level: 3 };
 
 /** The rows of the last picture. A system takes longer to give out new memory than the copy into it takes. */
-let spare = Buffer.alloc(0);
+let rows = Buffer.alloc(0);
 
-export async function encodePng({ width, height, pixels }: Pixels): Promise<Buffer> {
+export function encodePng({ width, height, pixels }: Pixels): Buffer {
   const rowBytes = width * 4;
   const bytes = (rowBytes + 1) * height;
-  const rows = spare.length === bytes ? spare : Buffer.alloc(bytes);
-  // Another picture that begins meanwhile gets memory of its own.
-  spare = Buffer.alloc(0);
+  if (rows.length !== bytes) rows = Buffer.alloc(bytes);
   // Each row begins with its filter, which stays 0: none.
   for (let row = 0; row < height; row++)
     rows.set(pixels.subarray(row * rowBytes, (row + 1) * rowBytes), row * (rowBytes + 1) + 1);
-  const compressed = await compress(rows, compression);
-  spare = rows;
+  const compressed = deflateSync(rows, compression);
   const head = Buffer.alloc(13);
   head.writeUInt32BE(width, 0);
   head.writeUInt32BE(height, 4);

@@ -1,17 +1,11 @@
-// From a chart as Vega-Lite describes it to SVG (by vega), PNG (by resvg) and a file. The same spec gives the same bytes on
+// From a chart as Vega-Lite describes it to SVG (by vega), PNG (paint.ts) and a file. The same spec gives the same bytes on
 // every machine: nothing here reads a clock, a screen or a system font.
 // Vega is loaded with the first chart. It takes a third of a second, which no command that draws nothing should pay.
 import { setImmediate } from 'node:timers/promises';
 import type { TopLevelSpec } from 'vega-lite';
 import { writeWholeFile } from '../results/write-whole-file.js';
-import { type FontFace, fontFilesFor, textWidth } from './font.js';
-import { encodePng } from './png.js';
-import { fontFamily } from './theme.js';
-
-/** Pixels per unit of the spec: sharp on dense screens. */
-const zoom = 2;
-/** A wider picture is drawn at less than `zoom`: many viewers refuse pictures beyond 16,384 pixels, and memory grows with the area. */
-const widthPxMax = 8192;
+import { type FontFace, textWidth } from './font.js';
+import { svgToPng } from './paint.js';
 
 /** The text of an SVG file. */
 export async function toSvg(spec: TopLevelSpec): Promise<string> {
@@ -30,25 +24,6 @@ export async function toSvg(spec: TopLevelSpec): Promise<string> {
 /** The bytes of a PNG file. */
 export async function toPng(spec: TopLevelSpec): Promise<Buffer> {
   return svgToPng(await toSvg(spec));
-}
-
-/** Of an SVG that `toSvg` made. */
-export async function svgToPng(svg: string): Promise<Buffer> {
-  const { renderAsync } = await import('@resvg/resvg-js');
-  const font = {
-    loadSystemFonts: false,
-    fontFiles: fontFilesFor(svg),
-    defaultFontFamily: fontFamily,
-    sansSerifFamily: fontFamily,
-  };
-  const options = { font, fitTo: { mode: 'zoom', value: zoomOf(svg) } } as const;
-  const { width, height, pixels } = await renderAsync(svg, options);
-  return encodePng({ width, height, pixels });
-}
-
-function zoomOf(svg: string): number {
-  const widthPx = Number(/ width="([\d.]+)"/.exec(svg)?.[1]);
-  return Math.min(zoom, widthPxMax / widthPx);
 }
 
 interface VegaModules {
@@ -86,7 +61,7 @@ function faceOf(item: TextItem): FontFace {
 }
 
 /** Replaces the file at once; throws ChartError with the reason where that fails. */
-export async function writeChart(path: string, png: Buffer): Promise<void> {
+export async function writeChart(path: string, png: Uint8Array): Promise<void> {
   await writeWholeFile(path, png).catch((cause: NodeJS.ErrnoException) => {
     const reason = reasons[cause.code ?? ''] ?? cause.message;
     throw new ChartError(`${path} cannot be written: ${reason}`, { cause });

@@ -3,7 +3,7 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 /** Rejects with the error of the disk; the old file is then as it was. */
-export async function writeWholeFile(path: string, content: string | Buffer): Promise<void> {
+export async function writeWholeFile(path: string, content: string | Uint8Array): Promise<void> {
   // In the same folder, because a rename works only within one file system.
   const temporary = join(dirname(path), `.${basename(path)}.${process.pid}.tmp`);
   try {

@@ -5,9 +5,17 @@ import { compileLate } from '../load/late-compiling.js';
 /** Draws the run's PNGs and its report into its folder and returns their paths; `onChart` is called before each one. */
 export async function drawCharts(folder: string, onChart: (name: string) => void): Promise<string[]> {
   const { drawRun } = await import('../../charts/index.js');
-  // Most of Vega's code runs too briefly to repay the optimising compiler, which competes with the threads that paint.
+  return compilingLate(() => drawRun(folder, { onChart }));
+}
+
+/** Most of Vega's code runs too briefly to repay the optimising compiler, which competes with the thread that paints. */
+export async function compilingLate<Result>(draw: () => Result | Promise<Result>): Promise<Result> {
   const compileAsUsual = compileLate();
-  return drawRun(folder, { onChart }).finally(compileAsUsual);
+  try {
+    return await draw();
+  } finally {
+    compileAsUsual();
+  }
 }
 
 /** Draws what a comparison found as `pngPath`. */

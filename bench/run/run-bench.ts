@@ -57,7 +57,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     options.onMeasured?.(outcome);
     // Other runs may need the agents, and drawing leaves no time to reply to them.
     await agents?.dismiss();
-    if (options.charts) await draw(outcome, signal, note);
+    if (options.charts) await Promise.all([cluster?.stop(), draw(outcome, signal, note)]);
     return outcome;
   } finally {
     await agents?.dismiss();
