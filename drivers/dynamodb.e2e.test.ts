@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { startRkv, withFolder } from '../bench/testing/run-rkv.js';
 import { startDynalite, type TestStore } from '../bench/testing/stores.js';
 import { openDriver } from './conformance.js';
 import { dynamodbDriver } from './dynamodb.js';
@@ -54,6 +55,21 @@ test('nothing is asked before an endpoint or a region is named', async () => {
   vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${store.port}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   await expect(openDriver(dynamodbDriver, [])).rejects.toThrow(/^DynamoDB needs a region, as in AWS_REGION=/);
+});
+
+test('the keys of a table in a region are named before they are written', async () => {
+  // The region's address is that of the test's server.
+  const env = {
+    AWS_REGION: 'eu-west-1',
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${store.port}`,
+    AWS_ACCESS_KEY_ID: 'test',
+    AWS_SECRET_ACCESS_KEY: 'test',
+  };
+  await (await openDriver(dynamodbDriver, endpoints())).close();
+  const words = ['bench', 'run', '--driver', 'dynamodb', '--max-operations', '5', '--no-charts'];
+  const { stderr, code } = await withFolder((folder) => startRkv(words, folder, env).ended);
+  expect(stderr).toMatch(/^This run writes keys 1 to 100000 of the dynamodb store/m);
+  expect(code).toBe(0);
 });
 
 test('a request that is throttled fails once, under its name, and had no effect', async () => {

@@ -72,7 +72,7 @@ async function openStore(
     return {
       operations: operationsOn({ sdk, client, settings, key }),
       maintenance: {
-        place: `table ${settings.table}`,
+        place: `table ${settings.table}${endpoint === undefined ? ` in ${region}` : ''}`,
         countKeys: async () => {
           const { Table } = await client.send(new sdk.DescribeTableCommand({ TableName: settings.table }));
           return Table?.ItemCount;

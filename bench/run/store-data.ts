@@ -54,10 +54,13 @@ export class StoreData {
 
   /** Rejects, with exit code 3 and before the first write, when the store refuses or the clean-up would not be safe. */
   async prepare(): Promise<void> {
-    const { plan, signal, note, onWrites } = this.#options;
+    const { plan, found, signal, note, onWrites } = this.#options;
     if (plan.cleanUp === true) await this.#claimPrefix(plan.keyPrefix!);
     if (signal.aborted) return;
-    if (plan.cluster === undefined && plan.endpoints.length > 0 && describeWrites(plan, '') !== undefined)
+    // A driver that logs in may find its store without an address, as DynamoDB's does by the region.
+    const isOfOthers =
+      plan.cluster === undefined && (plan.endpoints.length > 0 || found.driver.logsIn === true);
+    if (isOfOthers && describeWrites(plan, '') !== undefined)
       onWrites(describeWrites(plan, await this.#place())!);
     if (plan.setup !== undefined) {
       this.#isSetUp = true;
@@ -84,7 +87,8 @@ export class StoreData {
   /** `127.0.0.1:6379, db 0, which holds 1,234 keys`; without what cannot be known soon. */
   async #place(): Promise<string> {
     const { plan, found } = this.#options;
-    const [first, ...others] = plan.endpoints.map(formatEndpoint);
+    // An address that is given twice gets two connections, and is one place.
+    const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
     const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
     // The driver's table says nothing about the tables of statements.
     if (found.driver.takesCommands === 'sql' && hasOnlyCommands(plan)) return where;
