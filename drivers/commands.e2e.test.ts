@@ -1,5 +1,7 @@
 // Commands of users against a real Redis server, from the command line to what the store holds afterwards.
 import { spawnSync } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
 import { freePort, missingProgram, startStore, type TestStore } from '../bench/testing/stores.js';
@@ -75,7 +77,48 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
       expect(total).toMatchObject({ ok: 900, failed: 0 });
       const missingShares = Object.values(operations).map(({ missing, ok }) => missing / ok);
       expect(missingShares).toEqual([0, 1, 1, 0]);
-      expect(config.operations[0]!.outcomes).toEqual({ WRONGTYPE: 'ok', zero: 'missing' });
+      expect(config.outcomes).toEqual({ WRONGTYPE: 'ok', zero: 'missing' });
+    });
+  });
+
+  test('count by the rules of their steps, in a replay too', async () => {
+    await withFolder(async (folder) => {
+      const operations = [
+        { name: 'look', weight: 0, command: 'EXISTS nothing', outcomes: { zero: 'missing' } },
+        { name: 'plain', weight: 0, command: 'EXISTS nothing' },
+        { name: 'ofStep', steps: ['look'], outcomes: { zero: 'ok' } },
+        { name: 'ofOperation', steps: ['plain'], outcomes: { zero: 'ok' } },
+        { name: 'ofRun', steps: ['plain'] },
+      ];
+      await writeFile(join(folder, 'steps.json'), JSON.stringify({ operations }));
+      const first = await run(
+        folder,
+        '--config',
+        'steps.json',
+        '--outcome',
+        'zero=failed',
+        '--order',
+        'even',
+      );
+      const again = ['results/current', '--endpoint', `127.0.0.1:${store.port}`, '--no-charts', '--json'];
+      const { stdout } = await runRkv(['bench', 'replay', ...again], folder);
+      for (const { operations } of [first, JSON.parse(stdout) as Results])
+        expect(operations).toMatchObject({
+          ofStep: { missing: 300, failed: 0 },
+          ofOperation: { missing: 0, failed: 0, ok: 300 },
+          ofRun: { failed: 300 },
+        });
+    });
+  });
+
+  test("leave the run's rules out of its setup", async () => {
+    await withFolder(async (folder) => {
+      redis('set', 'text', 'x');
+      await writeFile(join(folder, 'setup.json'), JSON.stringify({ setup: ['LPUSH text x'] }));
+      const to = ['--endpoint', `redis://127.0.0.1:${store.port}`, '--max-operations', '1', '--no-charts'];
+      const words = ['--config', 'setup.json', '--outcome', 'WRONGTYPE=ok'];
+      const { stderr } = await runRkv(['bench', 'run', ...to, ...words], folder);
+      expect(stderr).toMatch(/setup: the command "LPUSH text x" failed \(.*WRONGTYPE/);
     });
   });
 });

@@ -305,6 +305,8 @@ const runSchema = z.object({
 /** A text, its words, or several commands that were sent together. */
 const commandSchema = z.union([z.string(), z.array(z.string()), z.array(z.array(z.string()))]);
 
+const outcomesSchema = z.record(z.string(), z.enum(['ok', 'missing', 'failed']));
+
 /** The configuration in force. */
 const configSchema = z.object({
   driver: z.string(),
@@ -333,8 +335,8 @@ const configSchema = z.object({
       operation: z.string().optional(),
       /** A command of the store in its place. */
       command: commandSchema.optional(),
-      /** What its replies counted as, where the user has said so. */
-      outcomes: z.record(z.string(), z.enum(['ok', 'missing', 'failed'])).optional(),
+      /** What its replies counted as, where it has rules of its own. */
+      outcomes: outcomesSchema.optional(),
       keyGenerator: generatorSpecSchema.optional(),
       valueGenerator: generatorSpecSchema.optional(),
       steps: z
@@ -343,6 +345,8 @@ const configSchema = z.object({
       thinkTime: thinkTimeSchema.optional(),
     }),
   ),
+  /** What replies counted as, where the user has said so for the whole run. */
+  outcomes: outcomesSchema.optional(),
   /** How a worker chooses its next operation, where weight alone does not decide. */
   order: z
     .union([

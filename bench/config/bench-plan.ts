@@ -1,6 +1,8 @@
 // From what was asked for to a complete plan: the tutorial's defaults, under the driver's own, under the
 // configuration module, under the flags. Every problem is found here, before anything is started.
+
 import { isDeepStrictEqual } from 'node:util';
+import type { Outcomes } from '../commands/outcomes.js';
 import {
   ConfigurationError,
   type ConfigurationProblem,
@@ -29,6 +31,7 @@ import {
   type PlannedOperation,
   readGenerator,
   readOperations,
+  readOutcomes,
   waitProblems,
 } from './plan-operations.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
@@ -55,6 +58,8 @@ export interface BenchPlan extends PlannedData {
   /** Where figures go while the run lasts. */
   sinks: readonly SinkSpec[];
   operations: PlannedOperation[];
+  /** What replies count as, unless an operation has a rule of its own. */
+  outcomes?: Outcomes | undefined;
   order: OperationOrder;
   testDir: string;
   keyGenerator: GeneratorSpec;
@@ -121,6 +126,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     serverMetrics: settings.serverMetrics,
     sinks: readSinks(settings.sinks, problems),
     ...planData(settings, operations, problems),
+    ...(settings.outcomes && { outcomes: readOutcomes(settings.outcomes, 'outcomes', problems) }),
     shutdownOnError: settings.shutdownOnError,
     busyPoll: settings.busyPoll,
     reportIntervalMs: settings.reportInterval,
@@ -474,7 +480,7 @@ function verificationProblems(plan: BenchPlan, driver: Driver): ConfigurationPro
       isOwn(one) ? [one.name] : askedOf(one).filter((name) => !operationsKnown.includes(name)),
     )
     .map((name) => `cannot check the operation "${name}", only the driver's ${operationsKnown.join(', ')}`);
-  if (plan.operations.some(({ outcomes }) => outcomes !== undefined))
+  if ([plan, ...plan.operations].some(({ outcomes = {} }) => Object.keys(outcomes).length > 0))
     messages.push(
       'cannot be combined with outcomes, which could hide a lost write; remove --outcome, or --verify',
     );

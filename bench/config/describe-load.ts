@@ -7,7 +7,7 @@ import type { BenchPlan } from './bench-plan.js';
 /** `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
 export function describeLoad(plan: BenchPlan): string {
   const workers = plan.concurrentWorkers === 1 ? '1 worker' : `${plan.concurrentWorkers} workers`;
-  const mix = plan.operations.map(describeOperation).join(' / ');
+  const mix = plan.operations.map((one) => describeOperation(one, plan)).join(' / ');
   if (plan.trace !== undefined) {
     const { entries, file, speed } = plan.trace;
     const seconds = (entries.offsetUs.at(-1)! / 1e6 / speed).toFixed(1);
@@ -18,8 +18,13 @@ export function describeLoad(plan: BenchPlan): string {
 }
 
 /** `add 3 (http_409 is ok)`. */
-function describeOperation({ name, weight, outcomes = {} }: BenchPlan['operations'][number]): string {
-  const rules = Object.entries(outcomes).map(([reply, kind]) => `${reply} is ${kind}`);
+function describeOperation(
+  { name, weight, outcomes }: BenchPlan['operations'][number],
+  plan: BenchPlan,
+): string {
+  const rules = Object.entries({ ...plan.outcomes, ...outcomes }).map(
+    ([reply, kind]) => `${reply} is ${kind}`,
+  );
   return `${name} ${weight}${rules.length === 0 ? '' : ` (${rules.join(', ')})`}`;
 }
 

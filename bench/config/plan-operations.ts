@@ -28,7 +28,7 @@ export interface PlannedOperation {
   operation?: string;
   /** What the driver sends in place of an operation of its own. */
   command?: PlannedCommand;
-  /** What its replies count as, where that is not the driver's rule; those of the run are among them. */
+  /** What its replies count as, where that is not the rule of the run or of the driver. */
   outcomes?: Outcomes;
   keyGenerator?: GeneratorSpec;
   valueGenerator?: GeneratorSpec;
@@ -93,12 +93,10 @@ export function readOperations(
     operations: given,
     order,
     commands = {},
-    outcomes,
   }: {
     operations: NonNullable<BenchConfig['operations']>;
     order: OperationOrder;
     commands?: BenchConfig['commands'];
-    outcomes?: Outcomes | undefined;
   },
   driver: Driver,
   problems: ConfigurationProblem[],
@@ -109,7 +107,6 @@ export function readOperations(
   for (const one of operations)
     if (Object.hasOwn(commands, one.name))
       one.command = readCommand(one.name, commands[one.name]!, driver, problems);
-  addOutcomes(operations, outcomes, problems);
   const names = operations.map(({ name }) => name);
   for (const name of new Set(names)) {
     if (names.filter((other) => other === name).length > 1)
@@ -148,7 +145,7 @@ function readOperation(
   const at = `${operationsPath}.${index}`;
   const planned: PlannedOperation = { name, weight };
   if (command !== undefined) planned.command = readCommand(name, command, driver, problems);
-  if (one.outcomes !== undefined) planned.outcomes = one.outcomes;
+  if (one.outcomes !== undefined) planned.outcomes = readOutcomes(one.outcomes, `${at}.outcomes`, problems);
   return {
     ...planned,
     ...(operation === name ? {} : { operation }),
@@ -169,20 +166,14 @@ function readOperation(
   };
 }
 
-/** Gives each operation the outcomes of the run; its own override them. */
-function addOutcomes(
-  operations: PlannedOperation[],
-  ofRun: Outcomes | undefined,
-  problems: ConfigurationProblem[],
-): void {
-  for (const one of operations) {
-    const outcomes = { ...withReportedCodes(ofRun ?? {}), ...withReportedCodes(one.outcomes ?? {}) };
-    if (Object.keys(outcomes).length > 0) one.outcomes = outcomes;
-  }
-  for (const reply of new Set(operations.flatMap(({ outcomes = {} }) => Object.keys(outcomes)))) {
+/** Adds what is wrong to `problems`. */
+export function readOutcomes(given: Outcomes, path: string, problems: ConfigurationProblem[]): Outcomes {
+  const outcomes = withReportedCodes(given);
+  for (const reply of Object.keys(outcomes)) {
     const message = outcomeProblem(reply);
-    if (message !== undefined) problems.push({ path: 'outcomes', message, found: reply });
+    if (message !== undefined) problems.push({ path, message, found: reply });
   }
+  return outcomes;
 }
 
 type WrittenCommand = NonNullable<BenchConfig['commands']>[string];

@@ -1,5 +1,6 @@
 // The messages between the main thread and its load threads, beginning with the plan of the load. All of it is plain
 // data, which can be sent to a thread or to another machine.
+import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
 import type { LoadMode } from '../schedule/index.js';
@@ -19,6 +20,8 @@ export interface LoadPlan {
   thread: number;
   mode: LoadMode;
   operations: PlannedOperation[];
+  /** What replies count as, unless an operation has a rule of its own. */
+  outcomes?: Outcomes | undefined;
   order: OperationOrder;
   keyGenerator: GeneratorSpec;
   /** Every key begins with it. */

@@ -1,15 +1,18 @@
 // What users say a reply counts as, from the configuration to the counts of both load loops.
 import { expect, test } from 'vitest';
-import { resolveBenchPlan } from '../config/bench-plan.js';
+import { type BenchPlan, resolveBenchPlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { type Driver, type Outcome, ticketMissing } from '../driver.js';
 import type { BenchConfigInput } from '../schema.js';
-import { errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
+import { basePlan, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
 import type { LoadPlan, WindowReport } from './load-plan.js';
+import { Workload } from './workload.js';
 
 const driver: Driver = { name: 'x', takesCommands: true };
 const planOf = (...layers: BenchConfigInput[]) => resolveBenchPlan(driver, ...layers);
+const rulesOf = ({ operations, outcomes }: BenchPlan) =>
+  new Workload({ ...basePlan, operations, outcomes }).operations.map((one) => one.outcomes);
 
 test('the rules of an operation override those of the run, and leave the hash of the workload', () => {
   const operations: BenchConfigInput['operations'] = [
@@ -17,14 +20,29 @@ test('the rules of an operation override those of the run, and leave the hash of
     { name: 'b' },
   ];
   const plan = planOf({ operations }, readFlags({ outcome: ['http_409=ok', 'missing=failed'] }).config);
-  expect(plan.operations.map(({ outcomes }) => outcomes)).toEqual([
+  expect(rulesOf(plan)).toEqual([
     { http_409: 'missing', missing: 'failed' },
     { http_409: 'ok', missing: 'failed' },
   ]);
   expect(workloadHash(plan, {})).toBe(workloadHash(planOf({ operations: { a: 1, b: 1 } }), {}));
 });
 
+test('the rules of a step override those of its operation, which override those of the run', () => {
+  const plan = planOf({
+    outcomes: { a: 'ok', b: 'ok', c: 'ok', d: 'ok' },
+    operations: [
+      { name: 'add', weight: 0, command: 'SADD {key} 1', outcomes: { a: 'failed', d: 'ok' } },
+      { name: 'both', steps: ['add', 'add'], outcomes: { a: 'missing', b: 'missing', d: 'missing' } },
+    ],
+  });
+  expect(rulesOf(plan).at(-1)).toEqual({ a: 'failed', b: 'missing', c: 'ok', d: 'ok' });
+});
+
 test.each<[BenchConfigInput, RegExp]>([
+  [
+    { operations: [{ name: 'a', outcomes: { timeout: 'ok' } }] },
+    /operations\.0\.outcomes.*timeout is no reply/,
+  ],
   [{ outcomes: { timeout: 'ok' } }, /timeout is no reply of the store/],
   [{ outcomes: { ECONNREFUSED: 'missing' } }, /ECONNREFUSED is no reply/],
   [{ outcomes: { 200: 'failed' } }, /http_200 is a success/],

@@ -106,7 +106,7 @@ export class Workload {
       : undefined;
     const names = plan.operations.map(operationName);
     this.#mixed = names.length;
-    const operations = plan.operations.map((one) => this.#ticketed(operationName(one), one));
+    const operations = plan.operations.map((one) => this.#ticketed(operationName(one), one, plan.outcomes));
     this.steps = plan.operations.map(({ steps, outcomes }) =>
       steps?.map((step) =>
         'waitMs' in step
@@ -179,16 +179,21 @@ export class Workload {
   }
 
   /** A step is an operation of the driver, or one of the plan that has a command. `outcomes` are those of all steps. */
-  #stepOperation(name: string, { operations }: LoadPlan, outcomes: Outcomes | undefined): TicketedOperation {
-    const own = operations.find((one) => one.name === name && one.command !== undefined);
-    const step = this.#ticketed(name, own);
-    return outcomes === undefined ? step : { ...step, outcomes: { ...step.outcomes, ...outcomes } };
+  #stepOperation(name: string, plan: LoadPlan, outcomes: Outcomes | undefined): TicketedOperation {
+    const own = plan.operations.find((one) => one.name === name && one.command !== undefined);
+    return this.#ticketed(name, own, { ...plan.outcomes, ...outcomes });
   }
 
-  #ticketed(name: string, planned: PlannedOperation | undefined): TicketedOperation {
+  /** The outcomes of `planned` override those `around` it. */
+  #ticketed(
+    name: string,
+    planned: PlannedOperation | undefined,
+    around: Outcomes | undefined,
+  ): TicketedOperation {
     const commands = planned && this.fields?.commandsOf(planned);
-    const outcomes = planned?.outcomes;
-    return { name, kind: kindOf(name), ...(commands && { commands }), ...(outcomes && { outcomes }) };
+    const outcomes = { ...around, ...planned?.outcomes };
+    const hasOutcomes = Object.keys(outcomes).length > 0;
+    return { name, kind: kindOf(name), ...(commands && { commands }), ...(hasOutcomes && { outcomes }) };
   }
 
   /** Takes the next entry of the trace. Its keys are always bytes. */

@@ -180,6 +180,7 @@ function settingsOf({ config }: Results, { driver = config.driver }: BenchFlags)
     threads: config.threads,
     ...(config.connections === 'per-worker' ? { connections: config.connections } : {}),
     keyGenerator: config.keyGenerator,
+    ...(config.outcomes === undefined ? {} : { outcomes: config.outcomes }),
     ...(config.keyPrefix === undefined ? {} : { keyPrefix: config.keyPrefix }),
     valueGenerator: config.valueGenerator,
     randomAlgorithm: config.randomAlgorithm,

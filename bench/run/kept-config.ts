@@ -28,6 +28,7 @@ export function configOf(plan: BenchPlan): Results['config'] {
     connections: plan.connections,
     busyPoll: plan.busyPoll,
     operations: plan.operations.map(withWrittenCommand),
+    ...(plan.outcomes === undefined ? {} : { outcomes: plan.outcomes }),
     ...(plan.order === 'random' ? {} : { order: plan.order }),
     ...(plan.trace === undefined ? {} : { trace: traceFacts(plan.trace) }),
     ...(plan.workload === undefined ? {} : { workload: plan.workload }),

@@ -44,6 +44,7 @@ export async function runUnmeasured(
 ): Promise<LoadOutcome | undefined> {
   const loadPlan: BenchPlan = {
     ...plan,
+    outcomes: undefined,
     order: 'random',
     mode: { kind: 'max', thinkTime: null },
     warmUpMs: 0,
