@@ -395,7 +395,7 @@ const configSchema = z.object({
 
 /** What the load generator itself used. With several machines: sums, or the values of the worst. */
 const generatorSchema = z.object({
-  /** CPU time (user and system) of the generator's process per operation, in microseconds. */
+  /** CPU time (user and system) of the generator's process per operation, in microseconds; with warm-up and cool-down. */
   cpuUsPerOp: z.number(),
   /** Share of the busiest load thread's time that was spent working, 0 to 1. */
   loadThreadUtilization: z.number(),

@@ -127,6 +127,11 @@ describe('an open loop', () => {
       expect(results.annotations.map(({ kind }) => kind)).toEqual(['warm-up', 'cool-down']);
       const summary = rows(await readFile(join(folder, 'out', 'current', 'summary.csv'), 'utf8'));
       expect(summary.reduce((sum, row) => sum + row[3]!, 0)).toBe(2000);
+      // CPU time per operation and per second give the time of the whole run, however fast the machine is.
+      const { cpuUsPerOp, cpuCores } = results.generator;
+      const seconds = (cpuUsPerOp * 2000) / 1e6 / cpuCores!;
+      expect(seconds).toBeGreaterThan(1.9);
+      expect(seconds).toBeLessThan(1.9 * summary.at(-1)![0]!);
     });
   });
 

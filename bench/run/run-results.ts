@@ -164,7 +164,8 @@ function scheduleOutcome({ plan, collector }: Pick<RunSoFar, 'plan' | 'collector
 
 function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInput) {
   const { totals, health } = collector;
-  const ended = totals.ok + totals.failed;
+  // The CPU time is that of the whole run.
+  const ended = totals.ok + totals.failed + totals.outside.ok + totals.outside.failed;
   const wakes = ends.flatMap(({ wakeLateMs }) => wakeLateMs ?? []);
   return {
     cpuUsPerOp: ended > 0 ? resources.cpuUs / ended : 0,
