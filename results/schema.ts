@@ -397,7 +397,7 @@ const configSchema = z.object({
 const generatorSchema = z.object({
   /** CPU time (user and system) of the generator's process per operation, in microseconds; with warm-up and cool-down. */
   cpuUsPerOp: z.number(),
-  /** Share of the busiest load thread's time that was spent working, 0 to 1. */
+  /** Share of the measured phase that the busiest load thread spent working, 0 to 1. */
   loadThreadUtilization: z.number(),
   /**
    * From the moment when an operation could have started (it was due and a worker was free) to its start: what the

@@ -11,12 +11,11 @@ import {
   type LoadPlan,
   operationNumbers,
   type ToLoadThread,
-  type WindowReport,
 } from '../load/load-plan.js';
 import type { LoadThread } from '../load/load-threads.js';
-import { LoopDelays, measuredShare, type ResourceTotals } from '../load/resource-probe.js';
+import type { ResourceTotals } from '../load/resource-probe.js';
 import type { Measurement } from '../output/index.js';
-import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
+import { AgentWatch } from './agent-watch.js';
 import { Channel } from './channel.js';
 import { digestsOf, filesOfPlan } from './plan-files.js';
 import {
@@ -169,6 +168,7 @@ export class RemoteAgent {
         this.#threads[message.thread]!.events.emit('exit');
         break;
       case 'measurements':
+        this.#watch.measured(message.measurements);
         this.#onMeasurements?.(
           message.measurements.map((one) => ({ ...one, source: `${one.source}@${this.name}` })),
         );
@@ -224,7 +224,7 @@ export class RemoteAgent {
     this.#threads.forEach(({ state, events }, thread) => {
       if (!ended.includes(state)) return;
       if (state === 'opened') this.#fail(thread, reason);
-      else events.emit('message', { kind: 'finished', end: 'agent-lost', busyShare: 0, startLateMs: 0 });
+      else events.emit('message', { kind: 'finished', end: 'agent-lost', startLateMs: 0 });
     });
     this.#onConsumed?.();
     if (isFirst) this.#options.onLost(reason);
@@ -236,64 +236,6 @@ export class RemoteAgent {
     const { data } = await connection.request(subjects.clock(card.id), undefined, { timeout: replyMsMax });
     const receivedUs = monotonicUs();
     this.#clock.add({ sentUs, remoteUs: Buffer.from(data).readDoubleLE(0), receivedUs });
-  }
-}
-
-/** Collects the figures of one agent, which sums over all agents would hide. */
-class AgentWatch {
-  readonly #card: AgentCard;
-  readonly #name: string;
-  readonly #threads = new Set<number>();
-  #workers = 0;
-  readonly #lags = new LatencyHistogram();
-  readonly #loopDelays = new LoopDelays();
-  #busyShare = 0;
-  #startLateMs = 0;
-  resources: ResourceTotals | undefined;
-  /** Why and when the agent was lost, in milliseconds since the start of the run. */
-  lost: { reason: string; afterMs: number } | undefined;
-
-  constructor(card: AgentCard, name: string) {
-    this.#card = card;
-    this.#name = name;
-  }
-
-  opened({ thread, workerIds }: LoadPlan): void {
-    this.#threads.add(thread + 1);
-    this.#workers += workerIds.length;
-  }
-
-  add(plan: LoadPlan, message: FromLoadThread): void {
-    if (message.kind === 'window') this.#window(plan, message);
-    if (message.kind !== 'finished') return;
-    this.#busyShare = Math.max(this.#busyShare, message.busyShare);
-    this.#startLateMs = Math.max(this.#startLateMs, message.startLateMs);
-  }
-
-  report(clock: { uncertaintyUs: number } | undefined): AgentReport {
-    const { host, cpus } = this.#card;
-    return {
-      name: this.#name,
-      host,
-      cpus,
-      threads: [...this.#threads],
-      workers: this.#workers,
-      clockUncertaintyMs: (clock?.uncertaintyUs ?? Number.POSITIVE_INFINITY) / 1000,
-      startLateMs: this.#startLateMs,
-      loadThreadUtilization: this.#busyShare,
-      scheduleLagMs: latencyStatistics(this.#lags),
-      eventLoopDelayMs: { p99: this.#loopDelays.p99Ms, max: this.#loopDelays.maxMs },
-      cpuCores: this.resources?.cpuCores ?? null,
-      machineCpuShare: this.resources?.machineCpuShare ?? null,
-      rssBytesMax: this.resources?.rssBytesMax ?? null,
-      lost: this.lost === undefined ? null : { ...this.lost },
-    };
-  }
-
-  #window(plan: LoadPlan, window: WindowReport): void {
-    if (window.measured.lags !== null) this.#lags.mergeEncoded(window.measured.lags);
-    if (measuredShare(plan, window) === 0) return;
-    this.#loopDelays.add(window.thread, window.toMs - window.fromMs);
   }
 }
 

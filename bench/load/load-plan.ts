@@ -119,7 +119,6 @@ export type FromLoadThread =
       end: LoopEnd;
       /** The reason of a driver that aborted the run. */
       reason?: string | undefined;
-      busyShare: number;
       /** How much later than planned the thread started. */
       startLateMs: number;
       /** How late its machine wakes a sleeping thread (p99), where that was needed. */

@@ -22,8 +22,6 @@ export interface OpenLoad {
   /** Hands over what is still kept back. */
   flush(): void;
   close(): Promise<void>;
-  /** Microseconds that the thread was busy with nothing but waiting. */
-  waitedUs(): number;
   /** How late this machine wakes a sleeping thread (p99); undefined where operations start at no given times. */
   wakeLateMs(): number | undefined;
 }
@@ -94,7 +92,6 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
       timer?.close();
       await close();
     },
-    waitedUs,
     wakeLateMs: () => timer?.lateP99Ms,
   };
 }

@@ -164,6 +164,8 @@ export class ThreadProbe {
   }
 
   start(): void {
+    this.#utilization = performance.eventLoopUtilization();
+    this.#waitedUs = 0;
     this.#delay.enable();
     this.#observer.observe({ entryTypes: ['gc'] });
   }
@@ -197,6 +199,7 @@ export class ThreadProbe {
 
   #busyShare(waitedUs: number): number {
     const { active, idle } = performance.eventLoopUtilization(this.#utilization);
+    // To the event loop, waiting without sleeping looks like work.
     const workedMs = Math.max(0, active - (waitedUs - this.#waitedUs) / 1000);
     this.#utilization = performance.eventLoopUtilization();
     this.#waitedUs = waitedUs;
@@ -259,6 +262,22 @@ export class LoopDelays {
       if (leftMs < 0) return ms;
     }
     return 0;
+  }
+}
+
+/** How busy each load thread was, over windows of different lengths. */
+export class BusyShares {
+  readonly #sums = new Map<number, { busyMs: number; watchedMs: number }>();
+
+  add(thread: number, busyShare: number, spanMs: number): void {
+    const { busyMs = 0, watchedMs = 0 } = this.#sums.get(thread) ?? {};
+    if (spanMs > 0)
+      this.#sums.set(thread, { busyMs: busyMs + busyShare * spanMs, watchedMs: watchedMs + spanMs });
+  }
+
+  /** Of the busiest thread. */
+  get max(): number {
+    return Math.max(0, ...[...this.#sums.values()].map(({ busyMs, watchedMs }) => busyMs / watchedMs));
   }
 }
 

@@ -1,6 +1,5 @@
 // Runs the load of one load thread: opens the driver, starts and stops on messages of the main thread, and reports to
 // it. It usually has a thread of its own (load-thread.ts); the load of a driver object runs in the main thread.
-import { type EventLoopUtilization, performance } from 'node:perf_hooks';
 import type { MessagePort } from 'node:worker_threads';
 import { loadDriver } from './find-driver.js';
 import { LoadClock } from './load-loop.js';
@@ -35,7 +34,6 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
   let isBegun = false;
   let isStopped = false;
   let startLateMs = 0;
-  let utilizationAtStart: EventLoopUtilization;
 
   const post = (message: FromLoadThread, transfer: ArrayBuffer[] = []): void =>
     port.postMessage(message, transfer);
@@ -62,7 +60,6 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     // The pacer of an open loop waits for the first operation more exactly than this timer.
     const waitMs = plan.mode.kind === 'rate' ? 0 : Math.max(0, -clock.nowUs() / 1000);
     setTimeout(() => {
-      utilizationAtStart = performance.eventLoopUtilization();
       probe.start();
       startLateMs = Math.max(0, clock.nowUs() / 1000);
       load!.begin();
@@ -80,13 +77,9 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
 
   async function finish(end: LoopEnd, reason: string | undefined): Promise<void> {
     probe.stop();
-    const { active, idle } = performance.eventLoopUtilization(utilizationAtStart);
-    // To the event loop, waiting without sleeping looks like work.
-    const workedMs = Math.max(0, active - load!.waitedUs() / 1000);
     load!.flush();
     const timeout = setTimeout(abandon, closeTimeoutMs);
-    const busyShare = active + idle > 0 ? workedMs / (active + idle) : 0;
-    post({ kind: 'finished', end, reason, busyShare, startLateMs, wakeLateMs: load!.wakeLateMs() });
+    post({ kind: 'finished', end, reason, startLateMs, wakeLateMs: load!.wakeLateMs() });
     await load!.close().catch(() => {});
     clearTimeout(timeout);
     port.close();

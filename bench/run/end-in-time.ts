@@ -47,7 +47,7 @@ export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadl
     await terminateInTime(threads);
     const reason = 'a load thread did not end, and was stopped';
     return Array.from({ length: threads.count }, () => ({
-      ...({ kind: 'finished', end: 'crashed', reason, busyShare: 1, startLateMs: 0 } as const),
+      ...({ kind: 'finished', end: 'crashed', reason, startLateMs: 0 } as const),
     }));
   } finally {
     interrupted.forget();

@@ -255,16 +255,23 @@ const workSteps = 50_000;
 /** The fastest of a few rounds of the same calculation: interruptions make single rounds longer, never shorter. */
 function timeWork(): number {
   let fastestMs = Number.POSITIVE_INFINITY;
-  let state = 0x9e37_79b9;
+  let state = 0x9e37_79b9 | 0;
   for (let round = 0; round < workRounds; round++) {
     const fromMs = performance.now();
-    for (let step = 0; step < workSteps; step++) {
-      state ^= state << 13;
-      state ^= state >>> 17;
-      state ^= state << 5;
-    }
+    state = work(state);
     // The state never becomes zero; the test keeps compilers from leaving the work out.
     if (state !== 0) fastestMs = Math.min(fastestMs, performance.now() - fromMs);
   }
   return Math.max(fastestMs, 0.001);
+}
+
+/** A function of its own: V8 would compile the loop before the code behind it has run, and discard it after each round. */
+function work(seed: number): number {
+  let state = seed;
+  for (let step = 0; step < workSteps; step++) {
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
+  }
+  return state;
 }

@@ -135,6 +135,25 @@ describe('an open loop', () => {
     });
   });
 
+  test('judges the load generator by the measured phase, however idle its warm-up was', async () => {
+    await withFolder(async (folder) => {
+      // From the 101st operation on, each one keeps its thread busy for longer than the next one takes to be due.
+      const driver = await writeDriver(
+        folder,
+        `let count = 0;
+         return { run() {
+           const untilMs = ++count > 100 ? performance.now() + 12 : 0;
+           while (performance.now() < untilMs);
+           return { kind: 'ok' };
+         } };`,
+      );
+      const load = ['--workers', '1', '--rate', '100', '--warm-up', '1400ms', '--report-interval', '200ms'];
+      const { results } = await bench(folder, '--driver', driver, ...load, '--duration', '1s');
+      expect(results.generator.loadThreadUtilization).toBeGreaterThan(0.9);
+      expect(results.verdict.reasons.join()).toMatch(/a load thread was busy/i);
+    });
+  });
+
   test('offers what a profile of stages integrates to, and ends with it', async () => {
     await withFolder(async (folder) => {
       const { results } = await bench(

@@ -4,7 +4,7 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { SliceTimeline } from '../faults/index.js';
 import type { RunWatch } from '../live/run-watch.js';
 import { plannedMs, type ThreadReport, type WindowReport } from '../load/load-plan.js';
-import { LoopDelays, measuredShare } from '../load/resource-probe.js';
+import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js';
 import { type LiveSinks, windowFigures } from '../sinks/index.js';
 import { SlicedWork, type Steps } from '../sliced-work.js';
 import { LatencyHistogram, latencyStatistics, SilenceWatch, type WindowSample } from '../statistics/index.js';
@@ -22,8 +22,7 @@ interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMa
   limitedMs: number;
   /** Operations that were due and had not started when the measured phase ended. */
   backlog: number;
-  /** Time that each load thread worked in the measured phase. */
-  busyMs: number[];
+  busyShares: BusyShares;
 }
 
 export class RunCollector {
@@ -39,7 +38,7 @@ export class RunCollector {
     gcMaxMs: 0,
     limitedMs: 0,
     backlog: 0,
-    busyMs: [],
+    busyShares: new BusyShares(),
   };
   /** The end of the last complete window, in milliseconds since the start. */
   endMs = 0;
@@ -128,8 +127,7 @@ export class RunCollector {
     health.gcPauses += thread.gcPauses;
     health.gcMs += thread.gcMs;
     health.gcMaxMs = Math.max(health.gcMaxMs, thread.gcMaxMs);
-    health.busyMs[index] =
-      (health.busyMs[index] ?? 0) + thread.busyShare * share * (report.toMs - report.fromMs);
+    health.busyShares.add(index, thread.busyShare, share * (report.toMs - report.fromMs));
     if (schedule === null) return;
     health.limitedMs += (limitedShare(report) * share * (report.toMs - report.fromMs)) / this.#plan.threads;
   }

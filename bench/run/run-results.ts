@@ -81,9 +81,9 @@ type RunSoFar = Pick<ResultsInput, 'plan' | 'collector' | 'machine' | 'serversLo
 export function verdictSoFar(run: RunSoFar): Verdict | null {
   const { collector } = run;
   const measured = measuredFacts(run);
-  const { loopDelays, busyMs } = collector.health;
+  const { loopDelays, busyShares } = collector.health;
   const generator = {
-    loadThreadUtilization: Math.max(0, ...busyMs) / Math.max(1, collector.measuredMs),
+    loadThreadUtilization: busyShares.max,
     scheduleLagMs: lagsOf(run),
     eventLoopDelayMs: { p99: loopDelays.p99Ms },
     machineCpuShare: measured.machineLoad?.cpuShare ?? null,
@@ -171,7 +171,7 @@ function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInp
     cpuUsPerOp: ended > 0 ? resources.cpuUs / ended : 0,
     cpuCores: resources.cpuCores,
     machineCpuShare: resources.machineCpuShare,
-    loadThreadUtilization: Math.max(...ends.map(({ busyShare }) => busyShare)),
+    loadThreadUtilization: health.busyShares.max,
     scheduleLagMs: lagsOf({ plan, collector }),
     ...(wakes.length === 0 ? {} : { wakeLateMs: Math.max(...wakes) }),
     eventLoopDelayMs: { p99: health.loopDelays.p99Ms, max: health.loopDelays.maxMs },
