@@ -251,7 +251,8 @@ export class TicketedLoop implements TicketedContext {
   settled(): void {
     if (this.#unsentCount > 0 || this.#hasUnsentSteps) this.#send();
     const dispatch = this.#dispatch;
-    if (dispatch !== undefined)
+    // Replies to a login come before the run has begun, when its clock has no time to wait for.
+    if (dispatch !== undefined && this.#session !== undefined)
       this.#pacer!.arm(this.#loop.isEnding ? Infinity : dispatch.nextUs, dispatch.laterUs);
   }
 

@@ -1,10 +1,10 @@
 // The open loop as its users meet it: the compiled command line and real drivers.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Results, resultsSchema } from '../../results/schema.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
-import { freePort } from '../testing/stores.js';
+import { freePort, redisMissing, startRedis } from '../testing/stores.js';
 
 async function bench(
   folder: string,
@@ -134,6 +134,24 @@ describe('an open loop', () => {
       expect(seconds).toBeLessThan(1.9 * summary.at(-1)![0]!);
     });
   });
+
+  test.skipIf(redisMissing).each(['drop', 'skip-late'])(
+    'with --at-limit %s accounts for every operation on a store that replies before the run begins',
+    async (policy) => {
+      const redis = await startRedis();
+      onTestFinished(() => redis.stop());
+      await withFolder(async (folder) => {
+        const load = ['--rate', '200', '--duration', '500ms', '--at-limit', policy];
+        const { results } = await bench(folder, '--endpoint', `redis://127.0.0.1:${redis.port}/1`, ...load);
+        const { offered, dropped, backlog } = results.schedule!;
+        expect([results.run.end, offered, results.total.ok + dropped + backlog]).toEqual([
+          'completed',
+          100,
+          100,
+        ]);
+      });
+    },
+  );
 
   test('judges the load generator by the measured phase, however idle its warm-up was', async () => {
     await withFolder(async (folder) => {
