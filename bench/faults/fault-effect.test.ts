@@ -47,6 +47,13 @@ describe('the effect of a fault', () => {
     expect(faultEffect(timeline, span, closed).backSeconds).toBe(2);
   });
 
+  test('has the depth of a standstill, though an open loop makes up for it within the second', () => {
+    const timeline = timelineOf(200, (slice) => ({
+      ok: slice >= 50 && slice < 55 ? 0 : slice === 55 ? 120 : 20,
+    }));
+    expect(faultEffect(timeline, { ...span, fromMs: 5010, toMs: 5510 }, open).depth).toBe(0.5);
+  });
+
   test('was not felt where throughput stayed as it was', () => {
     const effect = faultEffect(
       timelineOf(200, () => ({ ok: 20 })),
