@@ -115,13 +115,15 @@ export function holdWorkers({
 
 /** The offered load was not the one that the store got. `areHeld`: workers were busy with failures. */
 export function limitReasons(input: VerdictInput, areHeld: boolean): Reason[] {
-  const { schedule } = input;
+  const { schedule, ok, failed, measuredSeconds } = input;
   if (schedule === null || schedule.offered === 0) return [];
   const { offered, dropped, backlog, offeredPerSecond, achievedPerSecond, limitedShare } = schedule;
   const reason = (found: string): Reason[] => [workersReason(input, areHeld, found)];
   if (dropped / offered > droppedShareMax)
     return reason(`${dropped} of ${offered} operations (${percent(dropped / offered)}) never started`);
-  if (achievedPerSecond < achievedShareMin * offeredPerSecond) {
+  // These had their turn: the driver ended them as silent, or there was no key left for them.
+  const uncounted = Math.max(0, offered - dropped - backlog - ok - failed);
+  if (achievedPerSecond + uncounted / measuredSeconds < achievedShareMin * offeredPerSecond) {
     const left = backlog > 0 ? `, with ${backlog} operations still waiting at the end` : '';
     const found = `only ${formatRate(achievedPerSecond)}/s of ${formatRate(offeredPerSecond)}/s offered were achieved${left}`;
     if (limitedShare > 0) return reason(found);

@@ -17,7 +17,8 @@ const listOperations =
 export function invalidReasons(input: VerdictInput): Reason[] {
   const { ok, failed, errors } = input;
   const reasons = endReasons(input);
-  if (ok === 0) {
+  if (ok + failed === 0) reasons.push(...emptyReasons(input));
+  else if (ok === 0) {
     const why = errors.length === 0 ? '' : ` (${errorText(errors)})`;
     reasons.push({ mend: checkStore, found: `no operation succeeded${why}` });
   } else if (failed > ok)
@@ -26,6 +27,25 @@ export function invalidReasons(input: VerdictInput): Reason[] {
       found: `more operations failed (${failed}) than succeeded (${ok}): ${errorText(errors)}`,
     });
   return [...reasons, ...brokenReasons(input)];
+}
+
+/** No operation has ended in the measured phase. One that the store does not answer fails, so this is not its fault. */
+function emptyReasons({ end, unmeasured }: VerdictInput): Reason[] {
+  // That the run has ended early is reason enough.
+  if (end !== 'completed' && end !== 'all-workers-stopped') return [];
+  const found = 'no operation succeeded';
+  if (unmeasured === 0)
+    return [{ mend: 'Plan a longer run or a higher rate', found: `${found}, since none was started` }];
+  const mend =
+    end === 'completed'
+      ? 'Use a shorter --warm-up, or a higher --max-operations or rate'
+      : 'Use a shorter --warm-up, or more keys';
+  return [
+    {
+      mend,
+      found: `all ${formatCount(unmeasured)} operations of the run were outside of its measured phase`,
+    },
+  ];
 }
 
 const whatToDoAfter: Readonly<Record<string, string>> = {

@@ -213,6 +213,7 @@ function verdictInput(
   return {
     ok: total.ok,
     failed: total.failed,
+    unmeasured: collector.totals.outside.ok + collector.totals.outside.failed,
     operations,
     errors,
     end: 'completed',

@@ -15,6 +15,8 @@ import type { Silence } from '../statistics/index.js';
 export interface VerdictInput {
   ok: number;
   failed: number;
+  /** Operations of warm-up and cool-down. */
+  unmeasured: number;
   /** By name. */
   operations: Readonly<Record<string, Pick<OperationStatistics, 'ok' | 'missing'>>>;
   errors: readonly ErrorCount[];

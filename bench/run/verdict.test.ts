@@ -15,6 +15,7 @@ function silence(from: number, to: number, isLast = false): Silence {
 const good: VerdictInput = {
   ok: 1000,
   failed: 0,
+  unmeasured: 0,
   operations: { get: { ok: 1000, missing: 10 } },
   errors: [],
   end: 'completed',
@@ -74,7 +75,20 @@ describe('the verdict', () => {
   });
 
   test.each<[string, Partial<VerdictInput>, string, RegExp]>([
-    ['nothing succeeded', { ok: 0 }, 'INVALID', /no operation succeeded/],
+    ['nothing succeeded', { ok: 0, failed: 5 }, 'INVALID', /^Check the store: no operation succeeded/],
+    ['nothing was due', { ok: 0 }, 'INVALID', /^Plan a longer run or a higher rate/],
+    [
+      'the warm-up took all operations',
+      { ok: 0, unmeasured: 1000 },
+      'INVALID',
+      /--max-operations.*all 1,000 operations/,
+    ],
+    [
+      'the warm-up took all keys',
+      { ok: 0, unmeasured: 9, end: 'all-workers-stopped' },
+      'INVALID',
+      /--warm-up, or more keys/,
+    ],
     ['more failed', { failed: 1001 }, 'INVALID', /more operations failed \(1001\) than succeeded \(1000\)/],
     ['it was interrupted', { end: 'interrupted', measuredSeconds: 3 }, 'INVALID', /after 3\.0 s of 10\.0 s/],
     [
@@ -383,6 +397,10 @@ describe('the verdict', () => {
       { isSteadyLoad: false, steadyState: { ...good.steadyState, notTested: 'the rate was not constant' } },
     ],
     ['the run and its own servers fill the machine', { machineCpuShare: 1 }],
+    [
+      'every operation had its turn, and a part was not counted',
+      { schedule: { ...schedule, offered: 2000, offeredPerSecond: 200 } },
+    ],
     ['98 % was achieved', { schedule: { ...schedule, achievedPerSecond: 98 } }],
     [
       'a trend was not meant',
@@ -397,7 +415,9 @@ describe('the verdict', () => {
     expect(verdictOf(both)).toMatchObject({ kind: 'GENERATOR-BOUND' });
     expect(verdictOf(both).reasons).toHaveLength(2);
     expect(verdictOf({ ...both, serversLost: ['node1'] }).kind).toBe('UNSTABLE');
-    expect(verdictOf({ ...both, ok: 0 }).reasons).toEqual(['Check the store: no operation succeeded']);
+    expect(verdictOf({ ...both, ok: 0, failed: 1 }).reasons).toEqual([
+      'Check the store: no operation succeeded',
+    ]);
   });
 
   describe('of a run whose load came from several machines', () => {

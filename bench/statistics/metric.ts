@@ -158,7 +158,7 @@ export function parseThreshold(text: string): Threshold | string {
   if (typeof bound !== 'number') {
     const suffix = written.replace(/^[\d.,\s]+/, '');
     const given = suffix === '' ? 'has no unit' : `has the unit "${suffix}"`;
-    return `"${text}": the bound of ${metric.name} ${given}; write one of ${units}`;
+    return `"${text}": the bound of ${metric.name} ${given}; write ${units.includes(',') ? 'one of' : 'it in'} ${units}`;
   }
   return { text: text.trim(), metric, comparison: comparison as Comparison, bound };
 }

@@ -104,7 +104,7 @@ describe('thresholds', () => {
     ['p99 = 5ms', 'cannot read the threshold'],
     ['p99 < five', 'cannot read the threshold'],
     ['p99 < 5', 'has no unit; write one of us, µs, ms, s'],
-    ['errors < 3ms', 'has the unit "ms"; write one of %'],
+    ['errors < 3ms', 'has the unit "ms"; write it in %'],
     ['rate > 3ms', 'has the unit "ms"; write one of /s, ops/s, k, K'],
     ['speed > 3', 'unknown metric "speed"'],
   ])('%s is refused with a sentence', (text, sentence) => {
