@@ -11,6 +11,8 @@ import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './c
 import { type SecureOptions, serverNameOf } from './login.js';
 
 const connectTimeoutMs = 5000;
+/** A later attempt to connect may take as long as an operation, up to this. */
+const attemptMsMax = 3_600_000;
 /** The pause before an attempt to reconnect doubles from the first to the last of these. */
 const reconnectMsFirst = 50;
 const reconnectMsLast = 1000;
@@ -100,6 +102,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   #closed = false;
   #reconnectMs = reconnectMsFirst;
   #reconnectTimer: NodeJS.Timeout | undefined;
+  /** Gives up a later attempt to connect that gets no reply. */
+  #attemptTimer: NodeJS.Timeout | undefined;
   /** A server has accepted a socket. */
   #isAccepted = false;
   /** The protocol has begun on one, so TLS, if any, has worked. */
@@ -167,6 +171,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** The server has taken what begins a connection. */
   opened(): void {
     this.ready = true;
+    clearTimeout(this.#attemptTimer);
     this.#reconnectMs = reconnectMsFirst;
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -217,13 +222,24 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   abandon(reason: string): void {
     this.#failure = reason;
     this.#isInUse = false;
-    this.#socket?.destroy();
+    if (this.#socket !== undefined) this.#socket.destroy();
+    // No socket will close and end them, and the next one may never get a reply.
+    else if (this.#waiting.length > 0) {
+      const { lossCodes = usualLossCodes } = this.#protocol;
+      const failure = this.#options.context.failure(
+        lossCodes.unsent,
+        true,
+        `${placeOf(this.#options)}: ${reason}`,
+      );
+      for (const ticket of this.#waiting.splice(0)) this.fail(ticket, failure);
+    }
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     this.ready = false;
     clearTimeout(this.#reconnectTimer);
+    clearTimeout(this.#attemptTimer);
     const socket = this.#socket;
     if (socket === undefined || socket.destroyed) return;
     await new Promise<void>((resolve) => {
@@ -242,6 +258,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     this.#isEnded = false;
     this.#isResting = false;
     this.#failure = closedByServer;
+    if (this.#opening === undefined) this.#limitAttempt();
     if (dial !== undefined) {
       dial().then(
         (socket) => {
@@ -259,6 +276,14 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
       this.#isAccepted = true;
     });
     socket.once(secure === undefined ? 'connect' : 'secureConnect', () => this.#begin());
+  }
+
+  #limitAttempt(): void {
+    const limitMs = Math.min(
+      attemptMsMax,
+      Math.max(connectTimeoutMs, this.#options.context.options.timeoutMs),
+    );
+    this.#attemptTimer = setTimeout(() => this.abandon(`${noReply} ${limitMs} ms`), limitMs).unref();
   }
 
   #use(socket: Socket): void {
@@ -338,6 +363,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   #onClose(dialError?: Error): void {
+    clearTimeout(this.#attemptTimer);
     this.ready = false;
     this.#socket = undefined;
     if (this.#isInUse && !this.#closed && this.#isNoFailure()) {
