@@ -1,6 +1,6 @@
 // The load generator as its users meet it: the compiled command line, real sockets, real files.
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -408,3 +408,21 @@ function childrenOf(pid: number): number[] {
     .filter(([, parent]) => parent === pid)
     .map(([child]) => child!);
 }
+
+test.skipIf(!existsSync('/proc/thread-self/children'))(
+  'Ctrl-C while the servers are loading is an interruption, not a failure of theirs',
+  async () => {
+    await withFolder(async (folder) => {
+      const { child, ended } = startRkv(['bench', 'run', '--no-charts'], folder);
+      await until(
+        'a server',
+        () => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8') !== '',
+      );
+      // A terminal sends it to the whole process group.
+      process.kill(-child.pid!, 'SIGINT');
+      const { code, stderr } = await ended;
+      expect(stderr).not.toContain('was ended by');
+      expect(code).toBe(130);
+    });
+  },
+);

@@ -36,7 +36,11 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   let cluster: BundledCluster | undefined;
   let agents: RemoteAgents | undefined;
   try {
-    cluster = await startCluster(plan, note, options.watch !== undefined);
+    cluster = await startCluster(plan, note, options.watch !== undefined).catch((error: unknown) => {
+      // Ctrl-C reaches the servers too, and ends those that are still loading.
+      if (!signal.aborted) throw error;
+      return undefined;
+    });
     if (signal.aborted) return undefined;
     if (plan.agents !== undefined) {
       const { reserveAgents } = await import('../agents/index.js');
