@@ -146,6 +146,12 @@ describe('drawRun', () => {
     expect(await pictures()).toEqual(names);
   });
 
+  it('writes all pictures when the report cannot be made', async () => {
+    await mkdir(join(directory, 'measurements.csv'));
+    await expect(drawRun(directory)).rejects.toThrow();
+    expect(await pictures()).toEqual(names.filter((name) => name !== 'report.html'));
+  });
+
   it('says what is in the way of a picture, and leaves nothing half written', async () => {
     await mkdir(join(directory, 'latency_get.png'));
     await expect(drawRun(directory)).rejects.toMatchObject({

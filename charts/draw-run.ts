@@ -101,7 +101,7 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
   const histogramLog = join(directory, 'histograms.hlog');
   const windows = existsSync(histogramLog) ? await readHistograms(histogramLog) : new Map();
   const paths: string[] = [];
-  const figures: (Figure & { operation: string | undefined })[] = [];
+  const figures: DrawnFigure[] = [];
   const unwritten: { name: string; png: Promise<Uint8Array> }[] = [];
   const writeNext = async (): Promise<void> => {
     const { name, png } = unwritten.shift()!;
@@ -116,20 +116,33 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
     png.catch(() => {});
     if (unwritten.push({ name, png }) > chartsAhead) await writeNext();
   }
+  // Made while the last charts are painted; they are written even if it fails.
+  const report = reportOf(directory, run, windows, figures);
+  report.catch(() => {});
+  while (unwritten.length > 0) await writeNext();
+  options.onChart?.(reportName);
+  paths.push(await write(Buffer.from(await report), join(directory, reportName)));
+  return paths;
+}
+
+type DrawnFigure = Figure & { operation: string | undefined };
+
+async function reportOf(
+  directory: string,
+  run: RunTables,
+  histograms: Map<string, HistogramWindow[]>,
+  figures: readonly DrawnFigure[],
+): Promise<string> {
   const figuresOf = (name: string | undefined) => figures.filter(({ operation }) => operation === name);
   const operations = run.operations.map(({ name }) => ({ name, figures: figuresOf(name) }));
   const measurements = join(directory, 'measurements.csv');
-  const report = reportHtml({
+  return reportHtml({
     run,
-    histograms: windows,
+    histograms,
     curves: existsSync(measurements) ? await readMachineCurves(measurements) : [],
     figures: { run: figuresOf(undefined), operations },
     assets: await readReportAssets(),
   });
-  while (unwritten.length > 0) await writeNext();
-  options.onChart?.(reportName);
-  paths.push(await write(Buffer.from(report), join(directory, reportName)));
-  return paths;
 }
 
 /** The names of the operations with the most successes and errors in all runs together. */
