@@ -1,4 +1,5 @@
-// `rkv charts` (charts/command.ts) as the command line runs it: from the bundle of `rkv bench`, and compiled as after a run.
+// The entry point of `rkv charts` (charts/command.ts). It is here so that it starts from the bundle of `rkv bench`
+// (bin/bundle.js), which loads faster than single files.
 import { chartsCommand as command } from '../../charts/command.js';
 import { compilingLate } from '../run/draw-charts.js';
 

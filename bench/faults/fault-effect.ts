@@ -63,7 +63,7 @@ export function faultEffect(
   const began = Math.floor(span.fromMs / sliceMs);
   const heldUs = timeline.worstUsAcross(Math.floor(span.disturbedUntilMs / sliceMs), began);
   const worstUs = Math.max(heldUs, timeline.worstUsBetween(began, end));
-  // Seconds that begin before the fault count too: in an open loop, a later one has the backlog of a short standstill in it.
+  // Every second that overlaps the fault counts. In an open loop, the backlog fills those that begin during a short standstill.
   const earliest = Math.max(from - spanSlices + 1, Math.ceil(span.comparableFromMs / sliceMs));
   const lowest = lowestPerSecond(timeline, Math.min(from, earliest), end, limit);
   return {

@@ -251,7 +251,7 @@ export class TicketedLoop implements TicketedContext {
   settled(): void {
     if (this.#unsentCount > 0 || this.#hasUnsentSteps) this.#send();
     const dispatch = this.#dispatch;
-    // Replies to a login come before the run has begun, when its clock has no time to wait for.
+    // Replies to a login arrive before the clock has started. A timer set then would never fire.
     if (dispatch !== undefined && this.#session !== undefined)
       this.#pacer!.arm(this.#loop.isEnding ? Infinity : dispatch.nextUs, dispatch.laterUs);
   }

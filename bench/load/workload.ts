@@ -184,14 +184,14 @@ export class Workload {
     return this.#ticketed(name, own, { ...plan.outcomes, ...outcomes });
   }
 
-  /** The outcomes of `planned` override those `around` it. */
+  /** The outcomes of `planned` override the inherited ones. */
   #ticketed(
     name: string,
     planned: PlannedOperation | undefined,
-    around: Outcomes | undefined,
+    inherited: Outcomes | undefined,
   ): TicketedOperation {
     const commands = planned && this.fields?.commandsOf(planned);
-    const outcomes = { ...around, ...planned?.outcomes };
+    const outcomes = { ...inherited, ...planned?.outcomes };
     const hasOutcomes = Object.keys(outcomes).length > 0;
     return { name, kind: kindOf(name), ...(commands && { commands }), ...(hasOutcomes && { outcomes }) };
   }

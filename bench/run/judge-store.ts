@@ -29,23 +29,20 @@ export function invalidReasons(input: VerdictInput): Reason[] {
   return [...reasons, ...brokenReasons(input)];
 }
 
-/** No operation has ended in the measured phase. One that the store does not answer fails, so this is not its fault. */
+/** The measured phase counted no operation. The store is not the cause: an operation without a reply counts as failed. */
 function emptyReasons({ end, unmeasured }: VerdictInput): Reason[] {
-  // That the run has ended early is reason enough.
+  // An early end has a reason of its own.
   if (end !== 'completed' && end !== 'all-workers-stopped') return [];
-  const found = 'no operation succeeded';
   if (unmeasured === 0)
-    return [{ mend: 'Plan a longer run or a higher rate', found: `${found}, since none was started` }];
-  const mend =
-    end === 'completed'
-      ? 'Use a shorter --warm-up, or a higher --max-operations or rate'
-      : 'Use a shorter --warm-up, or more keys';
-  return [
-    {
-      mend,
-      found: `all ${formatCount(unmeasured)} operations of the run were outside of its measured phase`,
-    },
-  ];
+    return [
+      {
+        mend: 'Plan a longer run or a higher rate, or look into the driver',
+        found: 'no operation succeeded or failed',
+      },
+    ];
+  const more = end === 'completed' ? 'a higher --max-operations or rate' : 'more keys';
+  const found = `all ${formatCount(unmeasured)} operations of the run were outside of its measured phase`;
+  return [{ mend: `Use a shorter --warm-up, or ${more}`, found }];
 }
 
 const whatToDoAfter: Readonly<Record<string, string>> = {

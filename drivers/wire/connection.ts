@@ -223,7 +223,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     this.#failure = reason;
     this.#isInUse = false;
     if (this.#socket !== undefined) this.#socket.destroy();
-    // No socket will close and end them, and the next one may never get a reply.
+    // Waiting operations fail when their socket closes. Between two attempts to connect there is none, so they fail here.
     else if (this.#waiting.length > 0) {
       const { lossCodes = usualLossCodes } = this.#protocol;
       const failure = this.#options.context.failure(
