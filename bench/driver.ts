@@ -154,7 +154,7 @@ export interface TicketedContext {
   arrived(): void;
   /**
    * The operation of `ticket` ended with `result` (ticketOk, ticketMissing or ticketFailed + index).
-   * The worker's next operation is submitted from within this call.
+   * The worker's next operation is submitted from within this call, unless the session has `batchesConnections`.
    */
   complete(ticket: number, result: number): void;
   /**
@@ -194,6 +194,11 @@ export interface ByteSlots {
  * three milliseconds at a time.
  */
 export interface TicketedSession {
+  /**
+   * Set it when replies arrive on several connections. A closed loop with many operations in flight then reads the replies
+   * of all connections before it submits the next operations, in the same turn of the event loop.
+   */
+  readonly batchesConnections?: boolean;
   /** Queues one operation; it must not complete before `flush`. */
   submit(ticket: number, operation: number): void;
   /** Sends the queued operations. Called once per batch, directly after the start time was taken; completes nothing. */

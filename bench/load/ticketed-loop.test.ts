@@ -1,8 +1,9 @@
 // In this thread and in real time; what is asserted holds however slow the machine is.
 import { describe, expect, test } from 'vitest';
-import { ticketMissing, ticketOk } from '../driver.js';
+import { type TicketedContext, ticketMissing, ticketOk } from '../driver.js';
 import { completeAll, errorCodes, expectSeamless, runTickets, sum } from '../testing/run-loops.js';
 import type { LoadPlan } from './load-plan.js';
+import type { TicketedLoop } from './ticketed-loop.js';
 
 describe('the ticketed loop', () => {
   const mix = [
@@ -145,5 +146,65 @@ describe('the ticketed loop', () => {
     expectSeamless(windows);
     expect(windows.length).toBeGreaterThanOrEqual(2);
     expect(windows[0]!.measured.operations[0]!.ok).toBe(0);
+  });
+});
+
+describe('replies on several connections', () => {
+  const planOf = (workers: number, operationsMax: number) => ({
+    workerIds: Array.from({ length: workers }, (_, worker) => worker + 1),
+    concurrentWorkers: workers,
+    operationsMax,
+    durationMs: 60_000,
+    batchesConnections: true,
+  });
+  const completeEach = (context: TicketedContext, tickets: number[]): void => {
+    for (const ticket of tickets) completeAll(context, [ticket]);
+  };
+
+  /** The batches after the first one, when the first `early` replies arrive in one turn and the others after the next batch. */
+  async function batchesAfter(plan: Parameters<typeof runTickets>[0], early: number): Promise<number[][]> {
+    const batches: number[][] = [];
+    const late: number[] = [];
+    await runTickets(plan, (context, tickets) => {
+      const isFirst = batches.push([...tickets]) === 1;
+      if (isFirst) late.push(...tickets.splice(early));
+      completeEach(context, isFirst ? tickets : [...late.splice(0), ...tickets]);
+    });
+    return batches.slice(1);
+  }
+
+  test('are all read before their workers send again, in the order of the replies', async () => {
+    expect(await batchesAfter(planOf(20, 23), 3)).toEqual([[0, 1, 2]]);
+  });
+
+  test('are each followed by a request while few operations are in flight', async () => {
+    expect(await batchesAfter(planOf(9, 12), 3)).toEqual([[0], [1], [2]]);
+  });
+
+  test('are each followed by a request in a session that does not ask for batches', async () => {
+    expect(await batchesAfter({ ...planOf(20, 23), batchesConnections: false }, 3)).toEqual([[0], [1], [2]]);
+  });
+
+  test('do not delay the next step of an operation', async () => {
+    const operations = [{ name: 'visit', weight: 1, steps: [{ operation: 'get' }, { operation: 'put' }] }];
+    const batches = await batchesAfter({ ...planOf(20, 20), operations }, 3);
+    expect(batches.slice(0, 3)).toEqual([[0], [1], [2]]);
+  });
+
+  test.each([20, 200])('lose no operation of %i workers', async (workers) => {
+    const { end, windows } = await runTickets(planOf(workers, 5001), completeEach);
+    expect(end).toBe('completed');
+    expect(sum(windows, 'ok')).toBe(5001);
+  });
+
+  test('start no operation after the run was stopped', async () => {
+    let submitted = 0;
+    const { windows } = await runTickets(planOf(20, 1000), (context, tickets) => {
+      submitted += tickets.length;
+      completeEach(context, tickets.slice(0, 3));
+      (context as TicketedLoop).stop();
+      setImmediate(() => completeEach(context, tickets.slice(3)));
+    });
+    expect([submitted, sum(windows, 'ok')]).toEqual([20, 20]);
   });
 });

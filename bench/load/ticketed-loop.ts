@@ -1,7 +1,7 @@
 // The load loop for drivers with the ticketed fast path: no promise, closure or object per operation. A ticket is the
 // index of a worker, and the state of its operation is in arrays at that index. The clock is read once when replies
-// arrive, and once before the next operations are sent. A worker starts its next operation at once, or when the
-// dispatch decides (pacer.ts).
+// arrive, and once before the next operations are sent. A worker starts its next operation at once, with the next
+// batch, or when the dispatch decides (pacer.ts).
 import { missingFailure, missingReply } from '../commands/outcomes.js';
 import {
   type DriverOptions,
@@ -29,6 +29,12 @@ import type { Workload, WorkloadStep } from './workload.js';
  * minimum of 64 saves a sixth of the CPU time per operation on Redis, and costs 64 workers about as much throughput.
  */
 const batchMin = 64;
+
+/**
+ * With more operations in flight than this, a closed loop first reads the replies that wait on its other connections,
+ * and then sends. The store has work meanwhile, and is woken once per batch instead of once per request.
+ */
+const busyInFlight = 8;
 
 interface TicketedLoopOptions extends LoadLoopOptions {
   workload: Workload;
@@ -81,6 +87,15 @@ export class TicketedLoop implements TicketedContext {
   /** Tickets submitted since the last flush; they get their start time when they are sent. */
   readonly #unsent: Int32Array;
   #unsentCount = 0;
+  #batchesConnections = false;
+  /** With `batchesConnections`: tickets whose operation has ended, and whose next one starts with the next batch. */
+  readonly #idle: Int32Array;
+  #idleCount = 0;
+  #isBatchScheduled = false;
+  readonly #onRepliesRead = (): void => {
+    this.#isBatchScheduled = false;
+    this.#sendBatch();
+  };
   /** For operations with steps: the current step of each worker, and whether it is a wait. */
   readonly #step: Uint8Array;
   readonly #waiting: Uint8Array;
@@ -150,6 +165,7 @@ export class TicketedLoop implements TicketedContext {
     this.#isRetired = new Uint8Array(this.workers);
     this.#flushAt = Math.max(batchMin, Math.ceil(this.workers / 2));
     this.#unsent = new Int32Array(this.workers);
+    this.#idle = new Int32Array(this.workers);
     this.#remembersPuts = workload.remembersPuts;
     this.#isPut = Uint8Array.from(workload.operations, ({ kind }) => (kind === 'put' ? 1 : 0));
     this.#hasOutcomes = workload.operations.some(({ outcomes }) => outcomes !== undefined);
@@ -159,6 +175,7 @@ export class TicketedLoop implements TicketedContext {
 
   begin(session: TicketedSession): void {
     this.#session = session;
+    this.#batchesConnections = session.batchesConnections === true;
     this.#loop.begin();
   }
 
@@ -231,8 +248,12 @@ export class TicketedLoop implements TicketedContext {
     loop.inFlight--;
     this.#dispatch?.release(ticket, loop.nowUs);
     if (loop.isEnding) loop.finishWhenIdle();
-    else if (this.#dispatch === undefined) this.#start(ticket);
-    else this.#begin();
+    else if (this.#dispatch !== undefined) this.#begin();
+    else if (!this.#batchesConnections) this.#start(ticket);
+    else {
+      this.#idle[this.#idleCount++] = ticket;
+      if (this.#idleCount >= this.#flushAt) this.#sendBatch();
+    }
   }
 
   /** The result that the user wants a reply to count as. */
@@ -249,11 +270,25 @@ export class TicketedLoop implements TicketedContext {
   }
 
   settled(): void {
-    if (this.#unsentCount > 0 || this.#hasUnsentSteps) this.#send();
+    // The next step or attempt of an operation never waits, since its time is running.
+    if (this.#unsentCount > 0 || this.#hasUnsentSteps || this.#loop.inFlight <= busyInFlight)
+      this.#sendBatch();
+    else if (this.#idleCount > 0 && !this.#isBatchScheduled) {
+      this.#isBatchScheduled = true;
+      setImmediate(this.#onRepliesRead);
+    }
     const dispatch = this.#dispatch;
     // Replies to a login arrive before the clock has started. A timer set then would never fire.
     if (dispatch !== undefined && this.#session !== undefined)
       this.#pacer!.arm(this.#loop.isEnding ? Infinity : dispatch.nextUs, dispatch.laterUs);
+  }
+
+  /** Starts the next operations of idle workers, and sends all that is submitted. */
+  #sendBatch(): void {
+    const count = this.#idleCount;
+    this.#idleCount = 0;
+    for (let i = 0; i < count && !this.#loop.isEnding; i++) this.#start(this.#idle[i]!);
+    if (this.#unsentCount > 0 || this.#hasUnsentSteps) this.#send();
   }
 
   #send(): void {

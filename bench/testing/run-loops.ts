@@ -127,7 +127,7 @@ export function runPromises(
 
 /** `answer` is called with the tickets of each batch and completes them in its own time. */
 export function runTickets(
-  changes: Partial<LoadPlan>,
+  { batchesConnections = false, ...changes }: Partial<LoadPlan & Pick<TicketedSession, 'batchesConnections'>>,
   answer: (context: TicketedContext, tickets: number[], operationOf: (ticket: number) => number) => void,
   expire: (context: TicketedContext, ticket: number) => void = () => {},
 ): Promise<LoopResult> {
@@ -150,6 +150,7 @@ export function runTickets(
     let submitted: number[] = [];
     const operations: number[] = [];
     const session: TicketedSession = {
+      batchesConnections,
       submit: (ticket, operation) => {
         submitted.push(ticket);
         operations[ticket] = operation;

@@ -90,6 +90,7 @@ interface Held {
 }
 
 class ClusterSession implements TicketedSession {
+  readonly batchesConnections = true;
   readonly nodes: ClusterNodes;
   readonly #context: TicketedContext;
   readonly #operations: RespOperations;

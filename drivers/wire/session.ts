@@ -43,6 +43,7 @@ export async function openWireSession<Writer extends ByteWriter>({
     write(connections[connectionOf[ticket]!]!, ticket, operationOf[ticket]!);
   for (const connection of connections) connection.writeWaiting = writeWaiting;
   return {
+    batchesConnections: connections.length > 1,
     submit(ticket, operation) {
       const index = route(ticket, connections);
       connectionOf[ticket] = index;
