@@ -52,13 +52,15 @@ export class WindowRecorder {
   /** The measured phase; unbounded when it is the whole run. */
   readonly #measuredFromUs: number;
   readonly #measuredToUs: number;
-  #fromUs = 0;
+  /** NaN makes V8 store a float from the start. An integer that becomes one discards the load loop's compiled code. */
+  #fromUs = Number.NaN;
   #samples: Float64Array;
   #samplesEnd = 0;
 
   constructor(options: WindowRecorderOptions) {
     const { operations, hasService, hasLag, measuredUs } = options;
     this.#options = options;
+    this.#fromUs = 0;
     this.boundaryUs = options.reportIntervalMs * 1000;
     const phase = { operations, hasService, hasLag, classes: failureClasses, failures: this.#failures };
     this.#measured = new PhaseCounters(phase);

@@ -11,19 +11,20 @@ export function headOfCommand(name: string, parts: number): TextHead {
   return new TextHead(`*${parts}\r\n$${name.length}\r\n${name}\r\n$`, '\r\n');
 }
 
-export class CommandWriter extends ByteWriter {
-  readonly #keys = new ViewedSource();
-  readonly #values = new ViewedSource();
-  /** The length line of values of this many bytes, with the line end before it. */
-  readonly #valueHead = new TextHead('\r\n$', '\r\n');
+// All connections of a thread share these three, so that they stay in the processor's cache.
+const keySource = new ViewedSource();
+const valueSource = new ViewedSource();
+/** The length line of a value, with the line end before it. */
+const valueHead = new TextHead('\r\n$', '\r\n');
 
+export class CommandWriter extends ByteWriter {
   /** A command with the key of slot `ticket` as its only argument. */
   keyCommand(head: TextHead, keys: ByteSlots, ticket: number): void {
     const start = keys.start[ticket]!;
     const bytes = keys.end[ticket]! - start;
     this.reserve(head.bytesMax + bytes);
     this.encoded(head.words(bytes));
-    this.bytes(this.#keys.of(keys.buffers[ticket]!), start, bytes);
+    this.bytes(keySource.of(keys.buffers[ticket]!), start, bytes);
     this.view.setUint16(this.end, lineEnd, true);
     this.end += 2;
   }
@@ -34,11 +35,11 @@ export class CommandWriter extends ByteWriter {
     const keyBytes = keys.end[ticket]! - keyStart;
     const valueStart = values.start[ticket]!;
     const valueBytes = values.end[ticket]! - valueStart;
-    this.reserve(head.bytesMax + keyBytes + this.#valueHead.bytesMax + valueBytes);
+    this.reserve(head.bytesMax + keyBytes + valueHead.bytesMax + valueBytes);
     this.encoded(head.words(keyBytes));
-    this.bytes(this.#keys.of(keys.buffers[ticket]!), keyStart, keyBytes);
-    this.encoded(this.#valueHead.words(valueBytes));
-    this.bytes(this.#values.of(values.buffers[ticket]!), valueStart, valueBytes);
+    this.bytes(keySource.of(keys.buffers[ticket]!), keyStart, keyBytes);
+    this.encoded(valueHead.words(valueBytes));
+    this.bytes(valueSource.of(values.buffers[ticket]!), valueStart, valueBytes);
     this.view.setUint16(this.end, lineEnd, true);
     this.end += 2;
   }

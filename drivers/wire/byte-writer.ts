@@ -3,7 +3,8 @@
 // Buffer.copy makes an object, and a loop over bytes takes four times as long.
 import type { ByteSlots } from '../../bench/driver.js';
 
-const initialBytes = 64 * 1024;
+/** Small, since a thread may have thousands of connections; a buffer doubles when it is full. */
+const initialBytes = 512;
 /** Longer ranges are worth a call of Buffer.copy. */
 const copiedByWordsMax = 1024;
 /** Room behind each request for the words that are copied too many. */
@@ -138,7 +139,8 @@ export class TextHead {
   readonly #before: string;
   readonly #after: string;
   readonly #hasLength: boolean;
-  readonly #kept: (EncodedWords | undefined)[] = [];
+  /** With room for the usual keys: reading past its end would discard the compiled code. */
+  readonly #kept = Array.from({ length: 64 }, (): EncodedWords | undefined => undefined);
 
   /** The texts before and behind the length of the argument, a character for each byte; or both without a length. */
   constructor(before: string, after: string, hasLength = true) {
