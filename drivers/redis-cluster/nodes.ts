@@ -20,6 +20,9 @@ export interface ClusterNode {
   /** One, or one for each ticket. */
   readonly connections: readonly RespConnection[];
   readonly idle: IdleConnections;
+  /** Its connections with commands that are not sent yet: the first `unsentCount`. */
+  readonly unsent: RespConnection[];
+  unsentCount: number;
   /** Resolves when all have been tried once. */
   readonly opened: Promise<void>;
   /** Why one of them could not be opened. */
@@ -103,7 +106,16 @@ export class ClusterNodes {
     };
     const opened = Promise.resolve().then(() => openAll(connections, failed));
     const idle = idleConnections(perNode);
-    const node: ClusterNode = { endpoint, connections, idle, opened, failure: undefined, isBusy: false };
+    const node: ClusterNode = {
+      endpoint,
+      connections,
+      idle,
+      unsent: [],
+      unsentCount: 0,
+      opened,
+      failure: undefined,
+      isBusy: false,
+    };
     this.#byName.set(name, node);
     return node;
   }

@@ -110,8 +110,8 @@ class ClusterSession implements TicketedSession {
   readonly #held = new Map<number, Held>();
   readonly #expired = new Set<number>();
   #timer: NodeJS.Timeout | undefined;
-  /** Connections with commands that are not sent yet: the first `#unsentCount`. */
-  readonly #unsent: RespConnection[] = [];
+  /** Nodes with commands that are not sent yet: the first `#unsentCount`. Each gets its own in one go, which wakes it once. */
+  readonly #unsent: ClusterNode[] = [];
   #unsentCount = 0;
   #isFlushing = false;
 
@@ -161,13 +161,22 @@ class ClusterSession implements TicketedSession {
       return;
     }
     this.#nodeOf[ticket] = node;
-    if (connection.writer.end === 0) this.#unsent[this.#unsentCount++] = connection;
+    if (connection.writer.end === 0) this.#queue(node!, connection);
     this.#operations.write(connection, ticket, operation);
   }
 
   flush(): void {
-    for (let i = 0; i < this.#unsentCount; i++) this.#unsent[i]!.flush();
+    for (let i = 0; i < this.#unsentCount; i++) {
+      const node = this.#unsent[i]!;
+      for (let at = 0; at < node.unsentCount; at++) node.unsent[at]!.flush();
+      node.unsentCount = 0;
+    }
     this.#unsentCount = 0;
+  }
+
+  #queue(node: ClusterNode, connection: RespConnection): void {
+    if (node.unsentCount === 0) this.#unsent[this.#unsentCount++] = node;
+    node.unsent[node.unsentCount++] = connection;
   }
 
   expire(ticket: number): void {
@@ -270,7 +279,7 @@ class ClusterSession implements TicketedSession {
       return;
     }
     this.#nodeOf[ticket] = node;
-    if (connection.writer.end === 0) this.#unsent[this.#unsentCount++] = connection;
+    if (connection.writer.end === 0) this.#queue(node!, connection);
     this.#operations.writeAgain(connection, ticket, { only: held.only, isAsking: asked !== undefined });
     if (this.#isFlushing) return;
     this.#isFlushing = true;
