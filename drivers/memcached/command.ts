@@ -66,8 +66,14 @@ export function memcachedCommand(words: readonly RequestWord[]): MemcachedComman
 }
 
 function isWord(text: string): boolean {
-  const bytes = Buffer.from(text);
-  return bytes.length > 0 && bytes.length <= wordBytesMax && bytes.every((byte) => wordBytes[byte] === 1);
+  return isKey(Buffer.from(text), 0, Buffer.byteLength(text));
+}
+
+/** Whether `count` bytes from `start` on may be a key, and so any word. */
+export function isKey(bytes: Buffer, start: number, count: number): boolean {
+  if (count === 0 || count > wordBytesMax) return false;
+  for (let at = start; at < start + count; at++) if (wordBytes[bytes[at]!] === 0) return false;
+  return true;
 }
 
 function build(

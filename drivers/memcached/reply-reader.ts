@@ -29,8 +29,11 @@ const metaValue = 17;
 const listed = 18;
 const end = 19;
 
+/** The most frequent ones first. */
 const words: readonly (readonly [string, number])[] = [
   ['STORED', reply.stored],
+  ['VALUE', value],
+  ['END', end],
   ['DELETED', reply.deleted],
   ['NOT_FOUND', reply.notFound],
   ['NOT_STORED', reply.unchanged],
@@ -49,24 +52,33 @@ const words: readonly (readonly [string, number])[] = [
   ['NF', reply.notFound],
   ['NS', reply.unchanged],
   ['EX', reply.unchanged],
-  ['VALUE', value],
   ['VA', metaValue],
   ['STAT', listed],
   ['ITEM', listed],
   ['PREFIX', listed],
-  ['END', end],
 ];
 
-/** By length and first two letters, which no two of them share. */
-const wordOf = new Map(
-  words.map(([text, kind]) => [
-    placeOf(Buffer.from(text), 0, text.length),
-    { bytes: Buffer.from(text), text, kind },
-  ]),
+interface Word {
+  readonly bytes: Buffer;
+  readonly text: string;
+  readonly kind: number;
+}
+
+/** By first byte. */
+const wordsOf = Array.from({ length: 256 }, (_, byte) =>
+  words
+    .filter(([text]) => text.charCodeAt(0) === byte)
+    .map(([text, kind]): Word => ({ bytes: Buffer.from(text), text, kind })),
 );
 
-function placeOf(buffer: Buffer, start: number, length: number): number {
-  return buffer[start]! | (buffer[start + 1]! << 8) | (length << 16);
+/** The known word that `buffer[start..wordEnd)` is. */
+function wordAt(buffer: Buffer, start: number, wordEnd: number): Word | undefined {
+  const candidates = wordsOf[buffer[start]!]!;
+  for (let index = 0; index < candidates.length; index++) {
+    const word = candidates[index]!;
+    if (word.bytes.length === wordEnd - start && isAt(word.bytes, buffer, start)) return word;
+  }
+  return undefined;
 }
 
 /** A line longer than this is another protocol. */
@@ -161,8 +173,8 @@ export class ReplyReader {
     if (buffer[lineEnd] !== CR || lineEnd <= start) throw notMemcached(buffer, start, lineEnd);
     let wordEnd = start;
     while (wordEnd < lineEnd && buffer[wordEnd] !== space) wordEnd++;
-    const word = wordOf.get(placeOf(buffer, start, wordEnd - start));
-    if (word === undefined || !isAt(word.bytes, buffer, start)) {
+    const word = wordAt(buffer, start, wordEnd);
+    if (word === undefined) {
       const isNumber = isDigits(buffer, start, wordEnd);
       this.text = isNumber ? 'a number' : buffer.toString('latin1', start, lineEnd);
       this.#end(isNumber ? reply.done : reply.failed);

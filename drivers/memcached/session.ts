@@ -6,6 +6,7 @@ import { bytesOf, requestWord } from '../wire/request-builder.js';
 import { openWireSession } from '../wire/session.js';
 import { type BinaryCommand, binaryCommand, hasNumbers, writeBinaryCommand } from './binary-command.js';
 import { hasWords, type MemcachedCommand, memcachedCommand, wordBytesMax } from './command.js';
+import { type BuiltInWriter, builtInWriter } from './command-writer.js';
 import {
   expectPart,
   type MemcachedConnection,
@@ -22,6 +23,8 @@ interface MemcachedSessionOptions {
 }
 
 interface Operation {
+  /** Of a built-in operation: writes the same bytes as its command in the text protocol, only faster. */
+  readonly writeText: BuiltInWriter | undefined;
   /** Sent together; the reply to the last one ends the operation. */
   readonly commands: readonly MemcachedCommand[];
   /** The result by the kind of the reply; negative for one that the command cannot have. */
@@ -104,10 +107,12 @@ function operationsOf({ operations, slots, keys, values }: TicketedContext): (Op
   const commandOf = (words: readonly (readonly (string | number)[])[]): MemcachedCommand =>
     memcachedCommand(words.map((word) => requestWord(word, drawn)));
   return operations.map(({ name, commands }) => {
-    if (commands !== undefined) return { commands: commands.map(commandOf), results: anyResults };
+    if (commands !== undefined)
+      return { writeText: undefined, commands: commands.map(commandOf), results: anyResults };
     if (!Object.hasOwn(builtIn, name)) return undefined;
     const { words, results } = builtIn[name]!;
-    return { commands: [commandOf(words)], results };
+    const writeText = builtInWriter(String(words[0]![0]), keys, name === 'put' ? values : undefined);
+    return { writeText, commands: [commandOf(words)], results };
   });
 }
 
@@ -166,11 +171,17 @@ function commandWriter(
       const { name } = context.operations[index]!;
       throw new Error(`driver memcached does not implement operation "${name}"`);
     }
-    const { commands } = operation;
+    const { commands, writeText } = operation;
+    const { writer } = connection;
     const server = serverOf[ticket]!;
-    const binary = connection.writer.speaksBinary ? binaryCommands[index] : undefined;
     // A connection may have been lost between two replies.
     if (parts.size > 0) parts.delete(ticket);
+    const bytesMax = (server.itemBytesMax ?? Number.POSITIVE_INFINITY) - itemBytes;
+    if (!writer.speaksBinary && writeText?.(writer, ticket, bytesMax) === true) {
+      connection.expect(ticket);
+      return;
+    }
+    const binary = writer.speaksBinary ? binaryCommands[index] : undefined;
     for (let at = 0; at < commands.length; at++) {
       const refusal = refusalOf(commands[at]!, binary?.[at], server, ticket);
       if (refusal === undefined) continue;
@@ -181,8 +192,8 @@ function commandWriter(
     for (let at = 0; at <= last; at++) {
       if (at < last) expectPart(connection, ticket);
       else connection.expect(ticket);
-      if (binary === undefined) writeRequest(connection.writer, commands[at]!.request, ticket);
-      else writeBinaryCommand(connection.writer, binary[at]!, ticket);
+      if (binary === undefined) writeRequest(writer, commands[at]!.request, ticket);
+      else writeBinaryCommand(writer, binary[at]!, ticket);
     }
   };
 }
