@@ -88,7 +88,7 @@ try {
 } catch (error) {
   if (error instanceof UsageError)
     error.message = describeUnknown(error.message, process.argv.slice(2), await error.help);
-  process.exitCode = report(error);
+  process.exitCode = await report(error);
 }
 if (process.argv[2] === 'bench') await exitWhenPrinted();
 
@@ -119,9 +119,11 @@ async function exitWhenPrinted(): Promise<void> {
 }
 
 /** Prints the error and returns the exit code. */
-function report(error: unknown): number {
+async function report(error: unknown): Promise<number> {
   if (error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number') {
-    for (const line of error.message.split('\n')) console.error(`${pc.red('rkv:')} ${line}`);
+    const { withoutPasswordsOf } = await import('../bench/config/store-url.js');
+    const message = withoutPasswordsOf(process.argv.slice(2), error.message);
+    for (const line of message.split('\n')) console.error(`${pc.red('rkv:')} ${line}`);
     if (error instanceof UsageError) console.error('Run rkv --help, or rkv <command> --help, for usage.');
     if (error.message.startsWith('NOAUTH'))
       console.error('Set RKV_PASSWORD to the password, and RKV_USER unless the user is "default".');

@@ -19,6 +19,15 @@ test('an unknown flag is named as the user wrote it, with the flag of the most s
   ]);
 });
 
+test('a URL or a configuration without its flag is told the flag, where the command has it', () => {
+  const ofRun = `${help}\n      --endpoint       The store\n      --config         A file`;
+  expect(describeUnknown('Unknown arguments: redis://host, load.yaml', [], ofRun).split('\n')).toEqual([
+    'Unknown argument: redis://host; write --endpoint before it',
+    'Unknown argument: load.yaml; write --config before it',
+  ]);
+  expect(describeUnknown('Unknown argument: load.yaml', [], help)).toBe('Unknown argument: load.yaml');
+});
+
 test('other messages stay as they are', () => {
   expect(describeUnknown('No command given.', [], help)).toBe('No command given.');
 });

@@ -31,7 +31,7 @@ export function describeUnknown(message: string, written: readonly string[], hel
   const known = [...help.matchAll(/^ +(?:-\w, )?--([\w-]+)/gm)].map(([, flag]) => flag!);
   const lines = names.map((name) => {
     const flag = written.map(flagOf).find((one) => one !== undefined && camelCase(one) === camelCase(name));
-    if (flag === undefined) return `Unknown argument: ${name}`;
+    if (flag === undefined) return `Unknown argument: ${name}${flagHint(name, known)}`;
     const given = `Unknown flag: ${flag.length === 1 ? '-' : '--'}${flag}`;
     // Other load generators call it so; only commands with a load have these flags.
     const elsewhere = known.includes('workers') ? flagsElsewhere[flag] : undefined;
@@ -41,6 +41,13 @@ export function describeUnknown(message: string, written: readonly string[], hel
   });
   // The parser reports a flag with a dash under two names, key-generator and keyGenerator.
   return [...new Set(lines)].join('\n');
+}
+
+/** Other tools take a URL or a configuration file without a flag. */
+function flagHint(argument: string, known: readonly string[]): string {
+  const isFile = /\.(?:[cm]?[jt]s|json|ya?ml|config)$/.test(argument);
+  const flag = argument.includes('://') ? 'endpoint' : isFile ? 'config' : '';
+  return known.includes(flag) ? `; write --${flag} before it` : '';
 }
 
 /** `key-generator` of `--key-generator=uniform_int:5`, and `c` of `-c`. */

@@ -111,3 +111,15 @@ test.skipIf(opensslMissing)('an HTTPS server gets its path, a login and a type',
   server.close();
   authority.remove();
 });
+
+test.each([
+  'redis://:s3cret@127.0.0.1:1',
+  '--config=redis://:s3cret@127.0.0.1:1',
+  '--driver=postgres://127.0.0.1:1/shop?password=s3cret',
+  '--sink=otlp:ftp://app:s3cret@127.0.0.1:1',
+])('a URL in the wrong place is refused without its password: %s', async (word) => {
+  const { code, stderr } = await runRkv(['bench', 'run', word]);
+  expect(code).toBe(2);
+  expect(stderr).toContain('(not shown)');
+  expect(stderr).not.toContain('s3cret');
+});

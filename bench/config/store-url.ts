@@ -125,6 +125,16 @@ export function withoutPassword(text: string): string {
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
 }
 
+/** A message without the passwords of the URLs among `words`, whichever flag they were given to. */
+export function withoutPasswordsOf(words: readonly string[], message: string): string {
+  const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
+  return urls.reduce((text, url) => {
+    // From behind the slashes: a URL that was taken for a path has lost one of them.
+    const [given, shown] = [url, withoutPassword(url)].map((one) => one.slice(url.indexOf('://') + 2));
+    return text.replaceAll(given!, () => shown!);
+  }, message);
+}
+
 /** `sqlite:shop.db?journalMode=wal`: what stands behind the path are settings. */
 function addressOfFile(driver: string, written: string): StoreAddress | string {
   const [, path = '', query = ''] = /^(?:\/\/)?([^?]*)\??(.*)$/s.exec(written) ?? [];
