@@ -57,6 +57,13 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
+  test('a server that is named twice has its keys counted once', async () => {
+    await withFolder(async (folder) => {
+      const { stderr } = await runRkv(flags(folder, '--endpoint', `127.0.0.1:${redis.port}`));
+      expect(stderr).toContain(`of 127.0.0.1:${redis.port}, db 0, which holds 3 keys.\n`);
+    });
+  });
+
   test('keys of others under the prefix refuse the clean-up before anything is written', async () => {
     await withFolder(async (folder) => {
       const { code, stderr } = await runRkv(

@@ -197,7 +197,9 @@ export class StoreData {
 
   async #use<T>(use: (maintenance: StoreMaintenance) => Promise<T>): Promise<T> {
     const { plan, found } = this.#options;
-    const { endpoints, timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
+    const { timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
+    // The keys of an address that is given twice count once.
+    const endpoints = [...new Map(plan.endpoints.map((one) => [formatEndpoint(one), one])).values()];
     const maintenance = await found.driver.openMaintenance?.({
       ...{ endpoints, timeoutMs, concurrentWorkers, settings },
       connections: 'shared',
