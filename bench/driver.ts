@@ -53,6 +53,8 @@ export interface DriverOptions {
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
   /** One connection per load thread and endpoint, or one per worker. */
   readonly connections: 'shared' | 'per-worker';
+  /** With `shared`, for a driver that `takesConnectionCount`: this many per load thread and endpoint, instead of one. */
+  readonly connectionsPerServer?: number | undefined;
   /** An operation that takes longer fails with the code `timeout`. */
   readonly timeoutMs: number;
   readonly concurrentWorkers: number;
@@ -106,6 +108,8 @@ export interface Driver {
    * which quotes and spaces are the store's; `sql`: statements, whose placeholders become parameters; otherwise words.
    */
   readonly takesCommands?: boolean | CommandSyntax;
+  /** It opens `connectionsPerServer` connections; otherwise a number for `--connections` is refused. */
+  readonly takesConnectionCount?: boolean;
   /** False: it never reports the values of reads, so `--verify` is refused. */
   readonly handsOverReads?: boolean;
   /** All records are gone when the sessions close, so nothing can be loaded before a run. */

@@ -18,6 +18,7 @@ export const memcachedDriver = defineDriver({
   defaultEndpoint: '127.0.0.1:11211',
   logsIn: true,
   takesCommands: true,
+  takesConnectionCount: true,
   defaults: { connections: 'per-worker' },
   openTicketed,
   openMaintenance: (options) => openItemCount(openTicketed, options),

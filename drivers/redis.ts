@@ -18,6 +18,7 @@ import type { ServerAccess } from './resp/ask-server.js';
 import { openRespSession, respOperations } from './resp/session.js';
 import { placeOf } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
+import { connectionCount } from './wire/session.js';
 
 const redisSettings = loginSettings.extend({
   database: z.number().int().nonnegative().optional(),
@@ -32,8 +33,9 @@ export const redisDriver = defineDriver({
   defaultEndpoint: '127.0.0.1:6379',
   logsIn: true,
   takesCommands: true,
+  takesConnectionCount: true,
   async openTicketed(context) {
-    const { endpoints, connections } = context.options;
+    const { endpoints } = context.options;
     const { database, readFrom, ...access } = await settingsOf(context.options);
     const readsFromReplicas = readFrom === 'replicas';
     if (readsFromReplicas) checkReplicaReads(context);
@@ -53,7 +55,7 @@ export const redisDriver = defineDriver({
       throw new Error(
         `readFrom: replicas is for a Redis Cluster, and ${placeOf(endpoints[0]!)} is no node of one; name the replica itself with --endpoint`,
       );
-    const count = connections === 'per-worker' ? context.workers : endpoints.length;
+    const count = connectionCount(context);
     return openRespSession({
       ...common,
       // Worker i has endpoint i modulo their number, as in basho_bench.

@@ -24,6 +24,7 @@ import type { RespConnection } from './resp/connection.js';
 import { openRespSession, respOperations } from './resp/session.js';
 import { placeOf } from './wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, type SecureOptions, secureOptionsOf } from './wire/login.js';
+import { connectionsPerNode } from './wire/session.js';
 
 export const rkvDriver: Driver = defineDriver({
   name: 'rkv',
@@ -32,6 +33,7 @@ export const rkvDriver: Driver = defineDriver({
   bundledCluster: true,
   logsIn: true,
   takesCommands: true,
+  takesConnectionCount: true,
   async openMaintenance(options) {
     const scan = await openKeyScan({ openTicketed: rkvDriver.openTicketed!, options });
     return {
@@ -102,9 +104,8 @@ async function openSession(
   view: RoutingTable,
   access: Access,
 ): Promise<TicketedSession> {
-  const { keys, options, workers } = context;
-  // Every worker has a connection to every node, or all of them share one per node.
-  const perNode = options.connections === 'per-worker' ? workers : 1;
+  const { keys } = context;
+  const perNode = connectionsPerNode(context);
   const connectionsTo = (members: RoutingTable['members']) =>
     members.flatMap((member) => Array.from({ length: perNode }, () => member));
   /** Addresses of nodes, in the order in which connections to them were opened. */
@@ -120,7 +121,7 @@ async function openSession(
     route: (ticket, connections) => {
       const isAlone = firstConnections.length === 1;
       const owner = isAlone ? 0 : ownerOf(keys.buffers[ticket]!, keys.start[ticket]!, keys.end[ticket]!);
-      return readyConnection(connections, firstConnections, owner, perNode === 1 ? 0 : ticket);
+      return readyConnection(connections, firstConnections, owner, ticket % perNode);
     },
     // The keys of a node that is down go to the others, at the start as well.
     opensWithSome: true,

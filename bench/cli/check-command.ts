@@ -2,7 +2,7 @@
 import type { Argv, CommandModule } from 'yargs';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
-import { describeMode, describeOrder, describePhases } from '../config/describe-load.js';
+import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
 import { workloadHash } from '../config/workload-hash.js';
@@ -75,7 +75,7 @@ function checkedText(checked: readonly CheckedPlan[]): string {
 
 function planLines(plan: BenchPlan): string[] {
   const { order, preload, faults, verify, thresholds, keyPrefix, cleanUp, setup, teardown } = plan;
-  const workers = counted(plan.concurrentWorkers, 'worker');
+  const workers = describeWorkers(plan);
   const load = `${workers} on ${counted(plan.threads, 'thread')}, ${describeMode(plan.mode)}, ${describePhases(plan)}`;
   const rows: readonly (readonly [name: string, ...texts: string[]])[] = [
     ['driver', [plan.driver, describeStore(plan)].filter((part) => part !== '').join(', ')],

@@ -154,7 +154,7 @@ describe('a configuration with mistakes', () => {
     expect(byPath.get('operations.0.wieght')).toMatchObject({ nearest: 'weight' });
     expect(byPath.get('keyGenerator.type')).toMatchObject({ nearest: 'uniform_int' });
     expect(byPath.get('concurrentWorkers')).toMatchObject({ found: '"many"', expected: 'a number' });
-    expect(byPath.get('connections')).toMatchObject({ expected: 'one of shared, per-worker' });
+    expect(byPath.get('connections')).toMatchObject({ expected: '"shared", "per-worker" or 4' });
     for (const { message, found, expected } of problems) {
       expect(message.length).toBeGreaterThan(10);
       expect([found, expected].every((text) => text !== undefined && text !== '')).toBe(true);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Driver } from '../driver.js';
 import { parseEndpoint, resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
+import { describeLoad } from './describe-load.js';
 
 const driver: Driver = { name: 'x', bundledCluster: true, open: () => ({ run: () => ({ kind: 'ok' }) }) };
 
@@ -10,9 +11,49 @@ describe('an endpoint', () => {
     expect(parseEndpoint(text)).toBeTypeOf('string');
   });
 
+  test('is needed in the list for a driver of rkv, and not for one of a user', () => {
+    const planOf = (name: string) =>
+      resolveBenchPlan({ ...driver, name, bundledCluster: false, defaultEndpoint: 'a:1' }, { endpoints: [] });
+    expect(() => planOf('redis')).toThrow('is empty; name a server, or remove it to use a:1');
+    expect(planOf('mine').endpoints).toEqual([]);
+  });
+
   test('may be an IPv6 address in brackets', () => {
     expect(parseEndpoint('[::1]:6379')).toEqual({ host: '::1', port: 6379 });
   });
+});
+
+describe('a number of connections', () => {
+  const counting = { ...driver, takesConnectionCount: true };
+
+  test('is shared by the workers, from a flag as from a configuration', () => {
+    for (const layer of [{ connections: 4 }, readFlags({ connections: '4' }).config])
+      expect(resolveBenchPlan(counting, { concurrentWorkers: 8 }, layer)).toMatchObject({
+        connections: 'shared',
+        connectionsPerServer: 4,
+      });
+  });
+
+  test('needs a worker for each, and a driver that takes it', () => {
+    const config = { connections: 4, concurrentWorkers: 7 };
+    expect(() => resolveBenchPlan(counting, { ...config, threads: 2 })).toThrow(
+      '4 connections in each of 2 load threads need at least 8 workers, and this run has 7; raise --workers',
+    );
+    expect(() => resolveBenchPlan(driver, config)).toThrow('the driver x takes no number of connections');
+  });
+
+  test.each(['0', '-1', 1.5, '1.5', 'many'])('is not %j', (connections) => {
+    expect(() => resolveBenchPlan(counting, { connections })).toThrow(
+      /connections.*shared, per-worker, or a number/,
+    );
+  });
+});
+
+test('the description of a load says how many workers start, if it ends within its ramp-up', () => {
+  const described = (rampUp: string): string =>
+    describeLoad(resolveBenchPlan(driver, { concurrentWorkers: 10, warmUp: '1s', duration: '2s', rampUp }));
+  expect(described('10s')).toMatch(/^3 of 10 workers \(the run ends within its ramp-up\), /);
+  expect(described('3s')).toMatch(/^10 workers, /);
 });
 
 describe('a load from several agents', () => {

@@ -2,6 +2,7 @@
 // configuration module, under the flags. Every problem is found here, before anything is started.
 
 import { isDeepStrictEqual } from 'node:util';
+import { builtInDriverNames } from '../../drivers/index.js';
 import type { Outcomes } from '../commands/outcomes.js';
 import {
   ConfigurationError,
@@ -22,6 +23,7 @@ import type { PlannedTrace } from '../trace/trace.js';
 import type { Expectation } from '../verify/index.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
+import { connectionsProblems, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
   askedOf,
@@ -73,6 +75,8 @@ export interface BenchPlan extends PlannedData {
   reportIntervalMs: number;
   timeoutMs: number;
   connections: 'shared' | 'per-worker';
+  /** Shared connections of a load thread to each server, where they are more than one. */
+  connectionsPerServer?: number;
   endpoints: { host: string; port: number }[];
   raw: boolean;
   record: boolean;
@@ -131,7 +135,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     busyPoll: settings.busyPoll,
     reportIntervalMs: settings.reportInterval,
     timeoutMs: settings.timeout,
-    connections: settings.connections,
+    ...planConnections(settings.connections),
     endpoints: store.endpoints,
     raw: settings.raw,
     record: settings.record,
@@ -157,6 +161,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     ...orderProblems(plan.order, operations, driver),
     ...waitProblems(plan),
     ...agentsProblems(plan),
+    ...connectionsProblems(plan, driver),
     ...recordProblems(plan),
     ...cleanUpProblems(plan, driver),
   );
@@ -247,6 +252,15 @@ function readEndpoints(
   problems: ConfigurationProblem[],
 ): { endpoints: BenchPlan['endpoints']; settings: Readonly<Record<string, unknown>> } {
   const texts = given ?? (driver.defaultEndpoint === undefined ? [] : [driver.defaultEndpoint]);
+  // Drivers of users may have a use for an empty list.
+  if (
+    texts.length === 0 &&
+    driver.defaultEndpoint !== undefined &&
+    builtInDriverNames.includes(driver.name)
+  ) {
+    const message = `is empty; name a server, or remove it to use ${driver.defaultEndpoint}`;
+    problems.push({ path: 'endpoints', message });
+  }
   let settings: Readonly<Record<string, unknown>> | undefined;
   const endpoints = texts.flatMap((text) => {
     const address = isStoreUrl(text) ? parseStoreUrl(text) : parseEndpoint(text);

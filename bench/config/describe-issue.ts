@@ -23,6 +23,7 @@ const examples: Readonly<Record<string, string>> = {
   endpoints: '["127.0.0.1:6379"]',
   thresholds: '["get.p99 < 5ms"]',
   threads: '2',
+  connections: '"shared", "per-worker" or 4',
   cluster: '{ "nodes": 3 }',
   faults: '[{ "at": "10s", "kind": "pause", "target": "node2", "duration": "2s" }]',
 };

@@ -6,7 +6,7 @@ import type { BenchPlan } from './bench-plan.js';
 
 /** `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
 export function describeLoad(plan: BenchPlan): string {
-  const workers = plan.concurrentWorkers === 1 ? '1 worker' : `${plan.concurrentWorkers} workers`;
+  const workers = describeWorkers(plan);
   const mix = plan.operations.map((one) => describeOperation(one, plan)).join(' / ');
   if (plan.trace !== undefined) {
     const { entries, file, speed } = plan.trace;
@@ -15,6 +15,20 @@ export function describeLoad(plan: BenchPlan): string {
     return `${workers}, ${what}${speed === 1 ? '' : ` (speed ${speed})`}, ${mix}`;
   }
   return `${workers}, ${describeMode(plan.mode)}, ${describePhases(plan)}, ${mix}`;
+}
+
+/** `10 workers`, and how many of them start, if the run ends within its ramp-up. */
+export function describeWorkers({
+  concurrentWorkers: all,
+  mode,
+  warmUpMs,
+  durationMs,
+  coolDownMs,
+}: BenchPlan): string {
+  const rampUpMs = (mode.kind === 'max' ? mode.rampUpMs : undefined) ?? 0;
+  const started = Math.ceil((all * (warmUpMs + durationMs + coolDownMs)) / rampUpMs);
+  if (started < all) return `${started} of ${all} workers (the run ends within its ramp-up)`;
+  return all === 1 ? '1 worker' : `${all} workers`;
 }
 
 /** `add 3 (http_409 is ok)`. */

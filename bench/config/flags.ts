@@ -86,7 +86,7 @@ export const runFlags = {
   connections: {
     type: 'text',
     group: 'store',
-    help: 'Connections of a load thread: shared by its workers, or per-worker',
+    help: 'Connections of a load thread to each server: shared (one), a number, or per-worker',
     default: 'shared',
   },
   timeout: {

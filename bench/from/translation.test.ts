@@ -59,9 +59,9 @@ test.each([
   [
     'redis-benchmark -s /run/redis.sock -P 4 -c 3 -t ping',
     {
-      endpoints: ['unix:/run/redis.sock', 'unix:/run/redis.sock', 'unix:/run/redis.sock'],
+      endpoints: ['unix:/run/redis.sock'],
       concurrentWorkers: 12,
-      connections: 'shared',
+      connections: 3,
     },
   ],
   [

@@ -39,11 +39,10 @@ export function pipelined(
 ): Pick<BenchConfigInput, 'endpoints' | 'concurrentWorkers' | 'connections'> {
   if (depth === 1)
     return { endpoints: [endpoint], concurrentWorkers: connections, connections: 'per-worker' };
-  // A load thread opens one connection to each address in the list.
   const perThread = Math.max(1, Math.round(connections / threads));
   return {
-    endpoints: Array.from({ length: perThread }, () => endpoint),
+    endpoints: [endpoint],
     concurrentWorkers: perThread * threads * depth,
-    connections: 'shared',
+    connections: perThread,
   };
 }

@@ -43,6 +43,7 @@ export interface LoadPlan {
   reportIntervalMs: number;
   timeoutMs: number;
   connections: 'shared' | 'per-worker';
+  connectionsPerServer?: number | undefined;
   endpoints: { host: string; port: number }[];
   /** rkv started the cluster for this run. */
   isBundled?: boolean | undefined;

@@ -148,7 +148,8 @@ function operationRecorder(
 
 function driverOptionsOf(plan: LoadPlan): DriverOptions {
   const { endpoints, connections, timeoutMs, concurrentWorkers, isBundled, driverOptions: settings } = plan;
-  return { endpoints, connections, timeoutMs, concurrentWorkers, isBundled, settings };
+  const { connectionsPerServer } = plan;
+  return { endpoints, connections, connectionsPerServer, timeoutMs, concurrentWorkers, isBundled, settings };
 }
 
 /** Sessions that a load thread opens at the same time: thousands would overflow a server's accept queue. */

@@ -179,6 +179,9 @@ function settingsOf({ config }: Results, { driver = config.driver }: BenchFlags)
     concurrentWorkers: config.concurrentWorkers,
     threads: config.threads,
     ...(config.connections === 'per-worker' ? { connections: config.connections } : {}),
+    ...(driver === config.driver && Number(config.connections) > 1
+      ? { connections: Number(config.connections) }
+      : {}),
     keyGenerator: config.keyGenerator,
     ...(config.outcomes === undefined ? {} : { outcomes: config.outcomes }),
     ...(config.keyPrefix === undefined ? {} : { keyPrefix: config.keyPrefix }),

@@ -25,7 +25,7 @@ export function configOf(plan: BenchPlan): Results['config'] {
     retries: plan.retries,
     concurrentWorkers: plan.concurrentWorkers,
     threads: plan.threads,
-    connections: plan.connections,
+    connections: String(plan.connectionsPerServer ?? plan.connections),
     busyPoll: plan.busyPoll,
     operations: plan.operations.map(withWrittenCommand),
     ...(plan.outcomes === undefined ? {} : { outcomes: plan.outcomes }),

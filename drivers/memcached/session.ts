@@ -3,7 +3,7 @@ import { type TicketedContext, type TicketedSession, ticketMissing, ticketOk } f
 import { writeRequest } from '../wire/byte-writer.js';
 import type { Login, SecureOptions } from '../wire/login.js';
 import { bytesOf, requestWord } from '../wire/request-builder.js';
-import { openWireSession } from '../wire/session.js';
+import { connectionCount, openWireSession } from '../wire/session.js';
 import { type BinaryCommand, binaryCommand, hasNumbers, writeBinaryCommand } from './binary-command.js';
 import { hasWords, type MemcachedCommand, memcachedCommand, wordBytesMax } from './command.js';
 import { type BuiltInWriter, builtInWriter } from './command-writer.js';
@@ -62,14 +62,14 @@ export const memcachedOperations: readonly string[] = Object.keys(builtIn);
 /** Opens all connections. Rejects with an error of one sentence when one of them fails, or a command is wrong. */
 export async function openMemcachedSession(options: MemcachedSessionOptions): Promise<TicketedSession> {
   const { context, login, secure } = options;
-  const { endpoints, connections } = context.options;
+  const { endpoints } = context.options;
   const operations = operationsOf(context);
   const operationOf = new Int32Array(context.workers);
   const servers = endpoints.map((): ServerTraits => ({ speaksBinary: undefined, itemBytesMax: undefined }));
   /** The failure of a command before the last one of its operation, by ticket. */
   const parts = new Map<number, number>();
   const replies = replyHandlers(context, operations, operationOf, parts);
-  const count = connections === 'per-worker' ? context.workers : endpoints.length;
+  const count = connectionCount(context);
   const serverOf = Array.from(
     { length: context.workers },
     (_, ticket) => servers[(ticket % count) % endpoints.length]!,

@@ -17,7 +17,7 @@ const openedAtOnce = 32;
 
 export interface ClusterNode {
   readonly endpoint: NodeEndpoint;
-  /** One, or one for each ticket. */
+  /** Shared by the tickets, or one for each. */
   readonly connections: readonly RespConnection[];
   readonly idle: IdleConnections;
   /** Its connections with commands that are not sent yet: the first `unsentCount`. */
@@ -86,12 +86,12 @@ export class ClusterNodes {
 
   /** The connection that the ticket has to the node, or would get. */
   connectionOf({ connections, idle }: ClusterNode, ticket: number): RespConnection {
-    return connections[this.#options.perNode === 1 ? 0 : (this.#pool?.peek(idle, ticket) ?? ticket)]!;
+    return connections[this.#pool?.peek(idle, ticket) ?? ticket % connections.length]!;
   }
 
   /** The connection for the next request of a ticket that awaits no reply. */
   takeConnection({ connections, idle }: ClusterNode, ticket: number): RespConnection {
-    return connections[this.#options.perNode === 1 ? 0 : (this.#pool?.borrow(idle, ticket) ?? ticket)]!;
+    return connections[this.#pool?.borrow(idle, ticket) ?? ticket % connections.length]!;
   }
 
   /** The node at this address, which may be one that no map has named yet. */

@@ -12,6 +12,7 @@ import {
   type RespOperationsOptions,
 } from '../resp/operations.js';
 import { placeOf } from '../wire/connect-errors.js';
+import { connectionsPerNode } from '../wire/session.js';
 import { type CommandRoute, commandRoutes, slotOfWord } from './command-keys.js';
 import { keySlot, slotCount } from './key-slot.js';
 import { type ClusterNode, ClusterNodes } from './nodes.js';
@@ -137,8 +138,10 @@ class ClusterSession implements TicketedSession {
     this.nodes = new ClusterNodes({
       login,
       secure,
-      perNode: context.options.connections === 'per-worker' ? workers : 1,
-      isPooled: operations.every(({ commands }) => commands === undefined),
+      perNode: connectionsPerNode(context),
+      isPooled:
+        context.options.connections === 'per-worker' &&
+        operations.every(({ commands }) => commands === undefined),
       hasReplicas: readsFromReplicas,
       connectionTo: ({ host, port }) =>
         respConnection({

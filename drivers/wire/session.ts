@@ -25,6 +25,17 @@ export interface WireSession<Writer extends ByteWriter> extends TicketedSession 
   add(connections: readonly WireConnection<Writer>[]): void;
 }
 
+/** Connections of a load thread to each node of a cluster; ticket i uses connection i modulo their number. */
+export function connectionsPerNode({ options, workers }: TicketedContext): number {
+  return options.connections === 'per-worker' ? workers : (options.connectionsPerServer ?? 1);
+}
+
+/** Connections of a load thread to all endpoints together, where a worker stays with one endpoint. */
+export function connectionCount({ options, workers }: TicketedContext): number {
+  const { connections, endpoints, connectionsPerServer = 1 } = options;
+  return connections === 'per-worker' ? workers : connectionsPerServer * endpoints.length;
+}
+
 /** Opens all connections. Rejects with an error of one sentence when one of them fails, and leaves none open then. */
 export async function openWireSession<Writer extends ByteWriter>({
   context,

@@ -1,0 +1,24 @@
+// `connections` of a configuration: `shared`, `per-worker`, or a number of shared connections to each server.
+import type { ConfigurationProblem } from '../configuration-error.js';
+import type { Driver } from '../driver.js';
+import type { BenchPlan } from './bench-plan.js';
+
+type PlannedConnections = Pick<BenchPlan, 'connections' | 'connectionsPerServer'>;
+
+export function planConnections(given: BenchPlan['connections'] | number): PlannedConnections {
+  if (typeof given !== 'number') return { connections: given };
+  return { connections: 'shared', ...(given === 1 ? {} : { connectionsPerServer: given }) };
+}
+
+export function connectionsProblems(plan: BenchPlan, driver: Driver): ConfigurationProblem[] {
+  const { connectionsPerServer: count, concurrentWorkers, threads } = plan;
+  if (count === undefined) return [];
+  if (driver.takesConnectionCount !== true) {
+    const message = `the driver ${driver.name} takes no number of connections; remove it, and set --workers ${count}`;
+    return [{ path: 'connections', message }];
+  }
+  if (concurrentWorkers >= count * threads) return [];
+  const each = threads === 1 ? '' : ` in each of ${threads} load threads`;
+  const message = `${count} connections${each} need at least ${count * threads} workers, and this run has ${concurrentWorkers}; raise --workers`;
+  return [{ path: 'connections', message }];
+}
