@@ -254,19 +254,9 @@ const settings = {
     ])
     .optional(),
   connections: z
-    .union(
-      [
-        z.enum(['shared', 'per-worker']),
-        count,
-        z
-          .string()
-          .regex(/^[1-9]\d{0,8}$/)
-          .transform(Number),
-      ],
-      {
-        error: 'must be shared, per-worker, or a number of connections to each server',
-      },
-    )
+    .union([z.enum(['shared', 'per-worker']), count], {
+      error: 'must be shared, per-worker, or a number of connections to each server',
+    })
     .optional(),
   endpoints: z.array(z.string().min(1)).optional(),
   /** Bounds on results, as `get.p99 < 5ms`; exit code 4 if one is exceeded. */

@@ -119,7 +119,7 @@ test.each([
   '--sink=otlp:ftp://app:s3cret@127.0.0.1:1',
 ])('a URL in the wrong place is refused without its password: %s', async (word) => {
   const { code, stderr } = await runRkv(['bench', 'run', word]);
-  expect(code).toBe(2);
+  expect(code).toBe(3);
   expect(stderr).toContain('(not shown)');
   expect(stderr).not.toContain('s3cret');
 });

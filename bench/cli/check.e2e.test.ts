@@ -98,6 +98,7 @@ describe('rkv bench check', () => {
       'keyGenerator: int_to_bin_bigendian(uuid_v4)\noperations: { put: 1 }\n',
       /converts integers, but the generator inside it makes bytes/,
     ],
+    ['c.yaml', 'driver: redis\nendpoints: []\n', /endpoints: is empty; name a server/],
     [
       'c.config',
       '{driver, basho_bench_driver_riakc_pb}.',

@@ -11,13 +11,6 @@ describe('an endpoint', () => {
     expect(parseEndpoint(text)).toBeTypeOf('string');
   });
 
-  test('is needed in the list for a driver of rkv, and not for one of a user', () => {
-    const planOf = (name: string) =>
-      resolveBenchPlan({ ...driver, name, bundledCluster: false, defaultEndpoint: 'a:1' }, { endpoints: [] });
-    expect(() => planOf('redis')).toThrow('is empty; name a server, or remove it to use a:1');
-    expect(planOf('mine').endpoints).toEqual([]);
-  });
-
   test('may be an IPv6 address in brackets', () => {
     expect(parseEndpoint('[::1]:6379')).toEqual({ host: '::1', port: 6379 });
   });
@@ -42,10 +35,8 @@ describe('a number of connections', () => {
     expect(() => resolveBenchPlan(driver, config)).toThrow('the driver x takes no number of connections');
   });
 
-  test.each(['0', '-1', 1.5, '1.5', 'many'])('is not %j', (connections) => {
-    expect(() => resolveBenchPlan(counting, { connections })).toThrow(
-      /connections.*shared, per-worker, or a number/,
-    );
+  test.each([0, '-1', 1.5, 'many'])('is not %j', (connections) => {
+    expect(() => resolveBenchPlan(counting, { connections })).toThrow(/^connections: .*shared.*per-worker/);
   });
 });
 

@@ -2,7 +2,6 @@
 // configuration module, under the flags. Every problem is found here, before anything is started.
 
 import { isDeepStrictEqual } from 'node:util';
-import { builtInDriverNames } from '../../drivers/index.js';
 import type { Outcomes } from '../commands/outcomes.js';
 import {
   ConfigurationError,
@@ -23,7 +22,7 @@ import type { PlannedTrace } from '../trace/trace.js';
 import type { Expectation } from '../verify/index.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
-import { connectionsProblems, planConnections } from './plan-connections.js';
+import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
   askedOf,
@@ -39,7 +38,7 @@ import {
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, withoutPassword } from './store-url.js';
 
-export interface BenchPlan extends PlannedData {
+export interface BenchPlan extends PlannedData, PlannedConnections {
   driver: string;
   concurrentWorkers: number;
   /** Of all agents together, where there are any. */
@@ -74,9 +73,6 @@ export interface BenchPlan extends PlannedData {
   busyPoll: boolean;
   reportIntervalMs: number;
   timeoutMs: number;
-  connections: 'shared' | 'per-worker';
-  /** Shared connections of a load thread to each server, where they are more than one. */
-  connectionsPerServer?: number;
   endpoints: { host: string; port: number }[];
   raw: boolean;
   record: boolean;
@@ -252,15 +248,6 @@ function readEndpoints(
   problems: ConfigurationProblem[],
 ): { endpoints: BenchPlan['endpoints']; settings: Readonly<Record<string, unknown>> } {
   const texts = given ?? (driver.defaultEndpoint === undefined ? [] : [driver.defaultEndpoint]);
-  // Drivers of users may have a use for an empty list.
-  if (
-    texts.length === 0 &&
-    driver.defaultEndpoint !== undefined &&
-    builtInDriverNames.includes(driver.name)
-  ) {
-    const message = `is empty; name a server, or remove it to use ${driver.defaultEndpoint}`;
-    problems.push({ path: 'endpoints', message });
-  }
   let settings: Readonly<Record<string, unknown>> | undefined;
   const endpoints = texts.flatMap((text) => {
     const address = isStoreUrl(text) ? parseStoreUrl(text) : parseEndpoint(text);

@@ -1,16 +1,22 @@
 // `connections` of a configuration: `shared`, `per-worker`, or a number of shared connections to each server.
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
-import type { BenchPlan } from './bench-plan.js';
 
-type PlannedConnections = Pick<BenchPlan, 'connections' | 'connectionsPerServer'>;
+export interface PlannedConnections {
+  connections: 'shared' | 'per-worker';
+  /** Shared connections of a load thread to each server, where they are more than one. */
+  connectionsPerServer?: number;
+}
 
-export function planConnections(given: BenchPlan['connections'] | number): PlannedConnections {
+export function planConnections(given: PlannedConnections['connections'] | number): PlannedConnections {
   if (typeof given !== 'number') return { connections: given };
   return { connections: 'shared', ...(given === 1 ? {} : { connectionsPerServer: given }) };
 }
 
-export function connectionsProblems(plan: BenchPlan, driver: Driver): ConfigurationProblem[] {
+export function connectionsProblems(
+  plan: PlannedConnections & { concurrentWorkers: number; threads: number },
+  driver: Driver,
+): ConfigurationProblem[] {
   const { connectionsPerServer: count, concurrentWorkers, threads } = plan;
   if (count === undefined) return [];
   if (driver.takesConnectionCount !== true) {

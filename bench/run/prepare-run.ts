@@ -52,6 +52,7 @@ export async function prepareRun(
   const found = await collect(() => findDriver(driver ?? driverNameOf(...layers)), problems);
   const plan = await collect(async () => resolveBenchPlan(found?.driver ?? anyDriver, ...layers), problems);
   problems.push(...(plan === undefined ? [] : networkProblems(plan)));
+  if (found !== undefined && plan !== undefined) problems.push(...endpointProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
     throw new ConfigurationError(problems);
   const notes = [
@@ -60,6 +61,16 @@ export async function prepareRun(
     ...(await addressNotes(plan.endpoints)),
   ];
   return { found, plan, notes };
+}
+
+/** Only for drivers of rkv: one of a user may have a use for an empty list. */
+function endpointProblems(
+  { endpoints }: BenchPlan,
+  { driver, reference }: FoundDriver,
+): ConfigurationProblem[] {
+  if (endpoints.length > 0 || driver.defaultEndpoint === undefined || !('name' in reference)) return [];
+  const message = `is empty; name a server, or remove it to use ${driver.defaultEndpoint}`;
+  return [{ path: 'endpoints', message }];
 }
 
 /** Not every system permits a network of the run's own. */
