@@ -93,6 +93,36 @@ const timeoutMs = (seconds + 60) * 1000;
 
 describe('the reader of replies', () => {
   test(
+    'sees the same in a head that it has read before, also after other heads',
+    () => {
+      const turns = fc.array(fc.nat(1), { minLength: 4, maxLength: 12 });
+      fc.assert(
+        fc.property(fc.tuple(anyReply, anyReply), turns, (two, order) => {
+          const replies = order.map((index) => two[index]!);
+          let end = 0;
+          const cuts = replies.map((one) => (end += one.bytes.length));
+          const stream = Buffer.concat(replies.map((one) => one.bytes));
+          expect(read(stream, cuts)).toEqual(replies.map(({ seen }) => seen));
+        }),
+        effort,
+      );
+    },
+    timeoutMs,
+  );
+
+  test('tells heads apart that differ in their last digit, or in the end of the connection', () => {
+    for (const name of ['a', 'ab', 'abc', 'abcd']) {
+      const replyOf = (body: string, version = 1): Buffer =>
+        Buffer.from(`HTTP/1.${version} 200 OK\n${name}:\nContent-Length: ${body.length}\n\n${body}`);
+      const replies = [replyOf('x'), replyOf('x'), replyOf('xy'), replyOf('xy', 0), replyOf('xy', 0)];
+      expect(replies.flatMap((one) => read(one))).toEqual([
+        ...['200 |x', '200 |x', '200 |xy'],
+        ...['200 last |xy', '200 last |xy'],
+      ]);
+    }
+  });
+
+  test(
     'sees the same replies in any order of headers, however the stream is cut into chunks',
     () => {
       fc.assert(

@@ -1,6 +1,7 @@
 // Reads replies of HTTP/1.1 from a stream of chunks without building them: what a load generator needs is the status, and where a
 // reply ends. Of the headers it reads the few that decide this (RFC 9112, section 6.3), and bodies are skipped in place unless
 // the listener wants them. Nothing is allocated per reply.
+import { KnownHead } from './known-head.js';
 
 /** What `onHead` gives when the request was a HEAD, whose reply has no body whatever its headers say. */
 export const noBody = -1;
@@ -53,6 +54,9 @@ const names = {
 const tokens = { close: Buffer.from('close'), keepAlive: names.keepAlive, chunked: Buffer.from('chunked') };
 const html = Buffer.from('text/html');
 
+/** Shared by the readers of a thread, so that it stays in the processor's cache. */
+const known = new KnownHead();
+
 export class ReplyReader {
   status = 0;
   /** The server ends the connection behind this reply. */
@@ -103,7 +107,13 @@ export class ReplyReader {
 
   /** Reads bytes[0..length). Throws ReplyProtocolError where they are not HTTP/1.1. */
   push(bytes: Buffer, length: number): void {
+    let isFirstHead = this.isBetweenReplies;
     let at = this.#carried.length > 0 ? this.#endCarried(bytes, length) : 0;
+    if (isFirstHead && this.keepAliveSeconds === known.keepAliveSeconds && known.begins(bytes, length)) {
+      isFirstHead = false;
+      at = known.length;
+      this.#endKnownHead();
+    }
     while (at < length) {
       if (this.#state >= body) {
         if (this.#state === nothing) return;
@@ -116,9 +126,35 @@ export class ReplyReader {
         this.#carry(Buffer.from(bytes.subarray(at, length)));
         return;
       }
+      if (isFirstHead && this.#state === header && lineFeed === (bytes[at] === CR ? at + 1 : at)) {
+        isFirstHead = false;
+        this.#keepHead(bytes, lineFeed + 1);
+      }
       this.#line(bytes, at, lineFeed);
       at = lineFeed + 1;
     }
+  }
+
+  #keepHead(bytes: Buffer, length: number): void {
+    known.keep(bytes, length);
+    known.status = this.status;
+    known.isLast = this.isLast;
+    known.isHtml = this.isHtml;
+    known.isChunked = this.#isChunked;
+    known.location = this.location;
+    known.keepAliveSeconds = this.keepAliveSeconds;
+    known.contentLength = this.#contentLength;
+  }
+
+  #endKnownHead(): void {
+    this.status = known.status;
+    this.isLast = known.isLast;
+    this.isHtml = known.isHtml;
+    this.#isChunked = known.isChunked;
+    this.location = known.location;
+    this.#contentLength = known.contentLength;
+    this.#headBytes = known.length;
+    this.#endHead();
   }
 
   /** Reads the line that began in earlier chunks; gives where the next one begins. */
