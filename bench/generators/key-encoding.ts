@@ -21,7 +21,8 @@ export interface KeyTransform {
 
 /** A generator of plain integers; `next` may return `exhausted`. */
 export function integerKeys(keySpace: number, next: (random: Random) => number): IntegerKeys {
-  return { kind: 'integer', keySpace, next, encoding: undefined };
+  // With `kind` first, V8 gives it the shape of Node's details of a garbage collection, which then discard compiled code.
+  return { keySpace, kind: 'integer', next, encoding: undefined };
 }
 
 /**

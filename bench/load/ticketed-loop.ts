@@ -18,6 +18,7 @@ import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { AttemptEnd, OperationRecorder } from './operation-recorder.js';
 import { createPacer, type Pacer, type WakeTimer } from './pacer.js';
+import { ReplyBatching } from './reply-batching.js';
 import type { TraceRecorder } from './trace-recorder.js';
 import type { WindowRecorder } from './window-recorder.js';
 import type { Workload, WorkloadStep } from './workload.js';
@@ -29,12 +30,6 @@ import type { Workload, WorkloadStep } from './workload.js';
  * minimum of 64 saves a sixth of the CPU time per operation on Redis, and costs 64 workers about as much throughput.
  */
 const batchMin = 64;
-
-/**
- * With more operations in flight than this, a closed loop first reads the replies that wait on its other connections,
- * and then sends. The store has work meanwhile, and is woken once per batch instead of once per request.
- */
-const busyInFlight = 8;
 
 interface TicketedLoopOptions extends LoadLoopOptions {
   workload: Workload;
@@ -87,13 +82,16 @@ export class TicketedLoop implements TicketedContext {
   /** Tickets submitted since the last flush; they get their start time when they are sent. */
   readonly #unsent: Int32Array;
   #unsentCount = 0;
-  #batchesConnections = false;
-  /** With `batchesConnections`: tickets whose operation has ended, and whose next one starts with the next batch. */
+  #batching: ReplyBatching | undefined;
+  /** With batching: tickets whose operation has ended, and whose next one starts with the next batch. */
   readonly #idle: Int32Array;
   #idleCount = 0;
   #isBatchScheduled = false;
+  /** Operations that have ended since the batch was scheduled, the first one included. */
+  #batched = 0;
   readonly #onRepliesRead = (): void => {
     this.#isBatchScheduled = false;
+    this.#batching!.sent(this.#batched);
     this.#sendBatch();
   };
   /** For operations with steps: the current step of each worker, and whether it is a wait. */
@@ -175,7 +173,7 @@ export class TicketedLoop implements TicketedContext {
 
   begin(session: TicketedSession): void {
     this.#session = session;
-    this.#batchesConnections = session.batchesConnections === true;
+    if (session.batchesConnections === true) this.#batching = new ReplyBatching();
     this.#loop.begin();
   }
 
@@ -249,9 +247,10 @@ export class TicketedLoop implements TicketedContext {
     this.#dispatch?.release(ticket, loop.nowUs);
     if (loop.isEnding) loop.finishWhenIdle();
     else if (this.#dispatch !== undefined) this.#begin();
-    else if (!this.#batchesConnections) this.#start(ticket);
+    else if (this.#batching === undefined) this.#start(ticket);
     else {
       this.#idle[this.#idleCount++] = ticket;
+      this.#batched++;
       if (this.#idleCount >= this.#flushAt) this.#sendBatch();
     }
   }
@@ -271,10 +270,11 @@ export class TicketedLoop implements TicketedContext {
 
   settled(): void {
     // The next step or attempt of an operation never waits, since its time is running.
-    if (this.#unsentCount > 0 || this.#hasUnsentSteps || this.#loop.inFlight <= busyInFlight)
-      this.#sendBatch();
+    const isUrgent = this.#unsentCount > 0 || this.#hasUnsentSteps;
+    if (isUrgent || this.#batching?.waits(this.#loop.inFlight) !== true) this.#sendBatch();
     else if (this.#idleCount > 0 && !this.#isBatchScheduled) {
       this.#isBatchScheduled = true;
+      this.#batched = this.#idleCount;
       setImmediate(this.#onRepliesRead);
     }
     const dispatch = this.#dispatch;
