@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Driver } from '../driver.js';
+import type { BenchConfigInput } from '../schema.js';
 import { parseEndpoint, resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
 import { describeLoad } from './describe-load.js';
@@ -36,7 +37,9 @@ describe('a number of connections', () => {
   });
 
   test.each([0, '-1', 1.5, 'many'])('is not %j', (connections) => {
-    expect(() => resolveBenchPlan(counting, { connections })).toThrow(/^connections: .*shared.*per-worker/);
+    expect(() => resolveBenchPlan(counting, { connections } as BenchConfigInput)).toThrow(
+      /^connections: .*shared.*per-worker/,
+    );
   });
 });
 
