@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import yargs, { type CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
+import { withoutPasswordsOf } from '../bench/config/store-url.js';
 import { coloursFor } from '../bench/formats.js';
 import { splitToolWords } from '../bench/from/tool-words.js';
 import { serverVerbs } from '../server/cli/index.js';
@@ -88,7 +89,7 @@ try {
 } catch (error) {
   if (error instanceof UsageError)
     error.message = describeUnknown(error.message, process.argv.slice(2), await error.help);
-  process.exitCode = await report(error);
+  process.exitCode = report(error);
 }
 if (process.argv[2] === 'bench') await exitWhenPrinted();
 
@@ -119,9 +120,8 @@ async function exitWhenPrinted(): Promise<void> {
 }
 
 /** Prints the error and returns the exit code. */
-async function report(error: unknown): Promise<number> {
+function report(error: unknown): number {
   if (error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number') {
-    const { withoutPasswordsOf } = await import('../bench/config/store-url.js');
     const message = withoutPasswordsOf(process.argv.slice(2), error.message);
     for (const line of message.split('\n')) console.error(`${pc.red('rkv:')} ${line}`);
     if (error instanceof UsageError) console.error('Run rkv --help, or rkv <command> --help, for usage.');
