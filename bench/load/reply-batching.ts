@@ -4,10 +4,10 @@
 
 /** With no more operations in flight than this, the store may run out of work during a batch. */
 const fewInFlight = 8;
-/** Batches are judged by their mean size over this many. */
+/** Batching pauses when the mean size of this many batches is below `meanSizeMin`. */
 const judgedBatches = 64;
 const meanSizeMin = 1.5;
-/** After batches that were too small, this many reads are each followed by a send. */
+/** The length of that pause, in reads. */
 const unbatchedReads = 512;
 
 export class ReplyBatching {

@@ -63,7 +63,7 @@ export async function prepareRun(
   return { found, plan, notes };
 }
 
-/** Only for drivers of rkv: one of a user may have a use for an empty list. */
+/** Built-in drivers need an endpoint. A user's driver may work with an empty list. */
 function endpointProblems(
   { endpoints }: BenchPlan,
   { driver, reference }: FoundDriver,

@@ -111,7 +111,7 @@ class ClusterSession implements TicketedSession {
   readonly #held = new Map<number, Held>();
   readonly #expired = new Set<number>();
   #timer: NodeJS.Timeout | undefined;
-  /** Nodes with commands that are not sent yet: the first `#unsentCount`. Each gets its own in one go, which wakes it once. */
+  /** Nodes with commands that are not sent yet: the first `#unsentCount`. Sending node by node wakes each once. */
   readonly #unsent: ClusterNode[] = [];
   #unsentCount = 0;
   #isFlushing = false;

@@ -162,7 +162,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     // Taken for the reply to the next request, it would answer a server that never stops for ever.
     if (this.#sentCount === 0) throw new Error('the server sends replies that nobody asked for');
     const ticket = this.#inFlight[this.#head]!;
-    // An empty ring begins anew, so that one request at a time touches one line of the processor's cache.
+    // An empty ring restarts at 0, so a connection with one request in flight always uses the same cache line.
     this.#head = --this.#count === 0 ? 0 : (this.#head + 1) & (this.#inFlight.length - 1);
     this.#sentCount--;
     return ticket;
