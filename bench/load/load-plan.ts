@@ -124,6 +124,8 @@ export type FromLoadThread =
       startLateMs: number;
       /** How late its machine wakes a sleeping thread (p99), where that was needed. */
       wakeLateMs?: number | undefined;
+      /** The number of its workers whose keys were used up. */
+      keylessWorkers?: number;
     };
 
 /** The measurements of one thread in one window. Windows of a thread neither overlap nor leave a gap. */

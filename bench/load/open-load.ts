@@ -24,6 +24,8 @@ export interface OpenLoad {
   close(): Promise<void>;
   /** How late this machine wakes a sleeping thread (p99); undefined where operations start at no given times. */
   wakeLateMs(): number | undefined;
+  /** The number of workers whose keys are used up. */
+  keylessWorkers(): number;
 }
 
 export interface LoadParts {
@@ -93,6 +95,7 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
       await close();
     },
     wakeLateMs: () => timer?.lateP99Ms,
+    keylessWorkers: () => workload.keylessWorkers,
   };
 }
 

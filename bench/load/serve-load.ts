@@ -79,7 +79,8 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     probe.stop();
     load!.flush();
     const timeout = setTimeout(abandon, closeTimeoutMs);
-    post({ kind: 'finished', end, reason, startLateMs, wakeLateMs: load!.wakeLateMs() });
+    const seen = { startLateMs, wakeLateMs: load!.wakeLateMs(), keylessWorkers: load!.keylessWorkers() };
+    post({ kind: 'finished', end, reason, ...seen });
     await load!.close().catch(() => {});
     clearTimeout(timeout);
     port.close();

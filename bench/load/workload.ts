@@ -54,6 +54,7 @@ export class Workload {
   /** Whether any operation reads own puts, so that puts must be remembered. */
   readonly remembersPuts: boolean;
   readonly #isOwn: Uint8Array;
+  readonly #keyless = new Set<number>();
   readonly #mix: OperationMix;
   /** In place of the mix when the next operation depends on earlier ones. */
   readonly #ordered: OrderedChoice | undefined;
@@ -161,11 +162,11 @@ export class Workload {
     const keys = this.#keyGenerators[place]!;
     if (keys.kind === 'integer') {
       const key = keys.next(streams.key);
-      if (key === exhausted) return exhausted;
+      if (key === exhausted) return this.#noKey(owner);
       this.keyIntegers[worker] = key;
     } else {
       const end = keys.write(streams.key, this.#keyBuffer, this.#keyAt(worker));
-      if (end === exhausted) return exhausted;
+      if (end === exhausted) return this.#noKey(owner);
       this.keys.end[worker] = end;
       this.keyIntegers[worker] = -1;
     }
@@ -176,6 +177,16 @@ export class Workload {
     this.values.end[worker] = values.end;
     this.fields?.draw(worker, operation, streams.value);
     return operation;
+  }
+
+  /** The number of workers that have found no key for an operation. */
+  get keylessWorkers(): number {
+    return this.#keyless.size;
+  }
+
+  #noKey(owner: number): number {
+    this.#keyless.add(owner);
+    return exhausted;
   }
 
   /** A step is an operation of the driver, or one of the plan that has a command. `outcomes` are those of all steps. */

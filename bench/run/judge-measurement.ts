@@ -1,7 +1,7 @@
 // What a verdict says about the measurement itself: that the machine was disturbed, that the run was too short or too small
 // to be judged, or that something changed while it lasted, and whether that was the store or the machine.
 import { counted, operationsNeeded } from '../../results/figures.js';
-import type { SteadyState, Stretch, Trend } from '../../results/schema.js';
+import type { Stretch, Trend } from '../../results/schema.js';
 import { formatCount } from '../formats.js';
 import { windowsMin } from '../statistics/index.js';
 import { otherMachine, percent, type Reason, type VerdictInput } from './verdict-input.js';
@@ -50,10 +50,18 @@ export function smallReasons(input: VerdictInput): Reason[] {
         found: `they were used up after ${measuredSeconds.toFixed(1)} s of ${plannedSeconds.toFixed(1)} s`,
       },
     ];
+  if (hasIdleWorkers(input))
+    return [
+      {
+        mend: 'Use more keys or fewer --workers',
+        found: `${formatCount(input.keylessWorkers)} of ${formatCount(input.workers)} workers had no key left while the others went on`,
+      },
+    ];
   const isUntested = input.isSteadyLoad && input.steadyState.notTested !== null;
   const isFew = ok < operationsNeeded('p99');
   if (!isUntested && !isFew) return [];
-  const mend = end === 'all-workers-stopped' ? moreKeys : longerRun(input, isUntested);
+  const lacksKeys = end === 'all-workers-stopped' || input.keylessWorkers > 0;
+  const mend = lacksKeys ? moreKeys : longerRun(input, isUntested);
   const { windows } = input.steadyState;
   return [
     ...(isUntested
@@ -70,6 +78,16 @@ function tooFew(count: number, noun: string): string {
 /** A run that ended before this share of its time did not end as planned. */
 const endedEarlyShare = 0.9;
 const moreKeys = 'Use keys that repeat, or more of them';
+
+/** With a higher share of workers without keys, the load was lower than planned. */
+const keylessShareMax = 0.1;
+
+/** A run that its time ended. One that ends with its last key or operation has idle workers only on its way out. */
+function hasIdleWorkers(input: VerdictInput): boolean {
+  const { end, plannedSeconds, keylessWorkers, workers } = input;
+  const isTimeUp = end === 'completed' && plannedSeconds !== null && !hasEndedEarly(input);
+  return isTimeUp && keylessWorkers > keylessShareMax * workers;
+}
 
 function hasEndedEarly({ plannedSeconds, measuredSeconds }: VerdictInput): boolean {
   return plannedSeconds !== null && measuredSeconds < endedEarlyShare * plannedSeconds;
@@ -106,17 +124,15 @@ const steadyMachine = 'Measure again when this machine is steady';
  * What changed while the run lasted. A machine that changed in the same direction explains what the store did. On one that
  * was disturbed, the store is not blamed: other programs also cost it caches and wake-ups, which no reading shows.
  */
-export function trendReasons(
-  { throughput, medianResponseTime, machine, stretch }: SteadyState,
-  isDisturbed: boolean,
-): Reason[] {
+export function trendReasons({ steadyState, warmUpSeconds }: VerdictInput, isDisturbed: boolean): Reason[] {
+  const { throughput, medianResponseTime, machine, stretch } = steadyState;
   const changes = [
     ...(throughput?.isTrend === true ? [`throughput ${changeOf(throughput)}`] : []),
     ...(medianResponseTime?.isTrend === true
       ? [`the median response time ${changeOf(medianResponseTime)}`]
       : []),
   ];
-  if (changes.length === 0) return stretch == null ? [] : [stretchReason(stretch)];
+  if (changes.length === 0) return stretch == null ? [] : [stretchReason(stretch, warmUpSeconds)];
   const change =
     throughput?.isTrend === true ? throughput.relativeChange : -medianResponseTime!.relativeChange;
   const direction = change > 0 ? 'faster' : 'slower';
@@ -133,19 +149,20 @@ export function trendReasons(
   const steady = machine == null ? '' : `, and this machine ${machinePart(machine, change)}`;
   return [
     {
-      mend: 'Use --warm-up or a longer run',
+      mend: warmUpSeconds > 0 ? 'Use a longer --warm-up or a longer run' : 'Use --warm-up or a longer run',
       found: `the store became ${direction} during the run${steady}: ${what}`,
     },
   ];
 }
 
 /** A stretch at the beginning is best left out; what happened in the middle is for the user to find out. */
-function stretchReason(stretch: Stretch): Reason {
+function stretchReason(stretch: Stretch, warmUpSeconds: number): Reason {
   const { of, fromSeconds, toSeconds, relativeChange, relativeEffect, machineChange } = stretch;
   const isFirst = fromSeconds === 0;
-  const when = isFirst
-    ? `in the first ${seconds(toSeconds)}`
-    : `from ${seconds(fromSeconds)} to ${seconds(toSeconds)}`;
+  const when =
+    isFirst && warmUpSeconds === 0
+      ? `in the first ${seconds(toSeconds)}`
+      : `from ${seconds(warmUpSeconds + fromSeconds)} to ${seconds(warmUpSeconds + toSeconds)}`;
   const what = of === 'throughput' ? 'throughput' : 'the median response time';
   const size = `${percent(Math.abs(relativeChange))} ${relativeChange > 0 ? 'higher' : 'lower'}`;
   const effect = `${percent(Math.abs(relativeEffect))} too ${relativeEffect > 0 ? 'high' : 'low'}`;
@@ -157,15 +174,15 @@ function stretchReason(stretch: Stretch): Reason {
       mend: steadyMachine,
       found: `${found}, and this machine changed with it`,
     };
-  const warmUpSeconds = 5 * Math.ceil((1.5 * toSeconds) / 5);
+  const enoughSeconds = 5 * Math.ceil((warmUpSeconds + 1.5 * toSeconds) / 5);
   return {
-    mend: isFirst ? `Use --warm-up ${warmUpSeconds}s` : 'Find out what happened then, or measure again',
+    mend: isFirst ? `Use --warm-up ${enoughSeconds}s` : 'Find out what happened then, or measure again',
     found,
   };
 }
 
 function seconds(value: number): string {
-  return `${Number(value.toPrecision(2))} s`;
+  return `${value < 10 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
 }
 
 /** A machine explains a change if it had at least half of it, in the same direction. */

@@ -206,6 +206,27 @@ describe('limits and retries', () => {
     });
   });
 
+  test.each([
+    ['a closed', []],
+    ['an open', ['--rate', '500']],
+  ])('say how many workers of %s loop had no key', async (_loop, mode) => {
+    await withFolder(async (folder) => {
+      // Fewer keys than workers: the last worker's share has them all.
+      const load = [
+        '--driver',
+        'null',
+        '--workers',
+        '8',
+        '--key-generator',
+        'cyclic_int:5',
+        '--duration',
+        '1s',
+      ];
+      const { results } = await bench(folder, ...load, ...mode);
+      expect(results.verdict.reasons.join()).toContain('7 of 8 workers had no key left');
+    });
+  });
+
   test('tries again what certainly had no effect, and counts it', async () => {
     await withFolder(async (folder) => {
       const body = `let calls = 0;

@@ -206,8 +206,9 @@ function verdictInput(
     collector,
     serversLost,
     agents = [],
+    ends = [],
     verification,
-  }: RunSoFar & Partial<Pick<ResultsInput, 'agents' | 'verification'>>,
+  }: RunSoFar & Partial<Pick<ResultsInput, 'agents' | 'ends' | 'verification'>>,
 ): VerdictInput {
   const { responseTimeMs, serviceTimeMs } = total;
   return {
@@ -219,9 +220,11 @@ function verdictInput(
     end: 'completed',
     plannedSeconds: plannedSeconds(plan),
     measuredSeconds: collector.measuredMs / 1000,
+    warmUpSeconds: plan.warmUpMs / 1000,
     busyShare: generator.loadThreadUtilization,
     serversLost,
     workers: plan.concurrentWorkers,
+    keylessWorkers: ends.reduce((sum, { keylessWorkers = 0 }) => sum + keylessWorkers, 0),
     responseTimeMs,
     serviceTimeMs,
     scheduleLagMs: generator.scheduleLagMs,

@@ -26,11 +26,15 @@ export interface VerdictInput {
   /** null when no duration was planned. */
   plannedSeconds: number | null;
   measuredSeconds: number;
+  /** The time before the measured phase. Times in a verdict include it, as those of the charts do. */
+  warmUpSeconds: number;
   /** Share of the time in which the busiest load thread worked, 0 to 1. */
   busyShare: number;
   /** Servers of the bundled cluster that ended during the run. */
   serversLost: readonly string[];
   workers: number;
+  /** The number of workers whose keys were used up. */
+  keylessWorkers: number;
   responseTimeMs: LatencyStatistics | null;
   serviceTimeMs: LatencyStatistics | null;
   /** null in a closed loop. */

@@ -21,9 +21,11 @@ const good: VerdictInput = {
   end: 'completed',
   plannedSeconds: 10,
   measuredSeconds: 10,
+  warmUpSeconds: 0,
   busyShare: 0.5,
   serversLost: [],
   workers: 10,
+  keylessWorkers: 0,
   responseTimeMs: latencies(5),
   serviceTimeMs: latencies(5),
   scheduleLagMs: null,
@@ -273,6 +275,16 @@ describe('the verdict', () => {
       /^Use keys that repeat, or more of them: they were used up after 0\.2 s of 10\.0 s$/,
     ],
     [
+      'some workers had no keys',
+      { keylessWorkers: 9 },
+      /^Use more keys or fewer --workers: 9 of 10 workers had no key left while the others went on$/,
+    ],
+    [
+      'it was too small, since workers had no keys',
+      { ok: 10, plannedSeconds: null, keylessWorkers: 9 },
+      /^Use keys that repeat, or more of them: 10 operations are too few/,
+    ],
+    [
       'all reads missed',
       { operations: { get: { ok: 600, missing: 600 }, put: { ok: 400, missing: 0 } } },
       /^Write the keys first, with --preload .*ycsb-b: all 600 reads of get found nothing$/,
@@ -324,14 +336,19 @@ describe('the verdict', () => {
     ]);
   });
 
+  test('lets workers run out of keys where the last key or operation ends the run', () => {
+    expect(verdictOf({ ...good, keylessWorkers: 9, plannedSeconds: null }).kind).toBe('VALID');
+    expect(verdictOf({ ...good, keylessWorkers: 10, end: 'all-workers-stopped' }).kind).toBe('VALID');
+  });
+
   test('names a stretch that moves the result, and how to leave it out', () => {
     const stretch = {
       of: 'throughput' as const,
       ...{ fromSeconds: 0, toSeconds: 5, relativeChange: -0.6, relativeEffect: -0.15, machineChange: 0.01 },
     };
-    const reasonWith = (change: Partial<typeof stretch>) => {
+    const reasonWith = (change: Partial<typeof stretch>, warmUpSeconds = 0) => {
       const steadyState = { ...good.steadyState, stretch: { ...stretch, ...change } };
-      const { kind, reasons } = verdictOf({ ...good, steadyState });
+      const { kind, reasons } = verdictOf({ ...good, steadyState, warmUpSeconds });
       expect(kind).toBe('UNSTABLE');
       return reasons[0];
     };
@@ -342,6 +359,9 @@ describe('the verdict', () => {
       /^Find out what happened then, or measure again: from 20 s to 31 s throughput/,
     );
     expect(reasonWith({ machineChange: -0.5 })).toMatch(/^Measure again when this machine is steady: in the/);
+    // The charts' axis includes the warm-up, and the advice must be more than the run had.
+    expect(reasonWith({}, 20)).toMatch(/^Use --warm-up 30s: from 20 s to 25 s throughput/);
+    expect(reasonWith({ fromSeconds: 9, toSeconds: 13 }, 600)).toMatch(/: from 609 s to 613 s throughput/);
   });
 
   test('says when the machine, and not the generator, was late', () => {

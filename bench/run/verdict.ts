@@ -37,7 +37,7 @@ export function verdictOf(input: VerdictInput): Verdict {
   const late = generatorReasons(input).filter((reason) => !isExplained(reason));
   const generator = [...late, ...(areHeld ? [] : limits)];
   // Throughput that fell because the store was gone has nothing to do with warming up.
-  const unsteady = lost.length > 0 ? [] : trendReasons(input.steadyState, disturbed.length > 0);
+  const unsteady = lost.length > 0 ? [] : trendReasons(input, disturbed.length > 0);
   const reasons = sentences([...unstable, ...generator, ...unsteady]);
   if (reasons.length === 0) return { kind: 'VALID', reasons };
   return { kind: unstable.length === 0 && generator.length > 0 ? 'GENERATOR-BOUND' : 'UNSTABLE', reasons };
