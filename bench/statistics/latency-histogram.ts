@@ -66,15 +66,18 @@ export class LatencyHistogram {
     if (us > this.#maxUs) this.#maxUs = us;
     this.#count++;
     this.#sumUs += us;
-    this.#add(counterIndex(us), 1);
+    const index = counterIndex(us);
+    if (index >= this.#counts.length) this.#cover(index);
+    this.#add(index, 1);
   }
 
   /** Adds all samples of `other`; exact. */
   merge(other: LatencyHistogram): void {
-    const used = other.#used;
-    const counts = other.#counts;
-    for (let i = other.#usedCount - 1; i >= 0; i--) this.#add(used[i]!, counts[used[i]!]!);
+    if (other.#count === 0) return;
+    const { indexes, counts } = other.counters();
+    this.#cover(indexes[indexes.length - 1]!);
     this.#addHead(other.#count, other.#sumUs, other.#minUs, other.#maxUs);
+    this.#addCounters(indexes, counts);
   }
 
   /** The indexes of the counters in use, ascending, and all counts by index. Valid until the next change. */
@@ -85,7 +88,7 @@ export class LatencyHistogram {
     return { indexes, counts: this.#counts };
   }
 
-  /** The samples as numbers that can be posted to another thread: the head, then pairs of counter and count. */
+  /** The samples as numbers that can be posted to another thread: the head, then ascending pairs of counter and count. */
   encode(): Float64Array {
     const { indexes, counts } = this.counters();
     const encoded = new Float64Array(headNumbers + 2 * indexes.length);
@@ -100,10 +103,10 @@ export class LatencyHistogram {
 
   /** Adds what `encode` gave, here or in another thread; exact. */
   mergeEncoded(encoded: Float64Array): void {
-    const [count = 0, sumUs = 0, minUs = 0, maxUs = 0] = encoded;
-    if (count === 0) return;
-    this.#addHead(count, sumUs, minUs, maxUs);
-    for (let at = headNumbers; at < encoded.length; at += 2) this.#add(encoded[at]! | 0, encoded[at + 1]!);
+    if (encoded.length <= headNumbers) return;
+    this.#addHead(encoded[0]!, encoded[1]!, encoded[2]!, encoded[3]!);
+    this.#cover(encoded[encoded.length - 2]!);
+    this.#addPairs(encoded);
   }
 
   reset(): void {
@@ -155,14 +158,24 @@ export class LatencyHistogram {
     return histogram;
   }
 
+  // These two loops stand alone, since V8 compiles all of a hot function while the load runs.
+  #addCounters(indexes: Uint16Array, counts: Float64Array): void {
+    for (let i = 0; i < indexes.length; i++) this.#add(indexes[i]!, counts[indexes[i]!]!);
+  }
+
+  #addPairs(encoded: Float64Array): void {
+    for (let at = headNumbers; at < encoded.length; at += 2) this.#add(encoded[at]! | 0, encoded[at + 1]!);
+  }
+
+  /** The counter must exist; see `#cover`. */
   #add(index: number, count: number): void {
-    if (index >= this.#counts.length) this.#grow(index);
     const before = this.#counts[index]!;
     if (before === 0) this.#used[this.#usedCount++] = index;
     this.#counts[index] = before + count;
   }
 
-  #grow(index: number): void {
+  #cover(index: number): void {
+    if (index < this.#counts.length) return;
     // Whole buckets: what a histogram covers ends at a power of two.
     const counts = new Float64Array((Math.floor(index / half) + 1) * half);
     const used = new Uint16Array(counts.length);
