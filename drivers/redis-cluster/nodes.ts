@@ -7,6 +7,7 @@ import { noTicket, UnreachableError } from '../wire/connection.js';
 import { ConnectionPool, type IdleConnections, idleConnections } from './connection-pool.js';
 import { slotCount } from './key-slot.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
+import { SlotTable } from './slot-table.js';
 
 /** The least time between two readings of the map. */
 const readPauseMs = 100;
@@ -48,7 +49,7 @@ export class ClusterNodes {
   readonly #pool: ConnectionPool | undefined;
   readonly #byName = new Map<string, ClusterNode>();
   /** By slot. */
-  readonly #masters: (ClusterNode | undefined)[] = Array.from({ length: slotCount }, () => undefined);
+  readonly #masters = new SlotTable<ClusterNode>();
   readonly #replicas: (readonly ClusterNode[])[] = Array.from({ length: slotCount }, () => noNodes);
   #timer: NodeJS.Timeout | undefined;
   #isReading = false;
@@ -63,7 +64,7 @@ export class ClusterNodes {
   }
 
   masterOf(slot: number): ClusterNode | undefined {
-    return this.#masters[slot];
+    return this.#masters.at(slot);
   }
 
   /** A replica that serves the slot, always the same one for a ticket; undefined when none does. */
@@ -78,10 +79,10 @@ export class ClusterNodes {
 
   /** A slot of each master, with the replicas that are read from. */
   shards(): { slot: number; replicas: readonly ClusterNode[] }[] {
-    const masters = [...new Set(this.#masters)].filter((node) => node !== undefined);
-    return masters
-      .map((node) => this.#masters.indexOf(node))
-      .map((slot) => ({ slot, replicas: this.#replicas[slot]! }));
+    return [...this.#masters.firstSlots().values()].map((slot) => ({
+      slot,
+      replicas: this.#replicas[slot]!,
+    }));
   }
 
   /** The connection that the ticket has to the node, or would get. */
@@ -122,7 +123,7 @@ export class ClusterNodes {
 
   /** A node says that the slot is there. */
   move(slot: number, to: NodeEndpoint): void {
-    this.#masters[slot] = this.at(to);
+    this.#masters.set(slot, slot, this.at(to));
     this.refresh();
   }
 
@@ -132,7 +133,7 @@ export class ClusterNodes {
     this.#apply(shards);
     for (;;) {
       await Promise.all([...this.#byName.values()].map(({ opened }) => opened));
-      const masters = [...new Set(this.#masters)].filter((node) => node !== undefined);
+      const masters = [...this.#masters.firstSlots().keys()];
       const lost = masters.filter(({ connections }) => connections.some(({ ready }) => !ready));
       const failure = lost.find((node) => node.failure !== undefined)?.failure;
       if (lost.length === 0) return;
@@ -192,7 +193,7 @@ export class ClusterNodes {
   }
 
   #apply(shards: readonly Shard[]): void {
-    this.#masters.fill(undefined);
+    this.#masters.set(0, slotCount - 1, undefined);
     this.#replicas.fill(noNodes);
     const used = new Set<ClusterNode>();
     for (const { master, replicas, ranges } of shards) {
@@ -203,7 +204,7 @@ export class ClusterNodes {
         used.add(one);
       }
       for (const [first, last] of ranges) {
-        this.#masters.fill(node, first, last + 1);
+        this.#masters.set(first, last, node);
         this.#replicas.fill(readable, first, last + 1);
       }
     }
