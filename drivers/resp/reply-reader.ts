@@ -41,9 +41,11 @@ export class ReplyReader {
   /** Bytes of a bulk string (with its CR LF) still to be skipped. */
   #skipBytes = 0;
   /** The beginning of a header line that continues in the next chunk. */
-  #carried: Buffer = Buffer.alloc(0);
+  #carried: Buffer | undefined;
   /** Elements still to come of each array that is open, outermost first. */
   readonly #open: number[] = [];
+  /** Their number, which most replies need without the array. */
+  #depth = 0;
   /** An element of the open array was an error, as of a command in a transaction: so is the whole reply. */
   #hasErrorInside = false;
 
@@ -57,15 +59,15 @@ export class ReplyReader {
   reset(): void {
     this.#skipBytes = 0;
     this.#gatheredBytes = 0;
-    this.#carried = Buffer.alloc(0);
-    this.#open.length = 0;
+    this.#carried = undefined;
+    this.#depth = 0;
     this.#hasErrorInside = false;
   }
 
   /** Reads chunk[0..length). Throws ReplyProtocolError where the bytes are not RESP. */
   push(chunk: Buffer, length: number): void {
     let at = 0;
-    if (this.#carried.length > 0) {
+    if (this.#carried !== undefined) {
       const lineFeed = chunk.subarray(0, length).indexOf(LF);
       const taken = lineFeed < 0 ? length : lineFeed + 1;
       const line = Buffer.concat([this.#carried, chunk.subarray(0, taken)]);
@@ -74,7 +76,7 @@ export class ReplyReader {
         this.#carried = line;
         return;
       }
-      this.#carried = Buffer.alloc(0);
+      this.#carried = undefined;
       this.#header(line, 0, line.length - 2);
       at = taken;
     }
@@ -104,7 +106,7 @@ export class ReplyReader {
   /** Takes the next `count` bytes of a bulk string: hands it over when they are its last, and keeps them otherwise. */
   #takeValue(chunk: Buffer, at: number, count: number): void {
     const isLast = count === this.#skipBytes;
-    const left = this.#open.at(-1) ?? 0;
+    const left = this.#depth === 0 ? 0 : this.#open[this.#depth - 1]!;
     if (isLast && this.#gatheredBytes === 0) {
       this.#onValue!(chunk, at, at + count - 2, left);
       return;
@@ -163,18 +165,17 @@ export class ReplyReader {
 
   #openArray(elements: number): void {
     if (elements <= 0) this.#element(replyNull);
-    else if (this.#open.length >= depthMax) throw new ReplyProtocolError('a reply is nested too deeply');
-    else this.#open.push(elements);
+    else if (this.#depth >= depthMax) throw new ReplyProtocolError('a reply is nested too deeply');
+    else this.#open[this.#depth++] = elements;
   }
 
   /** An element is complete; so may be the arrays that it ends. */
   #element(reply: number): void {
     let result = reply;
-    while (this.#open.length > 0) {
+    while (this.#depth > 0) {
       if (reply === replyError) this.#hasErrorInside = true;
-      const last = this.#open.length - 1;
-      if (--this.#open[last]! > 0) return;
-      this.#open.pop();
+      if (--this.#open[this.#depth - 1]! > 0) return;
+      this.#depth--;
       result = this.#hasErrorInside ? replyError : replyValue;
     }
     this.#hasErrorInside = false;

@@ -77,6 +77,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   ready = false;
   readonly writer: Writer;
   readonly #options: WireOptions<Writer>;
+  readonly #context: TicketedContext;
   readonly #protocol: WireProtocol;
   /** Tickets whose replies are awaited, oldest first: a ring of a power of two. */
   readonly #inFlight: Int32Array;
@@ -116,6 +117,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   constructor(options: WireOptions<Writer>) {
     this.#options = options;
+    this.#context = options.context;
     this.writer = options.writer;
     this.#protocol = options.protocol(this);
     let capacity = 2;
@@ -226,11 +228,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     // Waiting operations fail when their socket closes. Between two attempts to connect there is none, so they fail here.
     else if (this.#waiting.length > 0) {
       const { lossCodes = usualLossCodes } = this.#protocol;
-      const failure = this.#options.context.failure(
-        lossCodes.unsent,
-        true,
-        `${placeOf(this.#options)}: ${reason}`,
-      );
+      const failure = this.#context.failure(lossCodes.unsent, true, `${placeOf(this.#options)}: ${reason}`);
       for (const ticket of this.#waiting.splice(0)) this.fail(ticket, failure);
     }
   }
@@ -279,10 +277,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   #limitAttempt(): void {
-    const limitMs = Math.min(
-      attemptMsMax,
-      Math.max(connectTimeoutMs, this.#options.context.options.timeoutMs),
-    );
+    const limitMs = Math.min(attemptMsMax, Math.max(connectTimeoutMs, this.#context.options.timeoutMs));
     this.#attemptTimer = setTimeout(() => this.abandon(`${noReply} ${limitMs} ms`), limitMs).unref();
   }
 
@@ -348,7 +343,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   #onBytes(socket: Socket, buffer: Buffer, byteCount: number): void {
     if (socket !== this.#socket) return;
-    const { context } = this.#options;
+    const context = this.#context;
     context.arrived();
     try {
       this.#protocol.read(buffer, byteCount);
@@ -385,7 +380,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   /** Asks the protocol, and takes back the requests in flight if it says so. */
   #isNoFailure(): boolean {
-    const { context } = this.#options;
+    const context = this.#context;
     if (this.#protocol.closed === undefined) return false;
     context.arrived();
     const isNone = this.#protocol.closed(this.#isEnded);
@@ -395,7 +390,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   #failUnsent(): void {
-    const { context } = this.#options;
+    const context = this.#context;
     const unsent = this.#unsent;
     this.#unsent = [];
     context.arrived();
@@ -452,7 +447,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   /** Fails all operations: those in flight may have taken effect, those that still waited were certainly not sent. */
   #failAll(): void {
-    const { context } = this.#options;
+    const context = this.#context;
     const lost = this.#takeInFlight();
     const waiting = this.#waiting;
     this.#waiting = [];
