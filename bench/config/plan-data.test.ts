@@ -73,7 +73,12 @@ describe('a clean-up', () => {
 test('users of a prefix are told of commands that it does not reach', () => {
   const commands = { a: 'INCR counter', b: 'PING', c: 'MULTI ; INCR {key} ; EXEC' };
   expect(prefixNotes(planOf({ commands, keyPrefix: 'b:' }), store)).toEqual([
-    expect.stringContaining('none in "INCR counter"'),
+    expect.stringContaining('"INCR counter" has others.'),
+  ]);
+  const ranks = { a: 'ZADD board {now} {key}', b: 'GET config' };
+  expect(prefixNotes(planOf({ commands: ranks, keyPrefix: 'b:', cleanUp: true }), store)).toEqual([
+    expect.stringMatching(/"ZADD board .*" has others. --clean-up leaves them; use --teardown.$/),
+    expect.stringMatching(/"GET config" has others.$/),
   ]);
   expect(prefixNotes(planOf({ commands }), store)).toEqual([]);
 });

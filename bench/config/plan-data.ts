@@ -1,6 +1,7 @@
 // What a plan does to the store before and after the load: its own commands, the records to load, and the clean-up. Whatever
 // the driver or the rest of the plan does not allow becomes a problem; bench-plan.ts collects them.
-import { keySlot } from '../commands/command-template.js';
+import { keySlot, type StoreCommand } from '../commands/command-template.js';
+import { writtenWords } from '../commands/written-words.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
@@ -99,17 +100,23 @@ export function cleanUpProblems(plan: WholePlan, driver: Driver): ConfigurationP
 }
 
 /** What a user of a prefix may not expect: keys that no `{key}` names are left as they are. */
-export function prefixNotes({ keyPrefix, operations, preload }: WholePlan, driver: Driver): string[] {
+export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
+  const { keyPrefix, operations, preload, cleanUp } = plan;
   if (keyPrefix === undefined || driver.takesCommands !== true) return [];
   const own = [...operations, preload].flatMap((one) => one?.command ?? []);
+  return own
+    .filter(({ commands }) => commands.some(hasOtherKeys))
+    .map(({ commands, written = '' }) => {
+      const mayWrite = commands.some((words) => hasOtherKeys(words) && writtenWords(words)?.length !== 0);
+      const left = cleanUp === true && mayWrite ? ' --clean-up leaves them; use --teardown.' : '';
+      return `--key-prefix begins only the keys that are written as {key}, and "${[written].flat(2).join(' ')}" has others.${left}`;
+    });
+}
+
+function hasOtherKeys(words: StoreCommand): boolean {
   // A command of one word, such as PING, has no key.
-  const unnamed = own.filter(({ commands }) =>
-    commands.some((words) => words.length > 1 && !words.flat().includes(keySlot)),
-  );
-  return unnamed.map(
-    ({ written = '' }) =>
-      `--key-prefix begins the keys that are written as {key}, and none in "${[written].flat(2).join(' ')}".`,
-  );
+  if (words.length > 1 && !words.flat().includes(keySlot)) return true;
+  return writtenWords(words)?.some((word) => !word.includes(keySlot)) === true;
 }
 
 function cleanUpProblem(plan: WholePlan, driver: Driver): string | undefined {

@@ -49,6 +49,23 @@ test.each<[string | undefined, BenchConfigInput]>([
   ],
   ['writes the key 1 of PLACE', { keyGenerator: 'uniform_int:1' }],
   ['sends "LPUSH list {value}" to PLACE', { commands: { push: 'LPUSH list {value}' } }],
+  // {key} is not always the key, and not always the only one.
+  ...[
+    'ZADD board:{int:1:10} {now} {key}',
+    'SET a{key} 1 ; DEL sessions',
+    'SET a{key} 1 ; FLUSHDB',
+    'RENAME a{key} latest',
+    'SET a{key}:{worker} 1',
+    'EVAL script 1 {key}',
+    'POST /search {key}',
+  ].map((own): [string, BenchConfigInput] => [`sends "${own}" to PLACE`, { commands: { own } }]),
+  [
+    'may write keys a1 to a9, keys b1 to b9, keys c1 to c9 of PLACE',
+    {
+      commands: { own: 'MULTI ; GET x{key} ; MSET a{key} v{key} b{key} 2 ; INCR c{key} ; EXEC' },
+      keyGenerator: 'uniform_int:9',
+    },
+  ],
   [
     'writes keys 1 to 9 of PLACE, and sends "FLUSHDB", "AUTH (not kept)"',
     { setup: ['FLUSHDB', 'PING', 'AUTH secret'], operations: { put: 1 }, keyGenerator: 'uniform_int:9' },

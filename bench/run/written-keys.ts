@@ -1,6 +1,7 @@
 // Which keys a run will write: in words, for whoever looks after the store, and as a list, where they are known before it.
 import { oneLine } from '../../results/figures.js';
-import { type CommandPart, keySlot } from '../commands/command-template.js';
+import { type CommandPart, keySlot, type StoreCommand } from '../commands/command-template.js';
+import { writtenWords } from '../commands/written-words.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyRangeOf } from '../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../config/plan-operations.js';
@@ -20,15 +21,6 @@ const writes = ['put', 'delete'];
 /** Converters that keep the order of integers, so that the first and the last name say it all. */
 const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'];
 
-/** Commands that change nothing: of Redis and memcached, and requests of HTTP. */
-const readCommands = new Set(
-  (
-    'get gets mget getrange getbit strlen exists ttl pttl type hget hmget hgetall hlen hkeys hvals hexists llen lrange lindex ' +
-    'scard smembers sismember smismember srandmember zcard zcount zrange zrevrange zrangebyscore zscore zmscore zrank xlen ' +
-    'xrange xrevrange bitcount pfcount dbsize ping echo time scan hscan sscan zscan head options'
-  ).split(' '),
-);
-
 /**
  * `This run writes keys 1 to 100000 of 127.0.0.1:6379.`, where `place` is the store; undefined when the run only reads.
  * Commands whose keys are not known are given as they are.
@@ -43,9 +35,9 @@ export function describeWrites(plan: BenchPlan, place: string): string | undefin
     keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each behind ${keyPrefix}`}`);
   const drawn = trace === undefined ? writing : [];
   for (const { keyGenerator, command } of preload === undefined ? drawn : [preload, ...drawn]) {
-    const name = command === undefined ? [keySlot] : nameIn(command);
-    if (name === undefined) sent.add(shownCommand(command!));
-    else keys.add(describeKeys(keyGenerator ?? plan.keyGenerator, keyPrefix, name));
+    const names = command === undefined ? [[keySlot]] : namesIn(command);
+    if (names === undefined) sent.add(shownCommand(command!));
+    else for (const name of names) keys.add(describeKeys(keyGenerator ?? plan.keyGenerator, keyPrefix, name));
   }
   const commands = [...sent].join(', ');
   if (keys.size === 0) return commands === '' ? undefined : `This run sends ${commands} to ${place}.`;
@@ -116,16 +108,11 @@ function mayWrite(one: PlannedOperation): boolean {
 }
 
 function isRead({ isQuery, commands }: PlannedCommand): boolean {
-  if (isQuery === true) return true;
-  return commands.every((words) => {
-    const first = words[0]?.[0];
-    const [name = ''] = typeof first === 'string' ? first.trim().split(/\s/) : [];
-    return readCommands.has(name.toLowerCase());
-  });
+  return isQuery === true || commands.every((words) => writtenWords(words)?.length === 0);
 }
 
 function shownCommand({ written = '' }: PlannedCommand): string {
-  return `"${oneLine(withoutSecretWords(written), 60)}"`;
+  return `"${oneLine(withoutSecretWords(written), 200)}"`;
 }
 
 /** `keys bench:1 to bench:100`; `name` has the key, and what a command puts around it. */
@@ -154,12 +141,17 @@ export function describeKeys(
   return `keys ${nameOf(range.first)} to ${nameOf(range.first + range.count - 1)}`;
 }
 
-/** The first word with a key, if nothing else is drawn in it. */
-function nameIn({ commands }: PlannedCommand): readonly CommandPart[] | undefined {
-  const word = commands.flat().find((parts) => parts.includes(keySlot));
-  return word?.every((part) => (typeof part === 'string' ? keyName.test(part) : part === keySlot))
-    ? word
-    : undefined;
+/** The keys that the commands write; undefined unless each is known, and has `{key}` and nothing else that is drawn. */
+function namesIn({ commands }: PlannedCommand): StoreCommand | undefined {
+  const written = commands.map(writtenWords);
+  if (!written.every((words) => words !== undefined)) return undefined;
+  const names = written.flat();
+  return names.every(isKeyName) ? names : undefined;
+}
+
+function isKeyName(word: readonly CommandPart[]): boolean {
+  const drawn = word.filter((part) => typeof part !== 'string' || !keyName.test(part));
+  return drawn.length === 1 && drawn[0] === keySlot;
 }
 
 function isInOrder([name, ...parameters]: GeneratorSpec): boolean {

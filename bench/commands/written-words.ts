@@ -1,0 +1,34 @@
+// Which words of a command name the keys that it writes, for the common commands of Redis, memcached and HTTP. Pure.
+import type { StoreCommand } from './command-template.js';
+
+function names(text: string): ReadonlySet<string> {
+  return new Set(text.split(' '));
+}
+
+const writesNothing = names(
+  'get gets mget getrange getbit strlen exists ttl pttl type hget hmget hgetall hlen hkeys hvals hexists llen lrange lindex ' +
+    'scard smembers sismember smismember srandmember zcard zcount zrange zrevrange zrangebyscore zscore zmscore zrank xlen ' +
+    'xrange xrevrange bitcount pfcount dbsize ping echo time scan hscan sscan zscan head options multi exec',
+);
+const writesFirst = names(
+  'set setex psetex setnx setrange setbit getset getdel getex append incr incrby incrbyfloat decr decrby expire pexpire ' +
+    'expireat persist hset hsetnx hmset hdel hincrby hincrbyfloat lpush rpush lpop rpop lset ltrim lrem linsert sadd srem ' +
+    'spop zadd zincrby zrem zpopmin zpopmax zremrangebyrank zremrangebyscore xadd xtrim xdel pfadd geoadd ' +
+    'add replace prepend cas delete',
+);
+const writesFirstTwo = names('rename renamenx smove lmove rpoplpush');
+const writesAll = names('del unlink');
+const writesPairs = names('mset msetnx');
+
+/** Empty for a command that changes nothing; undefined for one that is not known, and may write anything. */
+export function writtenWords([command, ...rest]: StoreCommand): StoreCommand | undefined {
+  const first = command?.[0];
+  // For some drivers, the whole command is one word.
+  const [name = ''] = typeof first === 'string' ? first.trim().toLowerCase().split(/\s/) : [];
+  if (writesNothing.has(name)) return [];
+  if (rest.length === 0) return undefined;
+  if (writesFirst.has(name)) return rest.slice(0, 1);
+  if (writesFirstTwo.has(name)) return rest.slice(0, 2);
+  if (writesPairs.has(name)) return rest.filter((_, at) => at % 2 === 0);
+  return writesAll.has(name) ? rest : undefined;
+}
