@@ -15,6 +15,8 @@ const small: readonly GeneratorSpec[] = [
   ['scrambled_zipfian_int', 20],
   ['exponential_int', 20],
   ['normal_int', 20],
+  ['normal_int', 20, 0.5, 0.5, 200],
+  ['cyclic_int', 5, 20],
 ];
 
 describe('the range of a key generator', () => {

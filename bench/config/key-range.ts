@@ -12,9 +12,11 @@ const fromOne = (max: number): KeyRange => ({ first: 1, count: max });
 const below = (count: number): KeyRange => ({ first: 0, count });
 /** `max`, or `first` and `count`. */
 const startAndCount = (first: number, count: number): KeyRange => ({ first, count });
+const shared = (start: number, count?: number): KeyRange =>
+  count === undefined ? below(start) : startAndCount(start, count);
 
 /** By name; generators without bounds, such as pareto_int, have none. */
-const ranges: Readonly<Record<string, (one: number, two?: number) => KeyRange>> = {
+const ranges: Readonly<Record<string, (one: number, ...others: (number | undefined)[]) => KeyRange>> = {
   uniform_int: (max, count) => (count === undefined ? fromOne(max) : startAndCount(max, count)),
   eightytwenty_int: fromOne,
   truncated_pareto_int: upTo,
@@ -24,10 +26,10 @@ const ranges: Readonly<Record<string, (one: number, two?: number) => KeyRange>> 
   scrambled_zipfian_int: below,
   latest_int: below,
   exponential_int: below,
-  normal_int: below,
+  normal_int: (count, _mean, _deviation, start = 0) => startAndCount(start, count),
   sequential_int: below,
-  partitioned_sequential_int: (start, count) =>
-    count === undefined ? below(start) : startAndCount(start, count),
+  partitioned_sequential_int: shared,
+  cyclic_int: shared,
 };
 
 /** Of the integers, whatever they are converted to; undefined where there are none, or no end of them. */
@@ -38,7 +40,7 @@ export function keyRangeOf(spec: GeneratorSpec): KeyRange | undefined {
   const [written, ...parameters] = spec;
   const name = findDefinition('key', written)?.name ?? written;
   return Object.hasOwn(ranges, name)
-    ? ranges[name]!(Number(parameters[0]), parameters[1] === undefined ? undefined : Number(parameters[1]))
+    ? ranges[name]!(Number(parameters[0]), ...parameters.slice(1).map(Number))
     : undefined;
 }
 

@@ -155,6 +155,7 @@ const translate: Translate = (words) => {
   for (const word of given.words) given.refuse('command', `"${word}" is no flag; put a command in quotes`);
   const isMemcached = readProtocol(given) === 'memcached';
   const { endpoint, secrets, ...access } = redisAccess(given, {
+    tool: 'memtier_benchmark',
     host: given.text('host') ?? 'localhost',
     socket: given.text('socket'),
     database: given.text('database'),
@@ -276,12 +277,15 @@ function numbersOf(
     case 'G': {
       const deviation = given.number('deviation', 0, 0) || count / 6;
       const median = given.number('median', 0, 0) || from + count / 2;
-      if (from <= 1) return ['normal_int', count, (median - from) / count, deviation / count];
-      break;
+      return ['normal_int', count, (median - from) / count, deviation / count, ...(from > 0 ? [from] : [])];
     }
     case 'Z': {
       const exponent = Number(given.text('zipf') ?? 1);
       if (exponent <= 1 && from <= 1) return ['zipfian_int', count, Math.min(exponent, 0.999)];
+      given.refuse(
+        'pattern',
+        'rkv draws these keys from 0 on, with an exponent up to 1; leave out --key-minimum, or lower --key-zipf-exp',
+      );
       break;
     }
     case 'P':
@@ -291,16 +295,9 @@ function numbersOf(
       return ['cyclic_int', from, count, 1];
     default:
       given.refuse('pattern', `"${pattern}" is no pattern of keys; there are R, G, Z, S and P`);
-      return ['uniform_int', from, count];
   }
-  given.refuse('pattern', patternRefusals[pattern]!);
   return ['uniform_int', from, count];
 }
-
-const patternRefusals: Readonly<Record<string, string>> = {
-  G: 'rkv draws these keys from 0 on; leave out --key-minimum',
-  Z: 'rkv draws these keys from 0 on, with an exponent up to 1; leave out --key-minimum, or lower --key-zipf-exp',
-};
 
 /** The letter x, unless the data are to be random. */
 function valuesOf(given: Given): string {

@@ -4,6 +4,7 @@ import { basename, extname } from 'node:path';
 import { decodeText } from '../../server/decode-text.js';
 import type { BenchConfigInput } from '../schema.js';
 import { builtInScripts, type Constants, commandOfScript } from './pgbench-script.js';
+import { postgresAccess, postgresAccessFlags } from './postgres-access.js';
 import { bare, type FlagTable, GivenFlags, valued } from './tool-flags.js';
 import { settings, type Tool, type Translate } from './translation.js';
 
@@ -22,9 +23,7 @@ const flags = {
   simpleUpdate: bare('-N', '--skip-some-updates'),
   variables: valued('-D', '--define'),
   protocol: valued('-M', '--protocol'),
-  host: valued('-h', '--host'),
-  port: valued('-p', '--port'),
-  user: valued('-U', '--username'),
+  ...postgresAccessFlags,
   initialize: { names: ['-i', '--initialize'], refused: 'run pgbench -i itself first; rkv uses its tables' },
   reconnect: { names: ['-C', '--connect'], refused: 'rkv keeps its connections; leave it out' },
   noVacuum: { names: ['-n', '--no-vacuum'], leftOut: 'rkv runs no VACUUM.' },
@@ -59,10 +58,10 @@ const translate: Translate = (words) => {
   const threads = Math.min(given.number('threads', 1), clients);
   if (given.text('protocol') !== 'prepared')
     given.notes.push('rkv prepares each statement once, as pgbench -M prepared does.');
+  const { secrets, ...access } = postgresAccess(given);
   const config = settings({
     driver: 'postgres',
-    endpoints: [addressOf(given)],
-    user: given.text('user'),
+    ...access,
     concurrentWorkers: clients,
     connections: 'per-worker',
     threads: threads === 1 ? undefined : threads,
@@ -74,22 +73,10 @@ const translate: Translate = (words) => {
     operations: operationsOf(given),
   });
   given.check();
-  return { config, notes: given.notes };
+  return { config, notes: given.notes, secrets };
 };
 
 export const pgbenchTool: Tool = { flags, example: '-S -c 8 -T 30', translate };
-
-/** A folder of sockets, or a host. */
-function addressOf(given: Given): string {
-  const host = given.text('host') ?? process.env.PGHOST ?? '127.0.0.1';
-  const port = given.number('port', Number(process.env.PGPORT) || 5432);
-  const database = given.words[0] ?? process.env.PGDATABASE ?? '';
-  if (given.words.length > 1)
-    given.refuse('host', `pgbench takes one database, not ${given.words.join(' ')}`);
-  if (host.startsWith('/'))
-    return `postgres://localhost:${port}/${encodeURIComponent(database)}?host=${encodeURIComponent(host)}`;
-  return database === '' ? `${host}:${port}` : `postgres://${host}:${port}/${encodeURIComponent(database)}`;
-}
 
 function rateOf(given: Given): BenchConfigInput {
   if (!given.has('rate')) {

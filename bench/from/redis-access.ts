@@ -3,6 +3,7 @@
 import { parseStoreUrl } from '../config/store-url.js';
 import type { BenchConfigInput } from '../schema.js';
 import { bare, type FlagTable, type GivenFlags, valued } from './tool-flags.js';
+import { passwordNote, withoutLogin } from './translation.js';
 
 export const redisAccessFlags = {
   port: valued('-p', '--port'),
@@ -30,6 +31,7 @@ export const redisAccessFlags = {
 } as const satisfies FlagTable;
 
 interface RedisPlace {
+  tool: 'redis-benchmark' | 'memtier_benchmark';
   host: string;
   socket: string | undefined;
   database: string | undefined;
@@ -45,7 +47,7 @@ interface RedisAccess {
 
 export function redisAccess(
   given: GivenFlags<typeof redisAccessFlags>,
-  { host, socket, database, serverName }: RedisPlace,
+  { tool, host, socket, database, serverName }: RedisPlace,
 ): RedisAccess {
   const uri = given.text('uri');
   const port = given.number('port', 6379);
@@ -57,7 +59,7 @@ export function redisAccess(
         ? address
         : `redis://${address}/${number}`
       : `unix:${socket}${number && `?db=${number}`}`;
-  const [user, password] = loginOf(given, uri);
+  const [user, password] = loginOf(given, tool);
   const files = {
     ca: given.text('authority'),
     cert: given.text('cert'),
@@ -66,32 +68,41 @@ export function redisAccess(
   };
   const some = Object.fromEntries(Object.entries(files).filter(([, value]) => value !== undefined));
   const isSecure = given.has('tls') || Object.keys(some).length > 0;
-  if (password !== undefined)
-    given.notes.push(
-      'The password is not written into the configuration; to run that later, set REDISCLI_AUTH to it.',
-    );
+  if (password !== undefined) given.notes.push(passwordNote('REDISCLI_AUTH'));
   return {
-    endpoint: uri === undefined ? named : withoutLogin(given, uri),
+    endpoint: uri === undefined ? named : endpointOf(given, uri, database),
     ...(user === undefined ? {} : { user }),
     ...(isSecure ? { tls: Object.keys(some).length > 0 ? some : true } : {}),
     secrets: password === undefined ? {} : { REDISCLI_AUTH: password },
   };
 }
 
-/** User and password; `-a user:password` is memtier_benchmark's way. */
-function loginOf(given: GivenFlags<typeof redisAccessFlags>, uri: string | undefined) {
-  const written = given.text('password');
+function loginOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPlace['tool']) {
+  const [uri, written] = [given.text('uri'), given.text('password')];
   const [, inUser, behind] = /^([^:]+):(.+)$/s.exec(written ?? '') ?? [];
-  if (behind !== undefined && !given.has('user')) return [inUser, behind] as const;
-  if (written !== undefined) return [given.text('user'), written] as const;
+  // Only memtier_benchmark reads `-a user:password`.
+  if (tool === 'memtier_benchmark' && behind !== undefined && !given.has('user'))
+    return [inUser, behind] as const;
   const address = uri === undefined ? '' : parseStoreUrl(uri);
-  if (typeof address === 'string') return [given.text('user'), undefined] as const;
-  const { user, password } = address.settings as { user?: string; password?: string };
-  return [given.text('user') ?? user, password] as const;
+  const inUri: { user?: string; password?: string } = typeof address === 'string' ? {} : address.settings;
+  // As for redis-cli, one word before the @ is the password.
+  const [user, password] =
+    /:\/\/[^/:]+@/.test(uri ?? '') && inUri.password === undefined
+      ? [undefined, inUri.user]
+      : [inUri.user, inUri.password];
+  return [given.text('user') ?? user, written ?? password] as const;
 }
 
-function withoutLogin(given: GivenFlags<typeof redisAccessFlags>, uri: string): string {
+/** The database of the URI, unless a flag names one. */
+function endpointOf(
+  given: GivenFlags<typeof redisAccessFlags>,
+  uri: string,
+  database: string | undefined,
+): string {
   const address = parseStoreUrl(uri);
   if (typeof address === 'string') given.refuse('uri', address);
-  return uri.replace(/(:\/\/)[^/]*@/, '$1');
+  const plain = withoutLogin(uri);
+  return database === undefined
+    ? plain
+    : plain.replace(/(:\/\/[^/?]*)[^?]*/, (_, server) => `${server}/${database}`);
 }

@@ -20,6 +20,8 @@ const flags = {
   tests: valued('-t'),
   keepAlive: valued('-k'),
   cluster: bare('--cluster'),
+  rate: valued('--rps'),
+  seed: { names: ['--seed'], takes: 'value', leftOut: 'for other draws, write -- --random-seed 1,2,3.' },
   resp3: { names: ['-3'], leftOut: 'rkv speaks RESP2, whose replies to these commands are the same.' },
   errors: { names: ['-e'], leftOut: 'the report has every error, with its count.' },
   quiet: { names: ['-q'], leftOut: 'for less text, write -- --quiet.' },
@@ -45,12 +47,14 @@ const flags = {
 const translate: Translate = (words) => {
   const given = new GivenFlags(flags, words, { tool: 'redis-benchmark', style: 'exact' });
   const { endpoint, secrets, ...access } = redisAccess(given, {
+    tool: 'redis-benchmark',
     host: given.text('host') ?? '127.0.0.1',
     socket: given.text('socket'),
     database: given.text('database'),
     serverName: given.text('sni'),
   });
   const threads = Math.max(1, given.number('threads', 1, 0));
+  const rate = given.number('rate', 0, 0);
   const depth = given.number('pipeline', 1);
   const keys = given.number('keyspace', 1, 0) || 1;
   if (given.text('keepAlive') === '0')
@@ -68,6 +72,7 @@ const translate: Translate = (words) => {
     ...pipelined(endpoint, { connections: given.number('clients', 50), threads, depth }),
     ...access,
     threads: threads === 1 ? undefined : threads,
+    mode: rate > 0 ? { rate } : undefined,
     maxOperations: given.number('requests', 100_000),
     ...load,
   });

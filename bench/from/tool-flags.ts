@@ -94,7 +94,8 @@ export class GivenFlags<Table extends FlagTable> {
 
   refuse(name: keyof Table & string, message: string): void {
     const path = this.#given.get(name)?.at(-1)?.written ?? this.#table[name]!.names[0]!;
-    this.#problems.push({ path, message });
+    if (!this.#problems.some((one) => one.path === path && one.message === message))
+      this.#problems.push({ path, message });
   }
 
   /** Throws all problems together. */

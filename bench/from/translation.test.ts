@@ -180,6 +180,21 @@ test.each([
       ],
     },
   ],
+  [
+    "pgbench -S -p 1 -U nobody 'host=::1 port=5433 dbname=shop user=app sslmode=require sslrootcert=ca.pem'",
+    { endpoints: ['postgres://[::1]:5433/shop?sslmode=require'], user: 'app', tls: { ca: 'ca.pem' } },
+  ],
+  ['pgbench -S -p 5433 postgresql://localhost/shop', { endpoints: ['postgres://localhost:5433/shop'] }],
+  ['redis-benchmark -u redis://localhost --dbnum 2 -t set', { endpoints: ['redis://localhost/2'] }],
+  ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
+  [
+    'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',
+    { operations: [{ keyGenerator: ['to_binstr', 'memtier-~b', ['normal_int', 200, 0.5, 0.05, 200]] }] },
+  ],
+  [
+    'ycsb load redis -P workloada -p insertcount=50 -p maxexecutiontime=9',
+    { keyGenerator: ['ycsb_key', ['partitioned_sequential_int', 0, 50]], duration: '9s' },
+  ],
 ])('%s', async (line, expected) => {
   const { config } = await translated(line);
   expect(config).toMatchObject(expected);
@@ -239,6 +254,28 @@ test.each([
   expect(JSON.stringify(config)).not.toContain('s3cret');
   expect(secrets).toEqual({ REDISCLI_AUTH: 's3cret' });
   if (!line.startsWith('ycsb')) expect(config.user).toBe('me');
+});
+
+test.each([
+  ['redis-benchmark -a s3:cret -t get', undefined, 's3:cret'],
+  ['redis-benchmark -u redis://s3cret@127.0.0.1 -t get', undefined, 's3cret'],
+  ['redis-benchmark -u redis://127.0.0.1?password=s3cret -t get', undefined, 's3cret'],
+  ['redis-benchmark -u redis://me:old@127.0.0.1 -a s3cret -t get', 'me', 's3cret'],
+  ['pgbench postgresql://me:s3%40cret@127.0.0.1/shop', 'me', 's3@cret'],
+  ["pgbench 'user=me password=s3cret'", 'me', 's3cret'],
+  [
+    'ycsb run jdbc -P workloada -p db.url=jdbc:postgresql://127.0.0.1/shop?password=s3cret&user=me',
+    'me',
+    's3cret',
+  ],
+])('%s logs in as the tool does', async (line, user, password) => {
+  const { config, secrets = {} } = await translated(line);
+  expect(JSON.stringify(config)).not.toContain('cret');
+  expect([config.user, Object.values(secrets)[0]]).toEqual([user, password]);
+});
+
+test('the load phase of YCSB has nothing to say about the properties of its run', async () => {
+  expect((await translated('ycsb load redis -P workloade')).notes).toEqual([]);
 });
 
 test('flags of rkv take the place of what the tool says', async () => {

@@ -46,3 +46,15 @@ export function pipelined(
     connections: perThread,
   };
 }
+
+export function passwordNote(variable: string): string {
+  return `The password is not written into the configuration; to run that later, set ${variable} to it.`;
+}
+
+/** A URL without the user and password before its host, and without a password among its parameters. */
+export function withoutLogin(url: string): string {
+  return url
+    .replace(/(:\/\/)[^/]*@/, '$1')
+    .replace(/(?<=[?&])password=[^&]*&?/g, '')
+    .replace(/[?&]$/, '');
+}

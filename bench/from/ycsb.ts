@@ -9,7 +9,7 @@ import { ConfigurationError, type ConfigurationProblem, nearestName } from '../c
 import { readNumber } from '../input/numbers.js';
 import type { BenchConfigInput } from '../schema.js';
 import { GivenFlags, valued } from './tool-flags.js';
-import { settings, type Tool, type Translate } from './translation.js';
+import { settings, type Tool, type Translate, withoutLogin } from './translation.js';
 
 const flags = {
   files: valued('-P', '--property_file'),
@@ -131,7 +131,7 @@ class CoreWorkload {
   /** Throws all problems, after notes on the properties that nothing here depends on. */
   check(): void {
     for (const name of this.#written.keys()) {
-      if (this.#read.has(name) || withoutEffect.test(name)) continue;
+      if (this.#read.has(name) || withoutEffect.test(name) || ofOtherSettings.test(name)) continue;
       const nearest = nearestName(name, [...this.#read]);
       this.notes.push(
         `${name} is left out: rkv does not know this property${nearest === undefined ? '.' : `; did you mean ${nearest}?`}`,
@@ -142,11 +142,13 @@ class CoreWorkload {
 
   /** The phase that puts all records, measured. */
   load(): BenchConfigInput {
+    const records = this.number('insertcount', this.#records());
+    const seconds = this.number('maxexecutiontime', 0);
     return settings({
       ...this.#common(),
       operations: [{ name: 'insert', operation: 'put' }],
-      keyGenerator: this.#named(['partitioned_sequential_int', 0, this.#records()]),
-      duration: 'infinity',
+      keyGenerator: this.#named(['partitioned_sequential_int', 0, records]),
+      duration: seconds === 0 ? 'infinity' : `${seconds}s`,
     });
   }
 
@@ -266,6 +268,10 @@ class CoreWorkload {
 const withoutEffect =
   /^(?:measurement|histogram|hdrhistogram|status|exporter|exportfile|db$|table$|readallfields|writeallfields|fieldnameprefix|dotransactions|dropdata|silence|verbose|outputstyle|mysql\.|redis\.timeout)/;
 
+/** Properties of the core workload that count only in the phase `run`, or with a certain distribution or order. */
+const ofOtherSettings =
+  /^(?:operationcount|(?:read|update|insert|scan|readmodifywrite)proportion|(?:request|scanlength)distribution|(?:min|max)scanlength|hotspot(?:data|opn)fraction|exponential\.(?:percentile|frac)|zeropadding)$/;
+
 interface Store {
   config: BenchConfigInput;
   secrets: Readonly<Record<string, string>>;
@@ -296,11 +302,12 @@ const bindings: Readonly<Record<string, (workload: CoreWorkload) => Store>> = {
     const url = workload.text('db.url', 'jdbc:postgresql://127.0.0.1:5432/postgres').replace(/^jdbc:/, '');
     const address = parseStoreUrl(url);
     if (typeof address === 'string') workload.refuse('db.url', address);
-    const user = workload.text('db.user', '');
-    const password = workload.text('db.passwd', '');
+    const inUrl: { user?: string; password?: string } = typeof address === 'string' ? {} : address.settings;
+    const user = workload.text('db.user', inUrl.user ?? '');
+    const password = workload.text('db.passwd', inUrl.password ?? '');
     workload.text('db.driver', '');
     return {
-      config: { endpoints: [url], ...(user === '' ? {} : { user }) },
+      config: { endpoints: [withoutLogin(url)], ...(user === '' ? {} : { user }) },
       secrets: password === '' ? {} : { PGPASSWORD: password, MYSQL_PWD: password },
     };
   },

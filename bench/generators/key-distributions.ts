@@ -344,21 +344,23 @@ function exponentialDraw(given: GeneratorArguments): DrawInteger {
 export const normalInt: KeyGeneratorDefinition = {
   name: 'normal_int',
   aliases: ['normal'],
-  about: 'from 0 to count-1, normal around the mean',
+  about: 'count keys from start (default 0), normal around the mean',
   example: ['normal_int', 100_000, 0.5, 0.125],
   forms: formsOf(
     [whole('count', 'how many keys', 1)],
     real('mean', 'as a part of count (default 0.5)', 0, 1),
     real('deviation', 'standard deviation as a part of count (default 0.125)', 0, 10, true),
+    whole('start', 'the first key (default 0)', 0),
   ),
   create: (given) => {
     const count = given.number('count');
     const mean = count * given.number('mean', 0.5);
     const deviation = count * given.number('deviation', 0.125);
+    const start = given.number('start', 0);
     return integerKeys(count, (random) => {
       for (;;) {
         const key = Math.floor(mean + deviation * standardNormal(random));
-        if (key >= 0 && key < count) return key;
+        if (key >= 0 && key < count) return start + key;
       }
     });
   },

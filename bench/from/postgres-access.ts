@@ -1,0 +1,79 @@
+// Where pgbench connects, and how it logs in. Passwords stay out of the configuration.
+import type { BenchConfigInput } from '../schema.js';
+import { type ConnectionParameters, connectionParameters } from './libpq.js';
+import { type FlagTable, type GivenFlags, valued } from './tool-flags.js';
+import { passwordNote } from './translation.js';
+
+export const postgresAccessFlags = {
+  host: valued('-h', '--host'),
+  port: valued('-p', '--port'),
+  user: valued('-U', '--username'),
+  database: valued('--dbname'),
+} as const satisfies FlagTable;
+
+type Given = GivenFlags<typeof postgresAccessFlags>;
+
+type PostgresAccess = Pick<BenchConfigInput, 'endpoints' | 'user' | 'tls'> & {
+  secrets: Record<string, string>;
+};
+
+export function postgresAccess(given: Given): PostgresAccess {
+  const { PGHOST = '127.0.0.1', PGPORT, PGDATABASE = '' } = process.env;
+  const {
+    hostaddr,
+    host = given.text('host') ?? PGHOST,
+    port = String(given.number('port', Number(PGPORT) || 5432)),
+    dbname = PGDATABASE,
+    user = given.text('user'),
+    password,
+    sslmode,
+    sslrootcert: ca,
+    sslcert: cert,
+    sslkey: key,
+    ...others
+  } = parametersOf(given);
+  if (host.includes(',') || !/^\d+$/.test(port))
+    given.refuse(
+      'database',
+      'rkv takes one host and the number of its port; name the server that takes writes',
+    );
+  if (others.service !== undefined)
+    given.refuse('database', 'rkv reads no file of services; write host, port and dbname');
+  for (const name of Object.keys(others))
+    given.notes.push(`${name} is left out: rkv does not know this parameter of a connection.`);
+  if (password !== undefined) given.notes.push(passwordNote('PGPASSWORD'));
+  const files = Object.entries({ ca, cert, key }).filter(([, file]) => file !== undefined);
+  return {
+    endpoints: [addressOf({ host: hostaddr ?? host, port, dbname, sslmode })],
+    ...(user === undefined ? {} : { user }),
+    ...(files.length === 0 ? {} : { tls: Object.fromEntries(files) }),
+    secrets: password === undefined ? {} : { PGPASSWORD: password },
+  };
+}
+
+function parametersOf(given: Given): Partial<ConnectionParameters> {
+  const texts = [...given.all('database'), ...given.words];
+  if (texts.length > 1)
+    given.refuse(
+      'database',
+      `pgbench takes one database, not ${texts.length}; put a connection string in quotes`,
+    );
+  const parameters = texts[0] === undefined ? {} : connectionParameters(texts[0]);
+  if (typeof parameters !== 'string') return parameters;
+  given.refuse('database', parameters);
+  return {};
+}
+
+/** `host` may be a folder of sockets. */
+function addressOf({
+  host,
+  port,
+  dbname,
+  sslmode,
+}: Record<'host' | 'port' | 'dbname', string> & { sslmode: string | undefined }): string {
+  const isFolder = host.startsWith('/');
+  const server = `${isFolder ? 'localhost' : host.includes(':') ? `[${host}]` : host}:${port}`;
+  const query = new URLSearchParams({ ...(isFolder && { host }), ...(sslmode !== undefined && { sslmode }) });
+  if (query.size === 0 && dbname === '') return server;
+  return `postgres://${server}/${encodeURIComponent(dbname)}${query.size === 0 ? '' : `?${query}`}`;
+}
