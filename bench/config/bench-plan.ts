@@ -22,6 +22,7 @@ import type { PlannedTrace } from '../trace/trace.js';
 import type { Expectation } from '../verify/index.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
+import { mergedOptions } from './lone-secret.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
@@ -141,7 +142,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     preload: undefined,
     workload: settings.workload,
     verify: undefined,
-    driverOptions: { ...store.settings, ...readDriverOptions(settings, driver, problems) },
+    driverOptions: mergedOptions(driver.name, store.settings, readDriverOptions(settings, driver, problems)),
     name: settings.name,
     tags: settings.tags,
     note: settings.note,

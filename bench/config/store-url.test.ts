@@ -162,6 +162,7 @@ test.each([
   'postgres://db/shop?password=hunter2&sslmode=on',
   'jdbc:oracle:thin:app/hunter2@db',
   'nats://hunter2@host:99999',
+  'rediss://hunter2@host:99999',
   'db:6379,password=hunter2,ssl=true',
 ])('the refusal of the endpoint %s shows no secret', (endpoint) => {
   const plan = () => resolveBenchPlan({ name: 'x' }, { endpoint });

@@ -1,0 +1,33 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { builtInDriver } from '../../drivers/index.js';
+import { configOf } from '../run/kept-config.js';
+import type { BenchConfigInput } from '../schema.js';
+import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
+
+async function planOf(config: BenchConfigInput) {
+  return resolveBenchPlan((await builtInDriver(driverNameOf(config)))!, config);
+}
+
+afterEach(() => vi.unstubAllEnvs());
+
+test.each<BenchConfigInput>([
+  { endpoint: 'redis://hunter2@host' },
+  { endpoint: 'nats://hunter2@host' },
+  { endpoint: 'nats://host', login: { user: 'hunter2' } },
+])('the one word of %j is the password, which results do not keep', async (config) => {
+  vi.stubEnv('REDISCLI_AUTH', '').stubEnv('NATS_PASSWORD', '');
+  const plan = await planOf(config);
+  expect(plan.driverOptions).toEqual({ password: 'hunter2' });
+  expect(JSON.stringify(configOf(plan))).not.toContain('hunter2');
+});
+
+test.each<[BenchConfigInput, string]>([
+  [{ endpoint: 'redis://app@host' }, 'secret'],
+  [{ endpoint: 'redis://app@host', login: { passwordFile: 'file' } }, ''],
+  [{ endpoint: 'redis://host', login: { user: 'app' } }, ''],
+  [{ endpoint: 'postgres://app@host' }, ''],
+])('that of %j is a user, where REDISCLI_AUTH is "%s"', async (config, variable) => {
+  vi.stubEnv('REDISCLI_AUTH', variable);
+  const { driverOptions } = await planOf(config);
+  expect([driverOptions.user, driverOptions.password]).toEqual(['app', undefined]);
+});
