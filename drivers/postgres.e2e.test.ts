@@ -1,7 +1,8 @@
 // The postgres driver on a real server: the protocol that it speaks itself, and statements of the user.
 import { chownSync, copyFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { parseStoreUrl, type StoreAddress } from '../bench/config/store-url.js';
 import { postgresMissing, startPostgres, type TestStore } from '../bench/testing/stores.js';
 import { createAuthority, opensslMissing } from '../server/testing/certificates.js';
 import { driverConformance, openDriver } from './conformance.js';
@@ -43,6 +44,17 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
     expect(await reads.run('change', 8, 'x')).toBe('ok');
     expect(await reads.run('change', 7, `x'; DROP TABLE users; --`)).toBe('ok');
     expect(await reads.run('read', 7)).toBe('ok');
+  });
+
+  test('finds the tables of the schema that a URL names', async () => {
+    const { run } = await open({
+      schema: 'CREATE SCHEMA "My App" CREATE TABLE orders (id int)',
+    });
+    expect(await run('schema')).toBe('ok');
+    const read = 'SELECT count(*) FROM orders';
+    await expect(open({ read })).rejects.toThrow(/"orders" does not exist/);
+    const { settings } = parseStoreUrl('postgres://host?schema=My%20App') as StoreAddress;
+    expect(await (await open({ read }, settings)).run('read')).toBe('ok');
   });
 
   test('undoes a transaction that fails in the middle, and stays usable', async () => {
@@ -172,5 +184,9 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
       /refuses \(password authentication failed for user "app"\)/,
     );
     await expect(open({ secure }, { ...login, tls: true })).rejects.toThrow(/certificate/);
+
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv('PGSSLMODE', 'verify-full').stubEnv('PGSSLROOTCERT', authority.ca);
+    expect(await (await open({ secure }, login)).run('secure')).toBe('ok');
   });
 });

@@ -18,6 +18,8 @@ import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
   database: z.string().optional(),
+  /** Settings of each session, as in PGOPTIONS: `-c search_path=app`. */
+  options: z.string().optional(),
   table: z
     .string()
     .regex(/^[a-z_][a-z0-9_]{0,62}$/)
@@ -106,20 +108,29 @@ interface Connected {
 /** Connects and logs in; rejects with an error of one sentence. */
 type Connect = (endpoint: SqlEndpoint) => Promise<Connected>;
 
-/** What the settings leave out comes from PGUSER, PGDATABASE, PGPASSWORD and ~/.pgpass; the client reads the last two. */
+/** What the setting leaves out comes from PGSSLMODE and the variables for its files. */
+function tlsOf(setting: z.output<typeof settingsSchema>['tls']): typeof setting {
+  const { PGSSLMODE = '', PGSSLROOTCERT: ca, PGSSLCERT: cert, PGSSLKEY: key } = process.env;
+  const wanted = setting ?? /^(require|verify-)/.test(PGSSLMODE);
+  if (wanted === false) return setting;
+  const files = { ...(ca && ca !== 'system' ? { ca } : {}), ...(cert && key ? { cert, key } : {}) };
+  return { ...files, ...(wanted === true ? {} : wanted) };
+}
+
+/** What the settings leave out comes from PGUSER and PGDATABASE; the client reads PGOPTIONS, PGPASSWORD and ~/.pgpass. */
 async function connector(settings: z.output<typeof settingsSchema>, timeoutMs: number): Promise<Connect> {
   const { PGUSER, PGDATABASE } = process.env;
   const { user = PGUSER || 'postgres', database = PGDATABASE || 'postgres', tls, ...given } = settings;
   const hasPassword = given.password !== undefined || given.passwordFile !== undefined;
   const password = hasPassword ? (await loginOf(settings, { password: 'PGPASSWORD' }))?.password : undefined;
-  const secure = await secureOptionsOf(tls);
+  const secure = await secureOptionsOf(tlsOf(tls));
   const ssl = secure && { ca: secure.ca, cert: secure.cert, key: secure.key, servername: secure.serverName };
   const { default: pg } = await importPackage<PgPackage>('postgres', 'pg@8');
   return async (endpoint) => {
     const login = new LoginSocket();
     const client = new pg.Client({
       ...endpoint,
-      ...{ user, database, password },
+      ...{ user, database, password, options: given.options },
       connectionTimeoutMillis: timeoutMs,
       stream: () => login.socket,
       ...(ssl === undefined ? {} : { ssl }),

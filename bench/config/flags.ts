@@ -3,6 +3,7 @@
 // flag is an entry here, and its setting one in bench/schema.ts.
 import { readNumber } from '../input/numbers.js';
 import type { BenchConfig, BenchConfigInput } from '../schema.js';
+import { endpointsOf } from './endpoint-list.js';
 
 /** Headings of `--help-all`, in its order. */
 export const groups = {
@@ -58,7 +59,7 @@ export const runFlags = {
     key: 'endpoints',
     group: 'store',
     common: true,
-    read: (text) => text.split(','),
+    read: endpointsOf,
     help: 'Address of the store: host:port, or a URL such as redis://:password@host/2; may be repeated',
   },
   user: {

@@ -3,6 +3,7 @@
 // driver, and the rest becomes its settings. A message never shows a password.
 import { resolve } from 'node:path';
 import { nearestName } from '../configuration-error.js';
+import { firstOf, isOn, tlsModeParameters, tlsModes, tlsOf, tlsSwitches } from './url-tls.js';
 
 export interface StoreAddress {
   /** The built-in driver of the scheme; undefined for a path alone. */
@@ -38,13 +39,13 @@ const postgres = {
   driver: 'postgres',
   port: 5432,
   path: 'database',
-  parameters: ['sslmode', 'host', 'port', 'dbname'],
+  parameters: ['sslmode', 'host', 'port', 'dbname', 'options', 'schema', 'currentSchema'],
 } as const;
 const mysql = {
   driver: 'mysql',
   port: 3306,
   path: 'database',
-  parameters: ['ssl-mode', 'sslmode', 'socket', 'unix_socket', 'socketPath'],
+  parameters: [...tlsModeParameters, 'socket', 'unix_socket', 'socketPath'],
   flags: ['allowPublicKeyRetrieval'],
 } as const;
 const etcd = { driver: 'etcd', port: 2379 } as const;
@@ -77,12 +78,14 @@ const names = [...Object.keys(schemes), ...embedded];
 
 const pathPattern = /^(\/|\.\.?\/)/;
 
-/** Without the client that Java and SQLAlchemy name in it: `jdbc:mysql://host`, `postgresql+psycopg://host`. */
+/** Without the client that frameworks name in it: `jdbc:mysql://host`, `postgresql+psycopg://host`, `mysql2://host`. */
 function withoutClient(text: string): string {
   return text
     .trim()
     .replace(/^jdbc:(?=[a-z]+:\D)/i, '')
-    .replace(/^(postgres(?:ql)?|mysql|mariadb)\+\w+:/i, '$1:');
+    .replace(/^(postgres(?:ql)?|mysql|mariadb)\+\w+:/i, '$1:')
+    .replace(/^mysql2:\/\//i, 'mysql://')
+    .replace(/^redis[+-](?:unix|socket):\/\//i, 'unix://');
 }
 
 /** The scheme in lower case, and the rest behind its colon. `redis:6379` has none: that is a host with a port. */
@@ -121,7 +124,7 @@ export function withoutPassword(text: string): string {
     .replace(/(\b(?:password|passwd|pwd|pass|token|secret)\s*=\s*)(?:'[^']*'|[^&\s]*)/gi, '$1(not shown)')
     .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
     .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
-    .replace(/^((?:nats|tls|rediss?|valkeys?):\/\/)[^/@:]*@/i, '$1(not shown)@')
+    .replace(/^((?:nats|tls|rediss?|valkeys?|unix):\/\/)[^/@:]*@/i, '$1(not shown)@')
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
 }
 
@@ -175,19 +178,23 @@ function addressOfServer(name: string, rest: string, text: string): StoreAddress
     ...(password ? { password } : {}),
     ...behind,
     ...flagsOf(url.searchParams, scheme),
-    ...(scheme.tls === true || wantsTls(url.searchParams) ? { tls: true } : {}),
+    ...tlsOf(url.searchParams, scheme.tls === true),
   };
   return { driver: scheme.driver, ...place, settings };
 }
 
-/** `unix:/run/redis.sock?db=1`, also with two slashes before the path. */
+/** `unix:/run/redis.sock?db=1`, also with two slashes before the path, and a login behind these. */
 function addressOfSocket({ driver }: Scheme, rest: string): StoreAddress | string {
-  const [, path = '', query = ''] = /^(?:\/\/)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
+  const [, user, password, path = '', query = ''] =
+    /^(?:\/\/(?:([^/:]*)(?::(.*))?@(?=\/))?)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
   if (path === '') return 'has no path; write for example unix:/run/redis.sock';
   const parameters = new URLSearchParams(query);
   const database = databaseNumber(parameters.get('db') ?? '');
   if (typeof database === 'string') return database;
-  const settings = { ...loginIn(parameters), ...database };
+  const login = Object.entries({ user, password }).flatMap(([name, text]) =>
+    text ? [[name, decoded(text) ?? text]] : [],
+  );
+  const settings = { ...loginIn(parameters), ...Object.fromEntries(login), ...database };
   return { driver, host: resolve(decoded(path) ?? path), port: 0, settings };
 }
 
@@ -223,12 +230,7 @@ function decoded(text: string): string | undefined {
   }
 }
 
-const tlsModes = [
-  ...['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'],
-  ...['disabled', 'preferred', 'required', 'verify_ca', 'verify_identity'],
-];
 const switches = ['true', 'false', '1', '0', ''];
-const tlsParameters = ['tls', 'ssl'];
 
 /**
  * What is wrong with the parameters. Those of an application that mean nothing here may stay, unless they look like a known
@@ -240,22 +242,16 @@ function parameterProblem(
 ): string | undefined {
   // To a web server, they are a part of the path.
   if (path === 'path of keys') return undefined;
-  const known = [...tlsParameters, ...own, ...flags];
+  const known = [...tlsSwitches, ...own, ...flags];
   for (const [name, value] of parameters) {
     const nearest = known.includes(name) ? undefined : nearestName(name, known);
     if (nearest !== undefined) return `has the parameter ${name}; did you mean ${nearest}?`;
-    if (/^ssl-?mode$/.test(name) && !tlsModes.includes(value.toLowerCase()))
+    if (tlsModeParameters.includes(name) && !tlsModes.includes(value.toLowerCase()))
       return `has the ${name} "${value}"; write require, verify-full or disable`;
-    if ([...tlsParameters, ...flags].includes(name) && !switches.includes(value.toLowerCase()))
+    if ([...tlsSwitches, ...flags].includes(name) && !switches.includes(value.toLowerCase()))
       return `has ${name}=${value}; write ${name}=true or ${name}=false`;
   }
   return undefined;
-}
-
-/** `sslmode` is PostgreSQL's and `ssl-mode` MySQL's; either may leave the choice to the server, which is no wish. */
-function wantsTls(parameters: URLSearchParams): boolean {
-  const mode = firstOf(parameters, ['sslmode', 'ssl-mode']) ?? '';
-  return /^(?!disable|allow|prefer)./i.test(mode) || isOn(firstOf(parameters, tlsParameters) ?? 'false');
 }
 
 function flagsOf(parameters: URLSearchParams, { flags = [] }: Scheme): Settings {
@@ -263,27 +259,22 @@ function flagsOf(parameters: URLSearchParams, { flags = [] }: Scheme): Settings 
   return Object.fromEntries(given.map(([name, value]) => [name, isOn(value)]));
 }
 
-function isOn(value: string): boolean {
-  return /^(true|1|)$/i.test(value);
-}
-
-function firstOf(parameters: URLSearchParams, given: readonly string[]): string | null {
-  const name = given.find((one) => parameters.has(one));
-  return name === undefined ? null : parameters.get(name);
-}
-
 function placeOf(url: URL, { driver, port: usual }: Scheme): { host: string; port: number } | undefined {
   const { searchParams: parameters } = url;
   const port = Number(url.port || parameters.get('port')) || usual;
+  // libpq also takes a path in place of the host, with %2F for each slash.
+  const inHost = /^%2F/i.test(url.hostname) ? decoded(url.hostname) : undefined;
   const named =
-    driver === 'http' ? null : firstOf(parameters, ['host', 'socket', 'unix_socket', 'socketPath']);
+    driver === 'http'
+      ? null
+      : (firstOf(parameters, ['host', 'socket', 'unix_socket', 'socketPath']) ?? inHost);
   // PostgreSQL names the folder of its sockets, and the port completes the name; the others name the socket.
   if (named?.startsWith('/')) return { host: named, port: driver === 'postgres' ? port : 0 };
   const host = url.hostname.replace(/^\[|\]$/g, '') || named;
   return host ? { host, port } : undefined;
 }
 
-function settingsOfPath(text: string, url: URL, { path }: Scheme): Settings | string {
+function settingsOfPath(text: string, url: URL, { path, driver }: Scheme): Settings | string {
   if (path === 'path of keys') return pathOfKeys(text);
   const first = decoded(url.pathname.replace(/^\//, ''));
   if (first === undefined) return 'has a % that begins no code; a % itself is written as %25';
@@ -294,10 +285,24 @@ function settingsOfPath(text: string, url: URL, { path }: Scheme): Settings | st
   }
   if (path === 'database') {
     const [database, table] = [url.searchParams.get('dbname') || first, url.searchParams.get('table')];
-    return { ...(database ? { database } : {}), ...(table ? { table } : {}) };
+    const options = driver === 'postgres' ? sessionOptions(url.searchParams) : '';
+    return {
+      ...(database ? { database } : {}),
+      ...(table ? { table } : {}),
+      ...(options ? { options } : {}),
+    };
   }
   if (first === '') return {};
   return path === undefined ? 'has a path, which means nothing to this store' : { [path]: first };
+}
+
+/** libpq's `options`, and the schema of Prisma or JDBC: without them, the same statement may find another table. */
+function sessionOptions(parameters: URLSearchParams): string {
+  const schema = firstOf(parameters, ['schema', 'currentSchema']);
+  // Prisma's is one name, whose capitals count; JDBC's is a search path.
+  const path = schema && parameters.has('schema') ? `"${schema.replaceAll('"', '""')}"` : schema;
+  const searchPath = path && `-c search_path=${path.replace(/[\\\s]/g, '\\$&')}`;
+  return [parameters.get('options'), searchPath].filter(Boolean).join(' ');
 }
 
 /** As it is written, since a URL would encode the braces of {key}. */

@@ -1,0 +1,32 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { endpointsOf } from './endpoint-list.js';
+
+const endpoints = [
+  'a:7000',
+  '[::1]:7000',
+  'redis://a:7000',
+  'redis://:one,two@host',
+  'redis://app:,1,@host/2',
+  'nats://token@b:4222',
+  'http://host/kv/{key}?fields=a,b',
+  'postgres://host/shop?options=-c%20search_path%3Dapp,public',
+  'unix:/run/redis.sock',
+];
+
+test('a list has the endpoints that were written into it', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(...endpoints), { minLength: 1, maxLength: 5 }), (list) => {
+      expect(endpointsOf(list.join(','))).toEqual(list);
+    }),
+    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+  );
+});
+
+test('no text is lost, whatever it is', () => {
+  const text = fc.string({ unit: fc.constantFrom(',', '@', '/', '://', ':', '1', 'a', '?') });
+  fc.assert(
+    fc.property(text, (given) => endpointsOf(given).join(',') === given),
+    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
+  );
+});
