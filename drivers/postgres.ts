@@ -7,12 +7,13 @@
 import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
+import type { DriverOptions } from '../bench/driver.js';
 import { foundKeysMax, importPackage, readSettings } from './key-value.js';
 import { endpointInVariables, LoginSocket } from './sql/login-socket.js';
 import { PostgresProtocol } from './sql/postgres-protocol.js';
 import type { SqlTemplate } from './sql/statement.js';
 import { type SqlEndpoint, tableDriver } from './table-driver.js';
-import type { TableClient, TableQueries } from './table-maintenance.js';
+import { type TableClient, type TableQueries, withDeadline } from './table-maintenance.js';
 import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
@@ -47,6 +48,17 @@ export const postgresDriver = tableDriver({
     };
   },
 });
+
+/** The column `found` of the first row that a query has at the first endpoint. */
+export async function askPostgres(options: DriverOptions, query: string): Promise<unknown> {
+  const connect = await connector(readSettings('postgres', settingsSchema, options), options.timeoutMs);
+  const client = await openTable(connect, options.endpoints[0]!);
+  try {
+    return (await withDeadline(client.query(query, []), options.timeoutMs)).rows[0]?.found;
+  } finally {
+    await client.close();
+  }
+}
 
 function ownStatements(table: string, lengthSlot: number): Readonly<Record<string, SqlTemplate>> {
   const get = [`SELECT value FROM ${table} WHERE key = `, keySlot];

@@ -59,7 +59,12 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
     console.log(toolHelp(name!, tool));
     return 0;
   }
-  const { config: translated, notes, secrets = {} } = await tool.translate(words);
+  const first = await tool.translate(words);
+  // Load threads have a copy of these.
+  Object.assign(process.env, first.secrets);
+  const asked = dryRun ? undefined : await first.askStore?.(withFlags(first.config, flags));
+  const { config: translated, notes } =
+    asked === undefined ? first : await tool.translate([...words, ...asked]);
   const config = withFlags(translated, flags);
   if (!flags.quiet) for (const note of notes) process.stderr.write(`${note}\n`);
   const { configurationText } = await import('./configuration-text.js');
@@ -71,8 +76,6 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
     process.stderr.write(
       `The same load as a configuration, for rkv bench run --config FILE.yaml:\n\n${configurationText(config, textWithoutSecrets)}\n`,
     );
-  // Load threads have a copy of these.
-  Object.assign(process.env, secrets);
   return runConfigured(config, flags);
 }
 

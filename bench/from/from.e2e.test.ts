@@ -105,9 +105,11 @@ describe.skipIf(postgresMissing !== undefined)(`on PostgreSQL${postgresMissing ?
     await postgres?.stop();
   });
 
-  test('pgbench’s own script keeps the sums of its tables equal', async () => {
+  test('pgbench’s own script finds the scale of its tables, and keeps their sums equal', async () => {
     const to = ['-h', '127.0.0.1', '-p', String(postgres.port), '-U', 'postgres'];
-    const made = spawnSync('pgbench', ['-i', '-q', ...to, 'postgres'], { encoding: 'utf8' });
+    const early = await runRkv(['bench', 'from', 'pgbench', ...to, 'postgres']);
+    expect([early.code, early.stderr]).toEqual([3, expect.stringContaining('create them with pgbench -i')]);
+    const made = spawnSync('pgbench', ['-i', '-q', '-s', '2', ...to, 'postgres'], { encoding: 'utf8' });
     expect(made.status, made.stderr).toBe(0);
     await withFolder(async (folder) => {
       const flags = ['--', '--no-charts', '--quiet', '--json'];
@@ -119,9 +121,9 @@ describe.skipIf(postgresMissing !== undefined)(`on PostgreSQL${postgresMissing ?
       expect((JSON.parse(stdout) as Results).total).toMatchObject({ ok: 100, failed: 0 });
     });
     const sums = `SELECT count(*), sum(delta) = (SELECT sum(abalance) FROM pgbench_accounts),
-      sum(delta) = (SELECT sum(tbalance) FROM pgbench_tellers), min(delta) < 0 FROM pgbench_history`;
+      sum(delta) = (SELECT sum(tbalance) FROM pgbench_tellers), min(delta) < 0, max(bid) FROM pgbench_history`;
     const { stdout } = spawnSync('psql', [...to, '-At', '-c', sums, 'postgres'], { encoding: 'utf8' });
-    expect(stdout.trim()).toBe('100|t|t|t');
+    expect(stdout.trim()).toBe('100|t|t|t|2');
   });
 });
 

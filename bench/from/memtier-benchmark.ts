@@ -195,7 +195,9 @@ function lengthOf(given: Given, connections: number): BenchConfigInput {
   if (given.text('requests') !== 'allkeys')
     return { maxOperations: given.number('requests', 10_000) * connections };
   // In parallel, the clients go through the keys together; otherwise each goes through all of them.
-  const isParallel = (given.text('pattern') ?? '').toUpperCase().startsWith('P');
+  const isParallel = (given.text('commandPattern') ?? given.text('pattern') ?? '')
+    .toUpperCase()
+    .startsWith('P');
   return { maxOperations: keyCount(given) * (isParallel ? 1 : connections) };
 }
 
@@ -212,8 +214,8 @@ function rateOf(given: Given, depth: number): BenchConfigInput {
 function operationsOf(given: Given): BenchConfigInput {
   const commands = given.all('command');
   if (commands.length > 0) {
-    const ratios = given.all('commandRatio');
-    const patterns = given.all('commandPattern');
+    const ratios = given.behindEach('command', 'commandRatio');
+    const patterns = given.behindEach('command', 'commandPattern');
     return {
       operations: commands.map((command, index) => ({
         name: nameOf(command, commands.slice(0, index)),

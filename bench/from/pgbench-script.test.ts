@@ -15,6 +15,12 @@ describe('a script of pgbench', () => {
     );
   });
 
+  test('has no variable in a comment, and no text that begins there', () => {
+    expect(commandOfScript("-- don't use :x\nSELECT :n, 'a';", { n: 1 })).toBe(
+      "-- don't use :x\nSELECT 1, 'a';",
+    );
+  });
+
   test.each([
     ['SELECT :x;', 'the script uses :x, which nothing sets'],
     ['\\sleep 10 ms', 'rkv has no \\sleep'],

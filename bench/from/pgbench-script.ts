@@ -83,7 +83,7 @@ function numberOf(text: string, variables: ReadonlyMap<string, unknown>): number
 /** Where a drawn variable stands first, its placeholder says how; behind that, its name is enough. */
 function withVariables(sql: string, variables: ReadonlyMap<string, number | string | Drawn>): string {
   const seen = new Set<string>();
-  const pattern = /'(?:[^']|'')*'|(?<![:\w])::?([a-zA-Z_]\w*)/g;
+  const pattern = /--.*|'(?:[^']|'')*'|(?<![:\w])::?([a-zA-Z_]\w*)/g;
   const uses = [...sql.matchAll(pattern)].map(([, name]) => name);
   return sql.replace(pattern, (written, name: string | undefined) => {
     if (name === undefined || written.startsWith('::')) return written;

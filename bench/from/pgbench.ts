@@ -2,6 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, extname } from 'node:path';
 import { decodeText } from '../../server/decode-text.js';
+import { resolveBenchPlan } from '../config/bench-plan.js';
+import { ConfigurationError } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
 import { builtInScripts, type Constants, commandOfScript } from './pgbench-script.js';
 import { postgresAccess, postgresAccessFlags } from './postgres-access.js';
@@ -73,8 +75,32 @@ const translate: Translate = (words) => {
     operations: operationsOf(given),
   });
   given.check();
-  return { config, notes: given.notes, secrets };
+  return { config, notes: given.notes, secrets, ...(needsScale(given) && { askStore: askScale }) };
 };
+
+/** As for pgbench, the built-in scripts take their scale from the tables, and those of the user do not. */
+function needsScale(given: Given): boolean {
+  return !given.has('scale') && (!given.has('files') || builtInsOf(given).length > 0);
+}
+
+async function askScale(config: BenchConfigInput): Promise<readonly string[]> {
+  const { askPostgres, postgresDriver } = await import('../../drivers/postgres.js');
+  const { endpoints, timeoutMs, driverOptions: settings } = resolveBenchPlan(postgresDriver, config);
+  const options = { endpoints, timeoutMs, settings, concurrentWorkers: 1, connections: 'shared' } as const;
+  const count = await askPostgres(options, 'SELECT count(*) AS found FROM pgbench_branches').catch(
+    (error: Error & { code?: string }) => {
+      if (error.code === undefinedTable) return 0;
+      throw new ConfigurationError(error.message);
+    },
+  );
+  if (Number(count) > 0) return ['-s', String(count)];
+  throw new ConfigurationError(
+    'the database has no tables of pgbench; create them with pgbench -i, or name another database',
+  );
+}
+
+/** PostgreSQL's code for a table that does not exist. */
+const undefinedTable = '42P01';
 
 export const pgbenchTool: Tool = { flags, example: '-S -c 8 -T 30', translate };
 
@@ -90,12 +116,16 @@ function rateOf(given: Given): BenchConfigInput {
   return { mode: { rate: given.number('rate', 100) }, arrival: 'poisson', ...late } as BenchConfigInput;
 }
 
-function operationsOf(given: Given): BenchConfigInput['operations'] {
-  const chosen = [
+function builtInsOf(given: Given): string[] {
+  return [
     ...(given.has('selectOnly') ? ['select-only'] : []),
     ...(given.has('simpleUpdate') ? ['simple-update'] : []),
     ...given.all('builtIns'),
   ];
+}
+
+function operationsOf(given: Given): BenchConfigInput['operations'] {
+  const chosen = builtInsOf(given);
   const files = given.all('files');
   const names = chosen.length + files.length === 0 ? ['tpcb-like'] : chosen;
   const scripts = [
@@ -142,11 +172,11 @@ function constantsOf(given: Given): Constants {
     if (name === undefined) given.refuse('variables', `"${written}" is not NAME=VALUE`);
     return [name ?? '', value];
   });
-  if (!given.has('scale') && !given.has('files'))
+  if (needsScale(given))
     given.notes.push(
-      'The tables are taken to have the scale 1; for another one, add -s with that of pgbench -i.',
+      'This configuration is for tables of scale 1. A run asks them for theirs; or give it with -s.',
     );
-  return { scale: given.number('scale', 1), ...Object.fromEntries(defined) };
+  return { scale: given.number('scale', 1), client_id: '({worker} - 1)', ...Object.fromEntries(defined) };
 }
 
 function commandOf(given: Given, text: string, constants: Constants): string {

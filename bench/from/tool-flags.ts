@@ -39,6 +39,8 @@ interface ReadOptions {
 interface Occurrence {
   readonly written: string;
   readonly value: string;
+  /** Its place among all flags. */
+  readonly at: number;
 }
 
 export class GivenFlags<Table extends FlagTable> {
@@ -49,6 +51,7 @@ export class GivenFlags<Table extends FlagTable> {
   readonly #problems: ConfigurationProblem[] = [];
   readonly #table: Table;
   readonly #given = new Map<string, Occurrence[]>();
+  #count = 0;
 
   constructor(table: Table, written: readonly string[], { tool, style }: ReadOptions) {
     this.#table = table;
@@ -80,6 +83,15 @@ export class GivenFlags<Table extends FlagTable> {
 
   all(name: keyof Table & string): string[] {
     return (this.#given.get(name) ?? []).map(({ value }) => value);
+  }
+
+  /** For each `leader`, the last value of `name` between it and the next one. */
+  behindEach(leader: keyof Table & string, name: keyof Table & string): (string | undefined)[] {
+    const leaders = this.#given.get(leader) ?? [];
+    return leaders.map(({ at: from }, index) => {
+      const to = leaders[index + 1]?.at ?? Number.POSITIVE_INFINITY;
+      return this.#given.get(name)?.findLast(({ at }) => at > from && at < to)?.value;
+    });
   }
 
   /** A whole number; `fallback` where the flag is not given, or has none, which is a problem. */
@@ -147,7 +159,7 @@ export class GivenFlags<Table extends FlagTable> {
     if (flag.takes !== undefined && left.length === 0)
       this.#problems.push({ path: written, message: 'needs a value' });
     const value = flag.takes === undefined ? '' : (left.shift() ?? '');
-    this.#given.set(key, [...(this.#given.get(key) ?? []), { written, value }]);
+    this.#given.set(key, [...(this.#given.get(key) ?? []), { written, value, at: this.#count++ }]);
     return flag.takes !== undefined;
   }
 

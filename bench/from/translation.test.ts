@@ -186,6 +186,15 @@ test.each([
   ],
   ['pgbench -S -p 5433 postgresql://localhost/shop', { endpoints: ['postgres://localhost:5433/shop'] }],
   ['redis-benchmark -u redis://localhost --dbnum 2 -t set', { endpoints: ['redis://localhost/2'] }],
+  [
+    "memtier_benchmark --command 'SET __key__ 1' --command 'GET __key__' --command-ratio 9",
+    {
+      operations: [
+        { name: 'set', weight: 1 },
+        { name: 'get', weight: 9 },
+      ],
+    },
+  ],
   ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
   [
     'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',

@@ -9,6 +9,8 @@ export interface Translation {
   readonly notes: readonly string[];
   /** Passwords, by the variables from which drivers take them: they do not belong into a file. */
   readonly secrets?: Readonly<Record<string, string>>;
+  /** Further words of the command line, for what the tool asks its store before a run. */
+  askStore?(config: BenchConfigInput): Promise<readonly string[]>;
 }
 
 /** Reads the words behind the tool's name. Throws a ConfigurationError that has every problem. */
