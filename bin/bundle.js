@@ -51,8 +51,8 @@ const bundledModules = [
 /** `rkv bench`, its load thread and `rkv charts`, which would load up to 500 files before they begin. */
 const benchBundle = {
   entries: ['bench/cli/bench-command.js', 'bench/cli/charts-command.js', 'bench/load/load-thread.js'],
-  /** Packages of many files that every run loads; all others stay outside. */
-  packages: /^(zod|yaml|hdr-histogram-js|csv-stringify)\b/,
+  /** What every run loads: packages of many files, and CommonJS, which Node.js would search for exports. Others stay outside. */
+  packages: /^(zod|yaml|hdr-histogram-js|csv-stringify|papaparse|picocolors)\b/,
   /** Modules that must exist once, since those of users reach them from outside of the bundle. */
   shared: /\/(bench\/configuration-error\.js$|bin\/user-modules\/)/,
 };
