@@ -21,6 +21,13 @@ test.each<BenchConfigInput>([
   expect(JSON.stringify(configOf(plan))).not.toContain('hunter2');
 });
 
+test('the one word of an HTTP URL is sent as curl sends it, and not kept either', async () => {
+  vi.stubEnv('RKV_PASSWORD', '');
+  const plan = await planOf({ endpoint: 'http://hunter2@host' });
+  expect(plan.driverOptions).toEqual({ headers: { authorization: `Basic ${btoa('hunter2:')}` } });
+  expect(configOf(plan).driverOptions).toEqual({ headers: { authorization: '(not kept)' } });
+});
+
 test.each<[BenchConfigInput, string]>([
   [{ endpoint: 'redis://app@host' }, 'secret'],
   [{ endpoint: 'redis://app@host', login: { passwordFile: 'file' } }, ''],

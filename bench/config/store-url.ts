@@ -124,7 +124,7 @@ export function withoutPassword(text: string): string {
     .replace(/(\b(?:password|passwd|pwd|pass|token|secret)\s*=\s*)(?:'[^']*'|[^&\s]*)/gi, '$1(not shown)')
     .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
     .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
-    .replace(/^((?:nats|tls|rediss?|valkeys?|unix):\/\/)[^/@:]*@/i, '$1(not shown)@')
+    .replace(/^((?:nats|tls|rediss?|valkeys?|unix|https?):\/\/)[^/@:]*@/i, '$1(not shown)@')
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
 }
 
