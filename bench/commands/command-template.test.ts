@@ -155,7 +155,7 @@ describe('a command', () => {
     ['GET "a', 'a quote is not closed'],
     ['   ', 'the command is empty'],
     ['GET a ; ', 'the command is empty'],
-    ['GET {int:9:1}', '{int:9:1} is no placeholder'],
+    ['GET {int:9:1}', 'has its greater number first; write {int:1:9}'],
     ['GET {key=int:1:9}', '{key=int:1:9} gives a name that has a meaning already'],
     ['SET {a=int:1:9} {a=int:1:9}', 'choose another one'],
   ])('refuses %j in one sentence', (text, message) => {

@@ -196,8 +196,10 @@ function slotOf(text: string, fields: CommandField[]): number {
 function fieldOf(text: string): CommandField {
   if (text === 'worker' || text === 'now') return { kind: text };
   const [, from, to] = /^int:(\d{1,15}):(\d{1,15})$/.exec(text) ?? [];
+  if (Number(to) < Number(from))
+    throw new Error(`{${text}} has its greater number first; write {int:${to}:${from}}`);
   // The generator draws from 1 on.
-  if (from !== undefined && Number(to) >= Number(from))
+  if (from !== undefined)
     return { kind: 'keys', spec: ['uniform_int', Number(to) - Number(from) + 1], from: Number(from) - 1 };
   const keys = parseSpec('key', text);
   if (keys.problems.length === 0) return { kind: 'keys', spec: keys.spec, from: 0 };

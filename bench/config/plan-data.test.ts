@@ -3,7 +3,7 @@ import type { Driver } from '../driver.js';
 import type { BenchConfigInput } from '../schema.js';
 import { resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
-import { prefixNotes } from './plan-data.js';
+import { pathNotes, prefixNotes } from './plan-data.js';
 
 const openMaintenance = async () => ({ close: () => {} });
 const openTicketed = () => Promise.reject(new Error('not opened'));
@@ -70,8 +70,16 @@ describe('a clean-up', () => {
   });
 });
 
+test('users of a path in an endpoint are told when no operation takes it', () => {
+  const http = { name: 'http', logsIn: true };
+  const config = { endpoint: 'http://host/api/v1', commands: { a: 'GET /users/{key}' } };
+  expect(pathNotes(planOf(config, http))).toEqual([expect.stringContaining('Write the whole path')]);
+  expect(pathNotes(planOf({ ...config, operations: { a: 1, get: 1 } }, http))).toEqual([]);
+  expect(pathNotes(planOf({ ...config, endpoint: 'http://host' }, http))).toEqual([]);
+});
+
 test('users of a prefix are told of commands that it does not reach', () => {
-  const commands = { a: 'INCR counter', b: 'PING', c: 'MULTI ; INCR {key} ; EXEC' };
+  const commands = { a: 'INCR counter', b: 'PING', d: 'INCR b:counter', c: 'MULTI ; INCR {key} ; EXEC' };
   expect(prefixNotes(planOf({ commands, keyPrefix: 'b:' }), store)).toEqual([
     expect.stringContaining('"INCR counter" has others.'),
   ]);

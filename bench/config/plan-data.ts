@@ -104,19 +104,36 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
   const { keyPrefix, operations, preload, cleanUp } = plan;
   if (keyPrefix === undefined || driver.takesCommands !== true) return [];
   const own = [...operations, preload].flatMap((one) => one?.command ?? []);
+  const hasOthers = (words: StoreCommand): boolean => hasOtherKeys(words, keyPrefix);
   return own
-    .filter(({ commands }) => commands.some(hasOtherKeys))
+    .filter(({ commands }) => commands.some(hasOthers))
     .map(({ commands, written = '' }) => {
-      const mayWrite = commands.some((words) => hasOtherKeys(words) && writtenWords(words)?.length !== 0);
+      const mayWrite = commands.some((words) => hasOthers(words) && writtenWords(words)?.length !== 0);
       const left = cleanUp === true && mayWrite ? ' --clean-up leaves them; use --teardown.' : '';
       return `--key-prefix begins only the keys that are written as {key}, and "${[written].flat(2).join(' ')}" has others.${left}`;
     });
 }
 
-function hasOtherKeys(words: StoreCommand): boolean {
+function hasOtherKeys(words: StoreCommand, prefix: string): boolean {
+  const hasPrefix = (word: StoreCommand[number]): boolean =>
+    word.includes(keySlot) || (typeof word[0] === 'string' && word[0].startsWith(prefix));
   // A command of one word, such as PING, has no key.
-  if (words.length > 1 && !words.flat().includes(keySlot)) return true;
-  return writtenWords(words)?.some((word) => !word.includes(keySlot)) === true;
+  if (words.length > 1 && !words.slice(1).some(hasPrefix)) return true;
+  return writtenWords(words)?.every(hasPrefix) === false;
+}
+
+/** What a user of `http://host/api` may not expect: the path is that of the built-in operations. */
+export function pathNotes({
+  driver,
+  driverOptions,
+  operations,
+}: Pick<WholePlan, 'operations'> & {
+  driver: string;
+  driverOptions: Readonly<Record<string, unknown>>;
+}): string[] {
+  const isUnused = operations.every(({ command }) => command !== undefined);
+  if (driver !== 'http' || driverOptions.path === undefined || !isUnused) return [];
+  return ['The path of --endpoint is only for get, put and delete. Write the whole path into each command.'];
 }
 
 function cleanUpProblem(plan: WholePlan, driver: Driver): string | undefined {

@@ -26,6 +26,8 @@ interface Numbers {
   /** In another argument. */
   readonly inText: string;
   readonly count: number;
+  /** The run's key prefix, for a key that is not written as `{key}`. */
+  readonly prefix: string;
 }
 
 const mylist = ['constant', 'mylist'];
@@ -60,7 +62,7 @@ export const redisTests: readonly RedisTest[] = [
   onSet('zadd', 'myzset', ({ inText, count }) => [count === 1 ? '0' : inText, `element:${inText}`]),
   {
     ...onSet('zpopmin', 'myzset', () => []),
-    filledWith: { command: 'ZADD myzset {key} element:{key}' },
+    filledWith: { command: 'ZADD myzset {int:1:1000000000} element:{key}' },
   },
   ...Object.entries(ranges).map(([name, count]) => ({
     ...onList(name),
@@ -72,13 +74,13 @@ export const redisTests: readonly RedisTest[] = [
     name: 'mset',
     title: 'MSET (10 keys)',
     isOnRkv: true,
-    operation: ({ key, inText }) => ({
+    operation: ({ key, inText, prefix }) => ({
       command: [
         'MSET',
         '{key}',
         '{value}',
         ...Array(9)
-          .fill([`key:${inText}`, '{value}'])
+          .fill([`${prefix}key:${inText}`, '{value}'])
           .flat(),
       ],
       keyGenerator: key('key:'),
@@ -160,9 +162,18 @@ export function redisTestsOf(text: string): ChosenTest[] | undefined {
 
 const digits = '~12..0b';
 
-export function redisTestConfig({ test: { name, operation }, keys }: ChosenTest): BenchConfigInput {
+/** For a command, in which braces begin placeholders. */
+function asText(text: string): string {
+  return text.replaceAll('{', '{{');
+}
+
+export function redisTestConfig(
+  { test: { name, operation }, keys }: ChosenTest,
+  keyPrefix = '',
+): BenchConfigInput {
   const numbers: Numbers = {
     count: keys,
+    prefix: asText(keyPrefix),
     key: (before) => ['to_binstr', `${before}${digits}`, ['uniform_int', 0, keys]],
     inText: `{to_binstr:${digits}(uniform_int:0:${keys})}`,
   };
@@ -183,9 +194,10 @@ export function redisTestData(
     isEmpty,
   }: { operations: number; keyPrefix?: string | undefined; isEmpty: boolean },
 ): BenchConfigInput['preload'] {
-  const prefix = keyPrefix.replaceAll('{', '{{');
   if (filledWith !== undefined) {
-    const command = filledWith.command.replace(' my', ` ${prefix}my`);
+    const command = filledWith.command
+      .split(' ')
+      .map((word, at) => (at === 1 ? asText(keyPrefix) + word : word));
     return { keyGenerator: ['partitioned_sequential_int', filledWith.count ?? operations], command };
   }
   if (name !== 'get' || !isEmpty) return undefined;

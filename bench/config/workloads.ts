@@ -23,9 +23,9 @@ export const recordsDefault = 100_000;
 const recordsMax = 2 ** 36;
 
 /** Throws ConfigurationError when there is no such workload. */
-export function workloadConfig(text: string): BenchConfigInput {
+export function workloadConfig(text: string, keyPrefix?: string): BenchConfigInput {
   const tests = redisTestsOf(text);
-  if (tests !== undefined) return testConfig(text, tests);
+  if (tests !== undefined) return testConfig(text, tests, keyPrefix);
   const [name = '', records = String(recordsDefault), ...more] = text.split(':');
   const found = namedWorkloads.find((one) => one.name === name);
   const known = [...namedWorkloads.map((one) => one.name), redisBenchmark];
@@ -43,8 +43,12 @@ export function workloadConfig(text: string): BenchConfigInput {
   return found.config(count);
 }
 
-function testConfig(text: string, [first, ...more]: readonly ChosenTest[]): BenchConfigInput {
-  if (more.length === 0) return redisTestConfig(first!);
+function testConfig(
+  text: string,
+  [first, ...more]: readonly ChosenTest[],
+  keyPrefix?: string,
+): BenchConfigInput {
+  if (more.length === 0) return redisTestConfig(first!, keyPrefix);
   const message = `has ${more.length + 1} tests, one after the other, which only rkv bench run can do; choose one, such as ${first!.workload}`;
   throw new ConfigurationError([{ path: 'workload', message, found: text, expected: first!.workload }]);
 }

@@ -58,6 +58,30 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
+  test('those tests write behind a key prefix only, and a clean-up leaves nothing', async () => {
+    await withFolder(async (folder) => {
+      const words = [
+        '-p',
+        String(redis.port),
+        '--dbnum',
+        '5',
+        '-n',
+        '50',
+        '-c',
+        '2',
+        '-r',
+        '50',
+        '-t',
+        'zpopmin,mset',
+      ];
+      const flags = ['--', '--key-prefix', '{b}:', '--clean-up'];
+      const { code, stderr } = await runRkv(['bench', 'from', 'redis-benchmark', ...words, ...flags], folder);
+      expect(code, stderr).toBe(0);
+      expect(stderr).not.toContain('has others');
+      expect(cli('-n', '5', 'keys', '*')).toBe('');
+    });
+  });
+
   test('a configuration from --dry-run runs the same, and only it goes to the standard output', async () => {
     await withFolder(async (folder) => {
       const words = ['-s', '127.0.0.1', '-p', String(redis.port), '-c', '1', '-t', '1', '-n', '200'];

@@ -5,7 +5,7 @@ import { readFlags } from '../config/config-layer.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
 import { type LoadedConfig, loadConfig } from '../config/load-config.js';
-import { prefixNotes } from '../config/plan-data.js';
+import { pathNotes, prefixNotes } from '../config/plan-data.js';
 import { workloadConfig } from '../config/workloads.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
@@ -44,8 +44,9 @@ export async function prepareRun(
   const fromFlags = readFlags(flags);
   problems.push(...fromFlags.problems);
   const workload = fromFlags.config.workload ?? fromFile?.config.workload;
+  const keyPrefix = fromFlags.config.keyPrefix ?? fromFile?.config.keyPrefix;
   const named = await collect(
-    async () => (typeof workload === 'string' ? workloadConfig(workload) : undefined),
+    async () => (typeof workload === 'string' ? workloadConfig(workload, keyPrefix) : undefined),
     problems,
   );
   const layers: (BenchConfigInput | undefined)[] = [base, named, fromFile?.config, fromFlags.config];
@@ -58,6 +59,7 @@ export async function prepareRun(
   const notes = [
     ...(fromFile?.notes ?? []),
     ...prefixNotes(plan, found.driver),
+    ...pathNotes(plan),
     ...(await addressNotes(plan.endpoints)),
   ];
   return { found, plan, notes };
