@@ -22,7 +22,6 @@ import type { PlannedTrace } from '../trace/trace.js';
 import type { Expectation } from '../verify/index.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
-import { mergedOptions } from './lone-secret.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
@@ -37,6 +36,7 @@ import {
   waitProblems,
 } from './plan-operations.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
+import { belowUrl, mergedOptions } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, withoutPassword } from './store-url.js';
 
 export interface BenchPlan extends PlannedData, PlannedConnections {
@@ -195,7 +195,13 @@ function mergeLayers(
     // Commands alone are the whole load.
     const names = config.operations === undefined ? Object.keys(config.commands ?? {}) : [];
     const operations = names.length > 0 ? { operations: names.map((name) => [name, 1]) } : {};
-    Object.assign(merged, operations, config, cluster && { cluster });
+    Object.assign(
+      merged,
+      operations,
+      belowUrl(merged, config.endpoints ?? []),
+      config,
+      cluster && { cluster },
+    );
   }
   return merged as Settings;
 }

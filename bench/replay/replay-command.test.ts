@@ -53,3 +53,22 @@ test('a replay keeps the connections of its run, and advises --record only where
   expect(plain.notes.join()).toContain('--record');
   expect((await replay({ command: 'GET {key}' })).notes.join()).not.toContain('--record');
 });
+
+test.each([
+  ['127.0.0.1:19001', { database: 3, tls: true, readFrom: 'replicas' }],
+  ['redis://127.0.0.1:19001/4', { database: 4, readFrom: 'replicas' }],
+  ['redis://127.0.0.1:19001', { readFrom: 'replicas' }],
+  ['postgres://127.0.0.1:19001/shop', { database: 'shop' }],
+])('a replay to %s goes to the database that this address means', async (endpoint, expected) => {
+  const driverOptions = { database: 3, tls: true, readFrom: 'replicas' };
+  const own = { ...run.config, mode: 'max', operations: [{ name: 'get', weight: 1 }], driverOptions };
+  const flags = { endpoint: [endpoint], charts: false, json: false, quiet: true, strict: false };
+  const { plan } = await prepareReplay({ ...run, config: own } as Results, flags);
+  expect(plan.driverOptions).toEqual(expected);
+});
+
+test('a replay says that it does not clean up as its run did', () => {
+  const cleaned = { ...run, cleanUp: { keyPrefix: 'b:', deleted: 1, problem: null } };
+  expect(replayNotes(cleaned, { driver: 'null' })).toEqual([expect.stringContaining("run's --clean-up")]);
+  expect(replayNotes(cleaned, { driver: 'null', cleanUp: true })).toEqual([]);
+});

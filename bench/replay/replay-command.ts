@@ -10,6 +10,8 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { type BenchFlags, modeFlags, type RunArguments } from '../config/flags.js';
 import { keptOptions } from '../config/secret-options.js';
+import { withoutAddress } from '../config/store-options.js';
+import { driverOfUrl } from '../config/store-url.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { notKept, traceFileName } from '../output/index.js';
@@ -172,10 +174,13 @@ function configOf(results: Results, flags: BenchFlags): BenchConfigInput {
 }
 
 /** Everything but the operations and their times. The driver's options only apply to the same driver. */
-function settingsOf({ config }: Results, { driver = config.driver }: BenchFlags): BenchConfigInput {
+function settingsOf({ config }: Results, flags: BenchFlags): BenchConfigInput {
+  const driver = driverOf(config, flags);
+  const { kept } = keptOptions(config.driverOptions);
+  const driverOptions = driverOfUrls(flags) === undefined ? kept : withoutAddress(kept);
   return {
     driver: config.driver,
-    ...(driver === config.driver ? { driverOptions: keptOptions(config.driverOptions).kept } : {}),
+    ...(driver === config.driver ? { driverOptions } : {}),
     concurrentWorkers: config.concurrentWorkers,
     threads: config.threads,
     ...(config.connections === 'per-worker' ? { connections: config.connections } : {}),
@@ -194,9 +199,34 @@ function settingsOf({ config }: Results, { driver = config.driver }: BenchFlags)
   };
 }
 
+function driverOf(config: Results['config'], flags: BenchFlags): string {
+  return flags.driver ?? driverOfUrls(flags) ?? config.driver;
+}
+
+function driverOfUrls({ endpoint = [] }: BenchFlags): string | undefined {
+  return driverOfUrl([endpoint].flat()[0] ?? '');
+}
+
 /** What a replay does not take over from its run. */
 export function replayNotes(results: Results, flags: BenchFlags): string[] {
-  return [...otherStore(results, flags), ...missingSecrets(results, flags), ...changedCommands(results)];
+  return [
+    ...otherStore(results, flags),
+    ...missingSecrets(results, flags),
+    ...changedCommands(results),
+    ...leftOutSteps(results, flags),
+  ];
+}
+
+/** They may empty a store, so nobody gets them without asking. */
+function leftOutSteps({ config, cleanUp }: Results, flags: BenchFlags): string[] {
+  const left = [
+    ...(config.setup !== undefined && flags.setup === undefined ? ['--setup'] : []),
+    ...(config.teardown !== undefined && flags.teardown === undefined ? ['--teardown'] : []),
+    ...(cleanUp !== undefined && flags.cleanUp === undefined ? ['--clean-up'] : []),
+  ];
+  return left.length === 0
+    ? []
+    : [`This replay does not repeat the run's ${left.join(', ')}; add what you need.`];
 }
 
 function otherStore(results: Results, { driver = results.config.driver, endpoint }: BenchFlags): string[] {
@@ -213,9 +243,12 @@ function changedCommands({ config }: Results): string[] {
   ];
 }
 
-function missingSecrets({ config }: Results, { driver = config.driver }: BenchFlags): string[] {
-  const { missing } = keptOptions(config.driverOptions);
-  if (missing.length === 0 || driver !== config.driver) return [];
+function missingSecrets({ config }: Results, flags: BenchFlags): string[] {
+  const hasLogin = driverOfUrls(flags) !== undefined || flags.passwordFile !== undefined;
+  const missing = keptOptions(config.driverOptions).missing.filter(
+    (name) => !(hasLogin && name === 'password'),
+  );
+  if (missing.length === 0 || driverOf(config, flags) !== config.driver) return [];
   return [
     `results.json has no secrets: set ${missing.join(', ')} of the driver's options in its environment, or use --trace with --config.`,
   ];

@@ -21,6 +21,22 @@ test.each<BenchConfigInput>([
   expect(JSON.stringify(configOf(plan))).not.toContain('hunter2');
 });
 
+test('the URL of a flag wins over the options of a file, and leaves its others', async () => {
+  const file = {
+    driverOptions: { database: 3, readFrom: 'replicas' },
+    login: { user: 'old', passwordFile: 'old' },
+  };
+  const redis = (await builtInDriver('redis'))!;
+  const optionsAt = (endpoint: string) => resolveBenchPlan(redis, file, { endpoint }).driverOptions;
+  expect(optionsAt('redis://app:x@host/4')).toEqual({
+    database: 4,
+    readFrom: 'replicas',
+    user: 'app',
+    password: 'x',
+  });
+  expect(optionsAt('host:6379')).toEqual({ ...file.driverOptions, ...file.login });
+});
+
 test('the one word of an HTTP URL is sent as curl sends it, and not kept either', async () => {
   vi.stubEnv('RKV_PASSWORD', '');
   const plan = await planOf({ endpoint: 'http://hunter2@host' });
