@@ -175,10 +175,13 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
     const read = await large.run('get', 1);
     expect(read.kind === 'ok' && read.value?.equals(value)).toBe(true);
     await large.close();
-    const place = [{ host: sockets, port: store.port }];
-    const local = await openStatements(postgresDriver, place, { secure }, login);
-    expect(await local.run('secure')).toBe('missing');
-    await local.close();
+    // The second is what PGHOST and PGPORT make.
+    const paths = [`${sockets}/.s.PGSQL.${store.port}`, `${sockets}:${store.port}`];
+    for (const place of [{ host: sockets, port: store.port }, ...paths.map((host) => ({ host, port: 0 }))]) {
+      const local = await openStatements(postgresDriver, [place], { secure }, login);
+      expect(await local.run('secure')).toBe('missing');
+      await local.close();
+    }
 
     await expect(open({ secure }, { ...login, password: 'x' })).rejects.toThrow(
       /refuses \(password authentication failed for user "app"\)/,
@@ -188,5 +191,6 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.stubEnv('PGSSLMODE', 'verify-full').stubEnv('PGSSLROOTCERT', authority.ca);
     expect(await (await open({ secure }, login)).run('secure')).toBe('ok');
+    expect(await (await open({ secure }, { ...login, tls: false })).run('secure')).toBe('missing');
   });
 });

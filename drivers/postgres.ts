@@ -141,11 +141,12 @@ async function connector(settings: z.output<typeof settingsSchema>, timeoutMs: n
   return async (endpoint) => {
     const login = new LoginSocket();
     const client = new pg.Client({
-      ...endpoint,
+      ...placeOfSocket(endpoint),
       ...{ user, database, password, options: given.options },
       connectionTimeoutMillis: timeoutMs,
       stream: () => login.socket,
-      ...(ssl === undefined ? {} : { ssl }),
+      // Without the setting, the client would ask PGSSLMODE.
+      ...(ssl === undefined && tls !== false ? {} : { ssl: ssl ?? false }),
     });
     // Without a listener, the loss of a connection would end the process.
     client.on('error', () => {});
@@ -157,6 +158,12 @@ async function connector(settings: z.output<typeof settingsSchema>, timeoutMs: n
     }
     return { client, login };
   };
+}
+
+/** The client wants the folder of a socket, and the port in its name. A path may have both: `/tmp:5433`, `/tmp/.s.PGSQL.5433`. */
+function placeOfSocket(endpoint: SqlEndpoint): SqlEndpoint {
+  const [, folder, port] = /^(\/.*)(?::|\/\.s\.PGSQL\.)(\d+)$/.exec(endpoint.host) ?? [];
+  return folder === undefined ? endpoint : { host: folder, port: Number(port) };
 }
 
 /** Codes of the server's errors. They have a digit, unlike EPIPE and other codes of the socket. */

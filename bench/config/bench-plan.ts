@@ -37,7 +37,7 @@ import {
 } from './plan-operations.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { belowUrl, mergedOptions } from './store-options.js';
-import { driverOfUrl, isStoreUrl, parseStoreUrl, withoutPassword } from './store-url.js';
+import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
 
 export interface BenchPlan extends PlannedData, PlannedConnections {
   driver: string;
@@ -255,7 +255,7 @@ function readEndpoints(
   problems: ConfigurationProblem[],
 ): { endpoints: BenchPlan['endpoints']; settings: Readonly<Record<string, unknown>> } {
   const texts = given ?? (driver.defaultEndpoint === undefined ? [] : [driver.defaultEndpoint]);
-  let settings: Readonly<Record<string, unknown>> | undefined;
+  let first: StoreAddress | undefined;
   const endpoints = texts.flatMap((text) => {
     const address = isStoreUrl(text) ? parseStoreUrl(text) : parseEndpoint(text);
     const refuse = (message: string): [] => {
@@ -265,15 +265,18 @@ function readEndpoints(
     };
     if (typeof address === 'string') return refuse(address);
     if ('settings' in address) {
-      settings ??= address.settings;
-      if (!isDeepStrictEqual(settings, address.settings))
+      first ??= address;
+      if (
+        (first.driver ?? address.driver) !== (address.driver ?? first.driver) ||
+        !isDeepStrictEqual(first.settings, address.settings)
+      )
         return refuse(
           `"${withoutPassword(text)}" differs from the first endpoint in more than its host and port`,
         );
     }
     return [{ host: address.host, port: address.port }];
   });
-  return { endpoints, settings: settings ?? {} };
+  return { endpoints, settings: first?.settings ?? {} };
 }
 
 /** The endpoint in `host:port`, with IPv6 in brackets; or a message that says what is wrong with the text. */

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { redisDriver } from '../../drivers/redis.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
@@ -32,6 +32,15 @@ test('no part of a URL ends in an exception, and no password in a message', () =
 });
 
 describe('the URL of a store', () => {
+  test('has the host and port of PostgreSQL from its variables, where it names none', () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv('PGHOST', '/run/pg').stubEnv('PGPORT', '6000');
+    expect(parseStoreUrl('postgres:///shop')).toMatchObject({ host: '/run/pg', port: 6000 });
+    expect(parseStoreUrl('postgres://db/shop')).toMatchObject({ host: 'db', port: 6000 });
+    expect(parseStoreUrl('postgres://db:1/shop')).toMatchObject({ host: 'db', port: 1 });
+    expect(parseStoreUrl('mysql://db/shop')).toMatchObject({ host: 'db', port: 3306 });
+  });
+
   test.each([
     ['redis://:p%40ss@host/2', 'redis', 'host:6379', { password: 'p@ss', database: 2 }],
     ['rediss://app:x@[::1]:7000', 'redis', '::1:7000', { user: 'app', password: 'x', tls: true }],
@@ -76,7 +85,7 @@ describe('the URL of a store', () => {
       'host:5432',
       { tls: { ca: 'a', cert: 'b', key: 'c' } },
     ],
-    ['postgres://host?sslrootcert=a&sslmode=disable', 'postgres', 'host:5432', {}],
+    ['postgres://host?sslrootcert=a&sslmode=disable', 'postgres', 'host:5432', { tls: false }],
     ['postgres://host?sslrootcert=system&sslmode=verify-full', 'postgres', 'host:5432', { tls: true }],
     ['postgres://%2Frun%2Fpostgresql/shop', 'postgres', '/run/postgresql:5432', { database: 'shop' }],
     ['postgres://host?schema=My%20App', 'postgres', 'host:5432', { options: '-c search_path="My\\ App"' }],
@@ -160,6 +169,7 @@ test('a plan has the settings of the URL under those of the configuration', () =
     driverOptions: { password: 'a', database: 5 },
   });
   expect(() => plan(['redis://x/1', 'redis://y/2'])).toThrow(/differs from the first endpoint/);
+  expect(() => plan(['redis://x', 'memcached://y'])).toThrow(/differs from the first endpoint/);
 });
 
 test.each<[string, string, object]>([

@@ -261,13 +261,17 @@ function flagsOf(parameters: URLSearchParams, { flags = [] }: Scheme): Settings 
 
 function placeOf(url: URL, { driver, port: usual }: Scheme): { host: string; port: number } | undefined {
   const { searchParams: parameters } = url;
-  const port = Number(url.port || parameters.get('port')) || usual;
+  // As for libpq, what the URL leaves out comes from its variables.
+  const { PGHOST, PGPORT } = driver === 'postgres' ? process.env : {};
+  const port = Number(url.port || parameters.get('port') || PGPORT) || usual;
   // libpq also takes a path in place of the host, with %2F for each slash.
   const inHost = /^%2F/i.test(url.hostname) ? decoded(url.hostname) : undefined;
   const named =
     driver === 'http'
       ? null
-      : (firstOf(parameters, ['host', 'socket', 'unix_socket', 'socketPath']) ?? inHost);
+      : (firstOf(parameters, ['host', 'socket', 'unix_socket', 'socketPath']) ??
+        inHost ??
+        (url.hostname === '' ? PGHOST : undefined));
   // PostgreSQL names the folder of its sockets, and the port completes the name; the others name the socket.
   if (named?.startsWith('/')) return { host: named, port: driver === 'postgres' ? port : 0 };
   const host = url.hostname.replace(/^\[|\]$/g, '') || named;

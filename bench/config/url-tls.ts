@@ -18,7 +18,7 @@ const fileParameters = {
 export function tlsOf(
   parameters: URLSearchParams,
   isOfScheme: boolean,
-): { tls?: true | Record<string, string> } {
+): { tls?: boolean | Record<string, string> } {
   const files = filesOf(parameters);
   const hasFiles = Object.keys(files).length > 0;
   const mode = firstOf(parameters, tlsModeParameters);
@@ -26,6 +26,8 @@ export function tlsOf(
   // A mode may leave the choice to the server, which is no wish.
   const isWanted = /^(?!disable|allow|prefer)./i.test(mode ?? '') || isOn(flag ?? 'false');
   const isImplied = mode === null && flag === null && (hasFiles || parameters.has('sslaccept'));
+  // Said aloud, since a variable may ask for TLS.
+  if (mode === 'disable' && !isOfScheme && !isWanted) return { tls: false };
   return isOfScheme || isWanted || isImplied ? { tls: hasFiles ? files : true } : {};
 }
 
