@@ -86,6 +86,12 @@ export const redisDriver = defineDriver({
   },
 });
 
+/** Whether the endpoints are nodes of a Redis Cluster. */
+export async function isRedisCluster(options: DriverOptions): Promise<boolean> {
+  const { login, secure } = await settingsOf(options);
+  return (await findCluster(options.endpoints, { login, secure })) !== undefined;
+}
+
 interface RedisSettings extends ServerAccess {
   readonly database: number | undefined;
   readonly readFrom: 'masters' | 'replicas' | undefined;

@@ -184,7 +184,9 @@ const names = ['key', 'value', 'worker', 'now', 'int'];
 function slotOf(text: string, fields: CommandField[]): number {
   if (text === 'key') return keySlot;
   if (text === 'value') return valueSlot;
-  const known = fields.findIndex(({ name }) => name === text);
+  // One slot for all uses of these two, so that a cluster's driver sees that keys share them as a hash tag.
+  const isSame = text === 'worker' || text === 'now';
+  const known = fields.findIndex(({ name, kind }) => name === text || (isSame && kind === text));
   if (known >= 0) return firstFieldSlot + known;
   const [, name, drawn = text] = /^([a-zA-Z_]\w*)=(.+)$/s.exec(text) ?? [];
   if (name !== undefined && (names.includes(name) || fields.some((field) => field.name === name)))

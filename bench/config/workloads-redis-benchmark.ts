@@ -28,7 +28,14 @@ interface Numbers {
   readonly count: number;
   /** The run's key prefix, for a key that is not written as `{key}`. */
   readonly prefix: string;
+  readonly isCluster: boolean;
 }
+
+/** A hash tag for each worker, in place of the tool's `{tag}`: it has one for each master. */
+export const workerTag = '{{{worker}}';
+
+/** At the end of a workload's name: the store is a Redis Cluster. */
+export const clusterPart = 'cluster';
 
 const mylist = ['constant', 'mylist'];
 const ranges = { lrange_100: 100, lrange_300: 300, lrange_500: 500, lrange_600: 600 };
@@ -74,17 +81,12 @@ export const redisTests: readonly RedisTest[] = [
     name: 'mset',
     title: 'MSET (10 keys)',
     isOnRkv: true,
-    operation: ({ key, inText, prefix }) => ({
-      command: [
-        'MSET',
-        '{key}',
-        '{value}',
-        ...Array(9)
-          .fill([`${prefix}key:${inText}`, '{value}'])
-          .flat(),
-      ],
-      keyGenerator: key('key:'),
-    }),
+    operation: ({ key, inText, prefix, isCluster }) => {
+      // The keys of one command need one slot there.
+      const other = `${prefix}key:${isCluster ? `${workerTag}:` : ''}${inText}`;
+      const keys = [isCluster ? other : '{key}', ...Array<string>(9).fill(other)];
+      return { command: ['MSET', ...keys.flatMap((one) => [one, '{value}'])], keyGenerator: key('key:') };
+    },
   },
 ];
 
@@ -123,6 +125,7 @@ export interface ChosenTest {
   readonly test: RedisTest;
   /** How many different numbers its keys have, as `-r` says. */
   readonly keys: number;
+  readonly isCluster: boolean;
   /** The name of this test alone: `redis-benchmark:set:1000`. */
   readonly workload: string;
 }
@@ -140,7 +143,8 @@ export function redisTestsOf(text: string): ChosenTest[] | undefined {
   };
   const written = parts.find((part) => /^\d/.test(part));
   const keys = written === undefined ? 1 : (readNumber(written) ?? 0);
-  const lists = parts.filter((part) => part !== written);
+  const isCluster = parts.includes(clusterPart);
+  const lists = parts.filter((part) => part !== written && part !== clusterPart);
   if (lists.length > 1 || !Number.isSafeInteger(keys) || keys < 1)
     refuse(`"${text}" is not ${redisBenchmark}:TESTS:KEYS; for example ${redisBenchmark}:set,get:100000`);
   const names = lists.flatMap((list) => list.toLowerCase().split(','));
@@ -156,7 +160,13 @@ export function redisTestsOf(text: string): ChosenTest[] | undefined {
     .map((test) => ({
       test,
       keys,
-      workload: `${redisBenchmark}:${test.name}${keys === 1 ? '' : `:${keys}`}`,
+      isCluster,
+      workload: [
+        redisBenchmark,
+        test.name,
+        ...(keys === 1 ? [] : [keys]),
+        ...(isCluster ? [clusterPart] : []),
+      ].join(':'),
     }));
 }
 
@@ -168,11 +178,12 @@ function asText(text: string): string {
 }
 
 export function redisTestConfig(
-  { test: { name, operation }, keys }: ChosenTest,
+  { test: { name, operation }, keys, isCluster }: ChosenTest,
   keyPrefix = '',
 ): BenchConfigInput {
   const numbers: Numbers = {
     count: keys,
+    isCluster,
     prefix: asText(keyPrefix),
     key: (before) => ['to_binstr', `${before}${digits}`, ['uniform_int', 0, keys]],
     inText: `{to_binstr:${digits}(uniform_int:0:${keys})}`,

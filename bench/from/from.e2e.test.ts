@@ -5,8 +5,9 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
+import { redisCli, startRedisCluster } from '../testing/redis-cluster.js';
 import { runRkv, startRkv, withFolder } from '../testing/run-rkv.js';
 import {
   postgresMissing,
@@ -80,6 +81,18 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
       expect(stderr).not.toContain('has others');
       expect(cli('-n', '5', 'keys', '*')).toBe('');
     });
+  });
+
+  test('the ten keys of their MSET share a slot on a cluster, and reach every master', async () => {
+    const cluster = await startRedisCluster({ hasReplicas: false });
+    onTestFinished(() => cluster.stop());
+    await withFolder(async (folder) => {
+      const words = ['-p', String(cluster.masters[0]!.port), '-n', '200', '-r', '50', '-t', 'mset'];
+      const { code, stdout, stderr } = await runRkv(['bench', 'from', 'redis-benchmark', ...words], folder);
+      expect(code, stderr).toBe(0);
+      expect(stdout).not.toContain('failed');
+    });
+    for (const { port } of cluster.masters) expect(Number(await redisCli(port, 'DBSIZE'))).toBeGreaterThan(0);
   });
 
   test('a configuration from --dry-run runs the same, and only it goes to the standard output', async () => {

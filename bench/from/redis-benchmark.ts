@@ -1,5 +1,5 @@
 // redis-benchmark: its tests are a workload of that name, and a command of the user becomes one here.
-import { redisTestsOf } from '../config/workloads-redis-benchmark.js';
+import { redisTestsOf, workerTag } from '../config/workloads-redis-benchmark.js';
 import type { BenchConfigInput } from '../schema.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
 import { bare, GivenFlags, valued } from './tool-flags.js';
@@ -61,11 +61,17 @@ const translate: Translate = (words) => {
     given.refuse('keepAlive', 'rkv keeps its connections; leave out -k 0, which measures how fast they open');
   const load =
     given.words.length > 0
-      ? ownCommand(given.words, keys)
+      ? ownCommand(given, keys)
       : { workload: workloadOf(given, keys), valueGenerator: `fixed_char:${given.number('size', 3)}` };
   if (keys === 1 && given.words.length === 0)
     given.notes.push(
       'Without -r, all requests go to one key, as in redis-benchmark; -r 100000 is closer to a real load.',
+    );
+  if (given.has('cluster'))
+    given.notes.push(
+      given.words.length > 0
+        ? '{tag} is a hash tag for each worker; redis-benchmark has one for each master.'
+        : 'A test of a list, set or hash has one key, which one master serves; redis-benchmark has one on each master.',
     );
   const config = settings({
     driver: 'redis',
@@ -99,8 +105,19 @@ function workloadOf(given: GivenFlags<typeof flags>, keys: number): string {
 }
 
 /** `lpush mylist __rand_int__`, where the placeholder is twelve digits. */
-function ownCommand(words: readonly string[], keys: number): BenchConfigInput {
+function ownCommand(given: GivenFlags<typeof flags>, keys: number): BenchConfigInput {
+  const { words } = given;
+  const tag = given.has('cluster') ? workerTag : '{{tag}';
   const digits = `{to_binstr:~12..0b(uniform_int:0:${keys})}`;
-  const command = words.map((word) => word.replaceAll('{', '{{').replaceAll('__rand_int__', () => digits));
-  return { operations: [{ name: words[0]!.toLowerCase(), command }] };
+  const command = words.map((word) =>
+    word
+      .replaceAll('{', '{{')
+      .replaceAll('{{tag}', () => tag)
+      .replaceAll('__rand_int__', () => digits),
+  );
+  const hasData = words.some((word) => word.includes('__data__'));
+  return {
+    operations: [{ name: words[0]!.toLowerCase(), command }],
+    ...(hasData && { valueGenerator: `fixed_char:${given.number('size', 3)}` }),
+  };
 }

@@ -8,6 +8,7 @@ import type { RunArguments } from '../config/flags.js';
 import { loadConfig } from '../config/load-config.js';
 import {
   type ChosenTest,
+  clusterPart,
   redisBenchmark,
   redisTestData,
   redisTestsOf,
@@ -105,11 +106,28 @@ export async function prepareTests(
       ...(preload === undefined ? {} : { preload }),
     };
     const name = `${settings.name ?? redisBenchmark}-${test.test.name}`;
-    const run = await prepareRun(config, { ...given, workload: test.workload, name }, base);
+    const prepare = (workload: string) => prepareRun(config, { ...given, workload, name }, base);
+    const plain = await prepare(test.workload);
+    const needsTags = test.test.name === 'mset' && !test.isCluster && (await isOnCluster(plain));
+    const run = needsTags ? await prepare(`${test.workload}:${clusterPart}`) : plain;
     run.notes.forEach(note);
     prepared.push({ ...run, test });
   }
   return prepared;
+}
+
+/** False for a store that cannot be asked: its run says why. */
+async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
+  if (plan.driver !== 'redis') return false;
+  const { isRedisCluster } = await import('../../drivers/redis.js');
+  const { endpoints, timeoutMs, driverOptions: settings } = plan;
+  return isRedisCluster({
+    endpoints,
+    timeoutMs,
+    settings,
+    concurrentWorkers: 1,
+    connections: 'shared',
+  }).catch(() => false);
 }
 
 /** Prints what the runs say of themselves, and what one after the other says alike once. */
