@@ -7,6 +7,7 @@ import {
   memory,
   nullDriver,
   redisFifty,
+  redisFiftyLong,
   redisPipelined,
   templatedGet,
   tutorialSetting,
@@ -28,6 +29,7 @@ import { sqlFigures } from './sql-figures.js';
 export const figures: readonly Figure[] = [
   nullDriver,
   redisFifty,
+  redisFiftyLong,
   redisPipelined,
   templatedGet,
   serverPlain,

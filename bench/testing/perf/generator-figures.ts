@@ -70,6 +70,15 @@ export const redisFifty: Figure = {
     compareCpu(options, ['--workers', '50', '--connections', 'per-worker'], ['-c', '50'], 150_000, 4),
 };
 
+/** Shows how much of `redis-50` is a cost of each run, such as V8's compilers, and not of each operation. */
+export const redisFiftyLong: Figure = {
+  ...redisFifty,
+  id: 'redis-50-long',
+  title: `${redisFifty.title}, in runs of 20 s`,
+  prepare: (options) =>
+    compareCpu(options, ['--workers', '50', '--connections', 'per-worker'], ['-c', '50'], 600_000, 20),
+};
+
 export const redisPipelined: Figure = {
   id: 'redis-pipelined',
   title: 'redis driver, one connection, 64 workers: CPU per operation / redis-benchmark -P 16',
