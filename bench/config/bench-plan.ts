@@ -142,7 +142,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     preload: undefined,
     workload: settings.workload,
     verify: undefined,
-    driverOptions: mergedOptions(driver.name, store.settings, readDriverOptions(settings, driver, problems)),
+    driverOptions: mergedOptions(driver, store.settings, readDriverOptions(settings, driver, problems)),
     name: settings.name,
     tags: settings.tags,
     note: settings.note,
@@ -266,10 +266,9 @@ function readEndpoints(
     if (typeof address === 'string') return refuse(address);
     if ('settings' in address) {
       first ??= address;
-      if (
-        (first.driver ?? address.driver) !== (address.driver ?? first.driver) ||
-        !isDeepStrictEqual(first.settings, address.settings)
-      )
+      // A path alone names no driver.
+      const drivers = new Set([first.driver, address.driver].filter(Boolean));
+      if (drivers.size > 1 || !isDeepStrictEqual(first.settings, address.settings))
         return refuse(
           `"${withoutPassword(text)}" differs from the first endpoint in more than its host and port`,
         );

@@ -83,6 +83,8 @@ test('users of a prefix are told of commands that it does not reach', () => {
   expect(prefixNotes(planOf({ commands, keyPrefix: 'b:' }), store)).toEqual([
     expect.stringContaining('"INCR counter" has others.'),
   ]);
+  const login = prefixNotes(planOf({ commands: { a: 'AUTH hunter2' }, keyPrefix: 'b:' }), store);
+  expect(login.join()).not.toContain('hunter2');
   const ranks = { a: 'ZADD board {now} {key}', b: 'GET config' };
   expect(prefixNotes(planOf({ commands: ranks, keyPrefix: 'b:', cleanUp: true }), store)).toEqual([
     expect.stringMatching(/"ZADD board .*" has others. --clean-up leaves them; use --teardown.$/),

@@ -5,6 +5,7 @@ import { writtenWords } from '../commands/written-words.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
+import { textWithoutSecrets } from '../output/index.js';
 import type { BenchConfig } from '../schema.js';
 import { everyKeyOf } from './key-range.js';
 import {
@@ -110,7 +111,8 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
     .map(({ commands, written = '' }) => {
       const mayWrite = commands.some((words) => hasOthers(words) && writtenWords(words)?.length !== 0);
       const left = cleanUp === true && mayWrite ? ' --clean-up leaves them; use --teardown.' : '';
-      return `--key-prefix begins only the keys that are written as {key}, and "${[written].flat(2).join(' ')}" has others.${left}`;
+      const shown = textWithoutSecrets([written].flat(2).join(' '));
+      return `--key-prefix begins only the keys that are written as {key}, and "${shown}" has others.${left}`;
     });
 }
 

@@ -37,6 +37,11 @@ test('the URL of a flag wins over the options of a file, and leaves its others',
   expect(optionsAt('host:6379')).toEqual({ ...file.driverOptions, ...file.login });
 });
 
+test('a driver of the user keeps its own option "user", whatever its name', () => {
+  const driverOptions = { user: 'app' };
+  expect(resolveBenchPlan({ name: 'nats' }, { driverOptions }).driverOptions).toEqual(driverOptions);
+});
+
 test('the one word of an HTTP URL is sent as curl sends it, and not kept either', async () => {
   vi.stubEnv('RKV_PASSWORD', '');
   const plan = await planOf({ endpoint: 'http://hunter2@host' });

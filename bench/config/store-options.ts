@@ -1,10 +1,11 @@
 // A driver's options from the URL of its store, and from the layers of a configuration.
+import type { Driver } from '../driver.js';
 import type { BenchConfig } from '../schema.js';
 import { isStoreUrl, parseStoreUrl } from './store-url.js';
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** By driver: the variable with which that word is a user after all. */
+/** The drivers that take a name without a password for a secret, and where else their password may be. */
 const passwordVariables: Readonly<Record<string, string>> = {
   redis: 'REDISCLI_AUTH',
   nats: 'NATS_PASSWORD',
@@ -15,11 +16,15 @@ const passwordVariables: Readonly<Record<string, string>> = {
  * The settings of the URL with the `given` ones over them. The one word of `redis://secret@host`, `nats://token@host` or
  * `https://token@host` is a secret. It becomes a setting for one, since results keep the name of a user, and errors show it.
  */
-export function mergedOptions(driver: string, ofUrl: Options, given: Options): Record<string, unknown> {
+export function mergedOptions(
+  { name: driver, logsIn }: Driver,
+  ofUrl: Options,
+  given: Options,
+): Record<string, unknown> {
   const options = { ...ofUrl, ...given };
   const { user, ...others } = options;
   const variable = Object.hasOwn(passwordVariables, driver) ? passwordVariables[driver] : undefined;
-  if (variable === undefined || user === undefined) return options;
+  if (logsIn !== true || variable === undefined || user === undefined) return options;
   const hasPassword = 'password' in others || 'passwordFile' in others || Boolean(process.env[variable]);
   // The nats tool also takes --user alone for a token.
   const isSecret = !hasPassword && (driver === 'nats' || given.user === undefined);

@@ -88,6 +88,7 @@ describe('the URL of a store', () => {
     ['postgres://host?sslrootcert=a&sslmode=disable', 'postgres', 'host:5432', { tls: false }],
     ['postgres://host?sslrootcert=system&sslmode=verify-full', 'postgres', 'host:5432', { tls: true }],
     ['postgres://%2Frun%2Fpostgresql/shop', 'postgres', '/run/postgresql:5432', { database: 'shop' }],
+    ['postgres://host?schema=public', 'postgres', 'host:5432', {}],
     ['postgres://host?schema=My%20App', 'postgres', 'host:5432', { options: '-c search_path="My\\ App"' }],
     [
       'postgres://host?options=-c%20a%3Db&currentSchema=x,y',

@@ -305,7 +305,8 @@ function sessionOptions(parameters: URLSearchParams): string {
   const schema = firstOf(parameters, ['schema', 'currentSchema']);
   // Prisma's is one name, whose capitals count; JDBC's is a search path.
   const path = schema && parameters.has('schema') ? `"${schema.replaceAll('"', '""')}"` : schema;
-  const searchPath = path && `-c search_path=${path.replace(/[\\\s]/g, '\\$&')}`;
+  // `public` is searched anyway, and a pooler may refuse any option.
+  const searchPath = path && schema !== 'public' && `-c search_path=${path.replace(/[\\\s]/g, '\\$&')}`;
   return [parameters.get('options'), searchPath].filter(Boolean).join(' ');
 }
 

@@ -27,6 +27,7 @@ export function postgresAccess(given: Given): PostgresAccess {
     user = given.text('user'),
     password,
     sslmode,
+    options,
     sslrootcert: ca,
     sslcert: cert,
     sslkey: key,
@@ -44,7 +45,7 @@ export function postgresAccess(given: Given): PostgresAccess {
   if (password !== undefined) given.notes.push(passwordNote('PGPASSWORD'));
   const files = Object.entries({ ca, cert, key }).filter(([, file]) => file !== undefined);
   return {
-    endpoints: [addressOf({ host: hostaddr ?? host, port, dbname, sslmode })],
+    endpoints: [addressOf({ host: hostaddr ?? host, port, dbname }, { sslmode, options })],
     ...(user === undefined ? {} : { user }),
     ...(files.length === 0 ? {} : { tls: Object.fromEntries(files) }),
     secrets: password === undefined ? {} : { PGPASSWORD: password },
@@ -65,15 +66,14 @@ function parametersOf(given: Given): Partial<ConnectionParameters> {
 }
 
 /** `host` may be a folder of sockets. */
-function addressOf({
-  host,
-  port,
-  dbname,
-  sslmode,
-}: Record<'host' | 'port' | 'dbname', string> & { sslmode: string | undefined }): string {
+function addressOf(
+  { host, port, dbname }: Record<'host' | 'port' | 'dbname', string>,
+  more: Partial<ConnectionParameters>,
+): string {
   const isFolder = host.startsWith('/');
   const server = `${isFolder ? 'localhost' : host.includes(':') ? `[${host}]` : host}:${port}`;
-  const query = new URLSearchParams({ ...(isFolder && { host }), ...(sslmode !== undefined && { sslmode }) });
+  const query = new URLSearchParams(isFolder ? { host } : {});
+  for (const [name, value] of Object.entries(more)) if (value !== undefined) query.set(name, value);
   if (query.size === 0 && dbname === '') return server;
   return `postgres://${server}/${encodeURIComponent(dbname)}${query.size === 0 ? '' : `?${query}`}`;
 }

@@ -199,6 +199,10 @@ test.each([
     'redis-benchmark --cluster -d 9 set k:{tag} __data__',
     { operations: [{ command: ['set', 'k:{{{worker}}', '__data__'] }], valueGenerator: 'fixed_char:9' },
   ],
+  [
+    'pgbench -S options=-csearch_path=a',
+    { endpoints: ['postgres://127.0.0.1:5432/?options=-csearch_path%3Da'] },
+  ],
   ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
   [
     'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',
