@@ -215,6 +215,8 @@ function operationsOf(given: Given): BenchConfigInput {
   const commands = given.all('command');
   if (commands.length > 0) {
     const ratios = given.behindEach('command', 'commandRatio');
+    for (const ratio of ratios.filter((one) => one !== undefined && !/^\d+$/.test(one)))
+      given.refuse('commandRatio', `"${ratio}" is not a whole number; for example 3`);
     const patterns = given.behindEach('command', 'commandPattern');
     return {
       operations: commands.map((command, index) => ({

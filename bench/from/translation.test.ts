@@ -203,6 +203,7 @@ test.each([
     'pgbench -S options=-csearch_path=a',
     { endpoints: ['postgres://127.0.0.1:5432/?options=-csearch_path%3Da'] },
   ],
+  ['ycsb run redis -P workloada -p redis.host=::1', { endpoints: ['[::1]:6379'] }],
   ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
   [
     'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',
@@ -249,6 +250,7 @@ test.each([
   ['memtier_benchmark --wait-ratio=1:1', '--wait-ratio: write the command'],
   ['memtier_benchmark --tls=yes', '--tls: takes no value, and has "yes"'],
   ['memtier_benchmark --clents=5', 'did you mean --clients?'],
+  ['memtier_benchmark --command PING --command-ratio=x', '--command-ratio: "x" is not a whole number'],
   ['wrk -c 5', 'wrk needs one URL'],
   ['wrk -s post.lua http://127.0.0.1/', '-s: rkv runs no Lua; write the request'],
   ['pgbench -i', '-i: run pgbench -i itself first'],
