@@ -37,7 +37,7 @@ export function mergedOptions(
 
 type OptionLayer = Pick<Partial<BenchConfig>, 'driverOptions' | 'login'>;
 
-/** What earlier layers still say after a later one has named these endpoints: its URL wins, as its flags do. */
+/** The options of earlier layers, without those that the URL of a later layer sets. */
 export function belowUrl(
   { driverOptions, login }: OptionLayer,
   [first = '']: readonly string[],
@@ -52,7 +52,7 @@ export function belowUrl(
   };
 }
 
-/** The options of an earlier run for the store of a URL, which has a login, a database and a path of its own. */
+/** The options of an earlier run, without those that a URL replaces: login, TLS, database and path. */
 export function withoutAddress(options: Options): Record<string, unknown> {
   return without(options, ['user', 'passwordFile', 'tls', 'database', 'options', 'path']);
 }

@@ -23,10 +23,10 @@ export function tlsOf(
   const hasFiles = Object.keys(files).length > 0;
   const mode = firstOf(parameters, tlsModeParameters);
   const flag = firstOf(parameters, tlsSwitches);
-  // A mode may leave the choice to the server, which is no wish.
+  // `allow` and `prefer` leave the choice to the server, so they do not ask for TLS.
   const isWanted = /^(?!disable|allow|prefer)./i.test(mode ?? '') || isOn(flag ?? 'false');
   const isImplied = mode === null && flag === null && (hasFiles || parameters.has('sslaccept'));
-  // Said aloud, since a variable may ask for TLS.
+  // An explicit false wins over PGSSLMODE.
   if (mode === 'disable' && !isOfScheme && !isWanted) return { tls: false };
   return isOfScheme || isWanted || isImplied ? { tls: hasFiles ? files : true } : {};
 }

@@ -1,4 +1,5 @@
 // Where pgbench connects, and how it logs in. Passwords stay out of the configuration.
+import { formatEndpoint } from '../formats.js';
 import type { BenchConfigInput } from '../schema.js';
 import { type ConnectionParameters, connectionParameters } from './libpq.js';
 import { type FlagTable, type GivenFlags, valued } from './tool-flags.js';
@@ -71,7 +72,7 @@ function addressOf(
   more: Partial<ConnectionParameters>,
 ): string {
   const isFolder = host.startsWith('/');
-  const server = `${isFolder ? 'localhost' : host.includes(':') ? `[${host}]` : host}:${port}`;
+  const server = formatEndpoint({ host: isFolder ? 'localhost' : host, port: Number(port) });
   const query = new URLSearchParams(isFolder ? { host } : {});
   for (const [name, value] of Object.entries(more)) if (value !== undefined) query.set(name, value);
   if (query.size === 0 && dbname === '') return server;

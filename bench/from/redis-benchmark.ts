@@ -67,7 +67,7 @@ const translate: Translate = (words) => {
     given.notes.push(
       'Without -r, all requests go to one key, as in redis-benchmark; -r 100000 is closer to a real load.',
     );
-  if (given.has('cluster'))
+  if (given.has('cluster') && (given.words.length === 0 || given.words.join().includes('{tag}')))
     given.notes.push(
       given.words.length > 0
         ? '{tag} is a hash tag for each worker; redis-benchmark has one for each master.'

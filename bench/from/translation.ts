@@ -9,7 +9,7 @@ export interface Translation {
   readonly notes: readonly string[];
   /** Passwords, by the variables from which drivers take them: they do not belong into a file. */
   readonly secrets?: Readonly<Record<string, string>>;
-  /** Further words of the command line, for what the tool asks its store before a run. */
+  /** Asks the store what the tool would ask it before a run. Gives the answer as further flags of the tool. */
   askStore?(config: BenchConfigInput): Promise<readonly string[]>;
 }
 

@@ -2,11 +2,11 @@
 // operations and generators; the six files that come with it need not be there.
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { isIPv6 } from 'node:net';
 import { basename } from 'node:path';
 import { decodeText } from '../../server/decode-text.js';
 import { parseStoreUrl } from '../config/store-url.js';
 import { ConfigurationError, type ConfigurationProblem, nearestName } from '../configuration-error.js';
+import { formatEndpoint } from '../formats.js';
 import { readNumber } from '../input/numbers.js';
 import type { BenchConfigInput } from '../schema.js';
 import { GivenFlags, valued } from './tool-flags.js';
@@ -282,11 +282,11 @@ const bindings: Readonly<Record<string, (workload: CoreWorkload) => Store>> = {
   redis(workload) {
     const host = workload.text('redis.host', workload.text('redis.addr', '127.0.0.1').replace(/:\d+$/, ''));
     const [, inAddress = '6379'] = /:(\d+)$/.exec(workload.text('redis.addr', '')) ?? [];
-    const place = isIPv6(host) ? `[${host}]` : host;
+    const port = workload.number('redis.port', Number(inAddress));
     const password = workload.text('redis.password', '');
     workload.text('redis.cluster', 'false');
     return {
-      config: { driver: 'redis', endpoints: [`${place}:${workload.text('redis.port', inAddress)}`] },
+      config: { driver: 'redis', endpoints: [formatEndpoint({ host, port })] },
       secrets: password === '' ? {} : { REDISCLI_AUTH: password },
     };
   },

@@ -217,7 +217,7 @@ export function replayNotes(results: Results, flags: BenchFlags): string[] {
   ];
 }
 
-/** They may empty a store, so nobody gets them without asking. */
+/** Setup, teardown and clean-up may delete data, so a replay repeats them only on request. */
 function leftOutSteps({ config, cleanUp }: Results, flags: BenchFlags): string[] {
   const left = [
     ...(config.setup !== undefined && flags.setup === undefined ? ['--setup'] : []),

@@ -82,7 +82,7 @@ const moreKeys = 'Use keys that repeat, or more of them';
 /** With a higher share of workers without keys, the load was lower than planned. */
 const keylessShareMax = 0.1;
 
-/** A run that its time ended. One that ends with its last key or operation has idle workers only on its way out. */
+/** Only when the time was up: where the last key or operation ends a run, some workers always finish first. */
 function hasIdleWorkers(input: VerdictInput): boolean {
   const { end, plannedSeconds, keylessWorkers, workers } = input;
   const isTimeUp = end === 'completed' && plannedSeconds !== null && !hasEndedEarly(input);
