@@ -1,6 +1,6 @@
 // What a generator is, and what its definition consists of. A generator turns draws from a random stream into keys or
-// values. One instance belongs to one worker, and what it draws depends only on its specification, the seed, the
-// worker's number and the number of draws. Files and users' functions reach it through its context.
+// values. One instance belongs to one worker, unless it is stateless. What it draws depends only on its specification,
+// the seed, the worker's number and the number of draws. Files and users' functions reach it through its context.
 import { TextEncodingError } from '../../server/decode-text.js';
 import { CsvError } from '../input/csv.js';
 import type { Random } from '../random/index.js';
@@ -103,6 +103,11 @@ interface Definition {
   readonly example: GeneratorSpec;
   /** The lists of parameters that it takes; they differ in length. */
   readonly forms: readonly (readonly Parameter[])[];
+  /**
+   * A draw depends only on the random stream, and leaves the bytes of earlier values as they are. The workers of a thread
+   * share one instance of such a generator.
+   */
+  readonly isStateless?: boolean;
   /** Checks the parameters together: an error message, or undefined. */
   check?(given: GeneratorArguments): string | undefined;
 }

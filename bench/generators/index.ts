@@ -32,7 +32,9 @@ export {
 export { OwnPuts } from './own-puts.js';
 export {
   createKeyGenerator,
+  createKeyGenerators,
   createValueGenerator,
+  createValueGenerators,
   type GeneratorResources,
   keysAre,
   parseSpec,

@@ -25,6 +25,7 @@ export const uniformInt: KeyGeneratorDefinition = {
     [whole('max', 'the largest key', 1)],
     [whole('start', 'the smallest key'), whole('count', 'how many keys', 1)],
   ],
+  isStateless: true,
   check: (given) => {
     const { below, count } = rangeOf(given);
     return Number.isSafeInteger(below + count)
@@ -50,6 +51,7 @@ export const paretoInt: KeyGeneratorDefinition = {
   about: 'Pareto with shape 1.5 and mean max/5, from 0: 80.75 % below max/5, and 2.74 % beyond max',
   example: ['pareto_int', 100_000],
   forms: [[whole('max', 'the size of the key space; not a bound', 5)]],
+  isStateless: true,
   create: (given) => integerKeys(Number.POSITIVE_INFINITY, paretoDraw(given.number('max'))),
 };
 
@@ -59,6 +61,7 @@ export const truncatedParetoInt: KeyGeneratorDefinition = {
   about: 'pareto_int clamped to max, which therefore gets 2.74 % of all draws',
   example: ['truncated_pareto_int', 100_000],
   forms: [[whole('max', 'the largest key', 5)]],
+  isStateless: true,
   create: (given) => {
     const max = given.number('max');
     const draw = paretoDraw(max);
@@ -72,6 +75,7 @@ export const resampledParetoInt: KeyGeneratorDefinition = {
   about: 'pareto_int from 0 to max, drawn again when beyond it',
   example: ['resampled_pareto_int', 100_000],
   forms: [[whole('max', 'the largest key', 5)]],
+  isStateless: true,
   create: (given) => {
     const max = given.number('max');
     const draw = paretoDraw(max);
@@ -109,6 +113,7 @@ export const eightytwentyInt: KeyGeneratorDefinition = {
   about: '80 % of the draws evenly from 1 to max/5, the others evenly from the rest',
   example: ['eightytwenty_int', 100_000],
   forms: [[whole('max', 'the largest key', 5)]],
+  isStateless: true,
   create: (given) => {
     const fifth = Math.floor(given.number('max') / 5);
     return integerKeys(5 * fifth, (random) =>
@@ -128,6 +133,7 @@ export const hotspotInt: KeyGeneratorDefinition = {
     real('hotFraction', 'which part of the keys is hot (default 0.2)', 0, 1, true),
     real('hotShare', 'which part of the draws they get (default 0.8)', 0, 1),
   ),
+  isStateless: true,
   create: (given) => {
     const count = given.number('count');
     const hot = Math.min(count - 1, Math.max(1, Math.floor(count * given.number('hotFraction', 0.2))));
@@ -147,6 +153,7 @@ export const zipfianInt: KeyGeneratorDefinition = {
     [whole('count', 'how many keys', 1)],
     real('theta', 'how skewed, YCSB’s zipfian constant (default 0.99)', 0, 1, true),
   ),
+  isStateless: true,
   create: (given) => {
     const count = given.number('count');
     return integerKeys(count, zipfianRanks(count, given.number('theta', 0.99)));
@@ -313,6 +320,7 @@ export const exponentialInt: KeyGeneratorDefinition = {
   about: 'from 0 to count-1, exponential: percentile % of the draws in the first fraction of the keys',
   example: ['exponential_int', 100_000, 95, 0.8571428571],
   forms: exponentialForms('how many keys'),
+  isStateless: true,
   create: (given) => {
     const count = given.number('count');
     const draw = exponentialDraw(given);
@@ -352,6 +360,7 @@ export const normalInt: KeyGeneratorDefinition = {
     real('deviation', 'standard deviation as a part of count (default 0.125)', 0, 10, true),
     whole('start', 'the first key (default 0)', 0),
   ),
+  isStateless: true,
   create: (given) => {
     const count = given.number('count');
     const mean = count * given.number('mean', 0.5);

@@ -47,6 +47,32 @@ export function createValueGenerator(input: unknown, context: GeneratorContext):
   return makeGenerator('value', validSpec('value', input), context) as ValueGenerator;
 }
 
+/** A generator for each worker; the same one for all if it is stateless. Throws GeneratorError as above. */
+export function createKeyGenerators(input: unknown, contexts: readonly GeneratorContext[]): KeyGenerator[] {
+  return makeGenerators('key', validSpec('key', input), contexts) as KeyGenerator[];
+}
+
+/** The same for values. Read `start` and `end` before any worker draws again. */
+export function createValueGenerators(
+  input: unknown,
+  contexts: readonly GeneratorContext[],
+): ValueGenerator[] {
+  return makeGenerators('value', validSpec('value', input), contexts) as ValueGenerator[];
+}
+
+function makeGenerators(
+  role: GeneratorRole,
+  spec: GeneratorSpec,
+  contexts: readonly GeneratorContext[],
+): (KeyGenerator | ValueGenerator)[] {
+  const { isStateless } = findDefinition(role, spec[0])!;
+  let made: KeyGenerator | ValueGenerator | undefined;
+  return contexts.map((context) => {
+    if (made === undefined || !isStateless) made = makeGenerator(role, spec, context);
+    return made;
+  });
+}
+
 function validSpec(role: GeneratorRole, input: unknown): GeneratorSpec {
   const { spec, problems } = parseSpec(role, input);
   if (problems.length > 0) throw new GeneratorError(problems);

@@ -20,6 +20,7 @@ export const fixedBin: ValueGeneratorDefinition = {
     [whole('size', 'in bytes', 0, valueBytesLimit)],
     whole('byte', 'repeated in place of random bytes', 0, 255),
   ),
+  isStateless: true,
   create: (given, context) => {
     const size = given.number('size');
     const byte = given.number('byte', -1);
@@ -34,6 +35,7 @@ export const fixedChar: ValueGeneratorDefinition = {
   about: 'size printable characters (32 to 126)',
   example: ['fixed_char', 100],
   forms: [[whole('size', 'in characters', 0, valueBytesLimit)]],
+  isStateless: true,
   create: (given, context) => {
     const size = given.number('size');
     return new SlicedValues(printablePool(context.pool(size)), size, () => size);
@@ -51,6 +53,7 @@ export const uniformBin: ValueGeneratorDefinition = {
       whole('max', 'in bytes', 1, valueBytesLimit),
     ],
   ],
+  isStateless: true,
   check: (given) => (given.number('min') < given.number('max') ? undefined : 'min must be less than max'),
   create: (given, context) => {
     const [min, max] = [given.number('min'), given.number('max')];
@@ -63,6 +66,7 @@ export const rangeBin: ValueGeneratorDefinition = {
   about: 'random bytes, every size from min to max equally often',
   example: ['range_bin', 100, 1000],
   forms: [[whole('min', 'in bytes', 0, valueBytesLimit), whole('max', 'in bytes', 0, valueBytesLimit)]],
+  isStateless: true,
   check: (given) => (given.number('min') <= given.number('max') ? undefined : 'min must not be above max'),
   create: (given, context) => {
     const [min, max] = [given.number('min'), given.number('max')];
@@ -82,6 +86,7 @@ export const normalBin: ValueGeneratorDefinition = {
       whole('max', 'the largest size in bytes', 1, valueBytesLimit),
     ],
   ],
+  isStateless: true,
   check: (given) => (given.number('mean') <= given.number('max') ? undefined : 'mean must not be above max'),
   create: (given, context) => {
     const [mean, deviation, max] = [given.number('mean'), given.number('deviation'), given.number('max')];
@@ -102,6 +107,7 @@ export const exponentialBin: ValueGeneratorDefinition = {
   forms: [
     [whole('min', 'the smallest size in bytes'), whole('mean', 'what is added on average, in bytes', 1)],
   ],
+  isStateless: true,
   check: (given) => {
     const largest = exponentialSizeMax(given.number('min'), given.number('mean'));
     return largest <= valueBytesLimit
@@ -144,6 +150,7 @@ export const semiCompressible: ValueGeneratorDefinition = {
       real('xlProbability', 'how often they are', 0, 1),
     ],
   ],
+  isStateless: true,
   check: (given) =>
     semiCompressibleSizeMax(given) <= valueBytesLimit
       ? undefined

@@ -29,6 +29,7 @@ export const histogramBin: ValueGeneratorDefinition = {
     [file('path', 'a file with a size and a weight on each line')],
     [{ kind: 'rest', name: 'pairs', about: 'size, weight, size, weight, ...', min: 2, numbers: true }],
   ],
+  isStateless: true,
   check: (given) => {
     const pairs = given.rest('pairs') as number[];
     return pairs.length === 0 ? undefined : sizeHistogramProblem(histogramOf(pairs));
@@ -267,6 +268,8 @@ export const functionValues: ValueGeneratorDefinition = {
 export const uniformIntValues: ValueGeneratorDefinition = {
   ...uniformInt,
   about: 'every integer from 1 to max, or count of them from start, as decimal digits',
+  // Each draw overwrites the digits of the last one.
+  isStateless: false,
   create: (given, context) => valuesOfKeys(uniformInt.create(given, context)),
 };
 

@@ -5,8 +5,8 @@ import { firstFieldSlot, keySlot } from '../commands/command-template.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ByteSlots } from '../driver.js';
 import {
-  createKeyGenerator,
-  createValueGenerator,
+  createKeyGenerators,
+  createValueGenerators,
   exhausted,
   type GeneratorContext,
   type KeyGenerator,
@@ -112,11 +112,10 @@ function newSlots(count: number): ByteSlots {
 
 function drawOf(field: CommandField, slots: ByteSlots, contexts: readonly GeneratorContext[]): DrawField {
   if (field.kind === 'values') {
-    const generators = contexts.map((context) => createValueGenerator(field.spec, context));
+    const generators = createValueGenerators(field.spec, contexts);
     return (worker, random) => fillValue(slots, worker, generators[worker] ?? generators[0]!, random);
   }
-  const generators =
-    field.kind === 'keys' ? contexts.map((context) => createKeyGenerator(field.spec, context)) : [];
+  const generators = field.kind === 'keys' ? createKeyGenerators(field.spec, contexts) : [];
   const bytes = Math.max(slotBytesMin, ...generators.map(keyBytesMax));
   const buffer = Buffer.alloc(slots.start.length * bytes);
   for (const worker of slots.start.keys()) {

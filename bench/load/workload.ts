@@ -6,8 +6,8 @@ import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ByteSlots, TicketedOperation } from '../driver.js';
 import {
-  createKeyGenerator,
-  createValueGenerator,
+  createKeyGenerators,
+  createValueGenerators,
   exhausted,
   type GeneratorContext,
   type KeyGenerator,
@@ -84,9 +84,9 @@ export class Workload {
     this.keyPrefixBytes = prefix.length;
     const audited = plan.audit && listOf(plan.audit, prefix.length);
     const contexts = contextsOf(plan, pools, resources);
-    const generators = contexts.map((context) => generatorsOf(plan, context));
-    this.#keyGenerators = generators.flatMap(({ keys }) => keys).map((keys) => audited?.(keys) ?? keys);
-    this.#valueGenerators = generators.flatMap(({ values }) => values);
+    const generators = generatorsOf(plan, contexts);
+    this.#keyGenerators = generators.keys.map((keys) => audited?.(keys) ?? keys);
+    this.#valueGenerators = generators.values;
     this.#streams = plan.workerIds.map((id) => workerStreams(plan.randomAlgorithm, plan.randomSeed, id));
     this.#ownPuts = plan.workerIds.map(() => new OwnPuts(ownPutsMax));
     const { trace, threads, thread } = plan;
@@ -172,7 +172,8 @@ export class Workload {
     }
     const values = this.#valueGenerators[place]!;
     values.draw(streams.value);
-    this.values.buffers[worker] = values.pool;
+    // Storing an object costs a write barrier, and most draws have the pool of the last one.
+    if (this.values.buffers[worker] !== values.pool) this.values.buffers[worker] = values.pool;
     this.values.start[worker] = values.start;
     this.values.end[worker] = values.end;
     this.fields?.draw(worker, operation, streams.value);
@@ -344,20 +345,20 @@ function contextsOf(plan: LoadPlan, pools: RandomPools, resources: LoadedResourc
   }));
 }
 
-/** The generators of one worker by operation; operations without their own share the run's. */
+/** The generators of each worker, by operation; operations without their own share the run's. */
 function generatorsOf(
   plan: LoadPlan,
-  context: GeneratorContext,
+  contexts: readonly GeneratorContext[],
 ): { keys: KeyGenerator[]; values: ValueGenerator[] } {
-  const sharedKeys = createKeyGenerator(plan.keyGenerator, context);
-  const sharedValues = createValueGenerator(plan.valueGenerator, context);
+  const runKeys = createKeyGenerators(plan.keyGenerator, contexts);
+  const runValues = createValueGenerators(plan.valueGenerator, contexts);
+  const byOperation = plan.operations.map(({ keyGenerator, valueGenerator }) => ({
+    keys: keyGenerator === undefined ? runKeys : createKeyGenerators(keyGenerator, contexts),
+    values: valueGenerator === undefined ? runValues : createValueGenerators(valueGenerator, contexts),
+  }));
   return {
-    keys: plan.operations.map(({ keyGenerator }) =>
-      keyGenerator === undefined ? sharedKeys : createKeyGenerator(keyGenerator, context),
-    ),
-    values: plan.operations.map(({ valueGenerator }) =>
-      valueGenerator === undefined ? sharedValues : createValueGenerator(valueGenerator, context),
-    ),
+    keys: contexts.flatMap((_, worker) => byOperation.map(({ keys }) => keys[worker]!)),
+    values: contexts.flatMap((_, worker) => byOperation.map(({ values }) => values[worker]!)),
   };
 }
 
