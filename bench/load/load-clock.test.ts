@@ -14,8 +14,9 @@ describe('the clock of a load thread', () => {
     clock.startAt({ atUs: monotonicUs() - 2_000_000, atEpochMs: 1234 });
     const beforeUs = monotonicUs();
     const nowUs = clock.nowUs();
-    expect(clock.monotonicStartUs + nowUs).toBeGreaterThanOrEqual(beforeUs - clock.uncertaintyUs);
-    expect(nowUs).toBeGreaterThanOrEqual(2_000_000 - clock.uncertaintyUs);
+    expect(clock.monotonicStartUs + nowUs).toBeGreaterThanOrEqual(beforeUs);
+    expect(clock.monotonicStartUs + nowUs).toBeLessThanOrEqual(monotonicUs());
+    expect(nowUs).toBeGreaterThanOrEqual(2_000_000);
     expect(clock.startEpochMs).toBe(1234);
   });
 });

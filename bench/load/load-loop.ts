@@ -1,6 +1,6 @@
 // What the two load loops share: the clock, the end of windows and of the run, and timeouts. One timer serves all of
 // these, so a store that never replies still gets its rows.
-import { performance } from 'node:perf_hooks';
+import { hrtime } from 'node:process';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import type { WindowRecorder } from './window-recorder.js';
 
@@ -157,17 +157,11 @@ export class LoadLoop {
   }
 }
 
-/** Readings of both clocks; the closest pair is used. */
-const pairings = 50;
-
 /**
  * The clock of a load thread: monotonic, in microseconds since the start of the run. Until the start is known it is
  * minus infinity, so that replies while a driver opens its connections end no window.
  */
 export class LoadClock {
-  #originMs = Number.POSITIVE_INFINITY;
-  /** Uncertainty of the offset between the two clocks, in microseconds. */
-  uncertaintyUs = 0;
   /** The start of the run for all load threads: milliseconds since 1970, with a fraction. */
   startEpochMs = Date.now();
   /** The same on the machine's monotonic clock, in microseconds. */
@@ -180,31 +174,16 @@ export class LoadClock {
   startAt({ atUs, atEpochMs }: Pick<StartMessage, 'atUs' | 'atEpochMs'>): void {
     this.startEpochMs = atEpochMs;
     this.monotonicStartUs = atUs;
-    this.#originMs = (atUs - this.#pairClocks()) / 1000;
   }
 
   nowUs(): number {
-    return (performance.now() - this.#originMs) * 1000;
-  }
-
-  /** Microseconds from the origin of `performance.now()` in this thread to that of the monotonic clock. */
-  #pairClocks(): number {
-    let offsetUs = 0;
-    let closestUs = Number.POSITIVE_INFINITY;
-    for (let i = 0; i < pairings; i++) {
-      const beforeUs = monotonicUs();
-      const nowUs = performance.now() * 1000;
-      const apartUs = monotonicUs() - beforeUs;
-      if (apartUs >= closestUs) continue;
-      closestUs = apartUs;
-      offsetUs = beforeUs + apartUs / 2 - nowUs;
-    }
-    this.uncertaintyUs = closestUs / 2;
-    return offsetUs;
+    return monotonicUs() - this.monotonicStartUs;
   }
 }
 
 /** The machine's monotonic clock, which all of its processes share, in microseconds. */
 export function monotonicUs(): number {
-  return Number(process.hrtime.bigint()) / 1000;
+  // Cheaper than a BigInt, and than `performance.now()`.
+  const time = hrtime();
+  return time[0] * 1e6 + time[1] / 1000;
 }

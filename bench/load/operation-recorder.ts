@@ -242,15 +242,15 @@ export class OperationRecorder {
   }
 
   #add(kind: number, worker: number, value: number, callUs: number, returnUs: number): void {
-    const { monotonicStartUs, uncertaintyUs } = this.#options.clock;
+    const { monotonicStartUs } = this.#options.clock;
     const records = this.#records;
     let at = this.#end;
     records[at++] = kind;
     records[at++] = this.#numbers[worker]!;
     records[at++] = this.#key[worker]!;
     records[at++] = value;
-    records[at++] = monotonicStartUs + callUs - uncertaintyUs;
-    records[at++] = monotonicStartUs + returnUs + uncertaintyUs;
+    records[at++] = monotonicStartUs + callUs;
+    records[at++] = monotonicStartUs + returnUs;
     this.#end = at;
     if (this.#keysAreBytes) this.#noteKeyBytes(worker);
     if (at === records.length) this.flush();

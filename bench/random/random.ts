@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { type Generator58, limbMask } from './erlang-random.js';
 
-/** Up to this limit the remainder of a word takes one multiplication by the limit's inverse; see `uniform`. */
+/** Up to this limit the remainder of a word takes one division; see `uniform`. */
 const smallLimit = 2 ** 22;
 /** Up to this limit, the remainder can be computed in three steps of at most ten bits. */
 const mediumLimit = 2 ** 43;
@@ -15,7 +15,6 @@ export class Random {
   readonly #generator: Generator58;
   /** The last small limit, as most draws of a stream have the same one. */
   #limit = 1;
-  #inverse = 1;
   /** The value of the upper limb's unit modulo the limit. */
   #limbRest = 0;
 
@@ -29,18 +28,14 @@ export class Random {
     generator.advance();
     if (generator.high === limbMask || (limit !== this.#limit && !this.#prepare(limit)))
       return this.#uniformLarge(limit);
-    // Below 2^51 + 2^29, and equal to the word modulo the limit. So the product with the inverse is off by less than
-    // 1 / limit, and its floor is the quotient or, where the limit divides the number, one less.
-    const number = generator.high * this.#limbRest + generator.low;
-    const rest = number - Math.floor(number * this.#inverse) * limit;
-    return ((rest < limit ? rest : 0) | 0) + 1;
+    // Below 2^51 + 2^29, and equal to the word modulo the limit.
+    return (remainder(generator.high * this.#limbRest + generator.low, limit) | 0) + 1;
   }
 
   /** Prepares draws by `limit`; false when it is not a small limit, or not valid. */
   #prepare(limit: number): boolean {
     if (!(limit >= 1 && limit <= smallLimit) || (limit | 0) !== limit) return false;
     this.#limit = limit;
-    this.#inverse = 1 / limit;
     this.#limbRest = limbSpan % limit;
     return true;
   }
