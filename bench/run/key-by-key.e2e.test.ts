@@ -46,7 +46,7 @@ async function ask({ port }: TestStore, command: string): Promise<string> {
   return String(reply).trimEnd();
 }
 
-async function statOf(store: TestStore, name: 'curr_items' | 'cmd_set'): Promise<number> {
+async function statOf(store: TestStore, name: string): Promise<number> {
   return Number(new RegExp(`STAT ${name} (\\d+)`).exec(await ask(store, 'stats'))?.[1]);
 }
 
@@ -133,6 +133,9 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
 
   test('a server that dies during the run has its keys named, and others are cleaned up', async () => {
     await withFolder(async (folder) => {
+      const deletes = async (): Promise<number> =>
+        (await statOf(store, 'delete_hits')) + (await statOf(store, 'delete_misses'));
+      const before = await deletes();
       const own = await startMemcached();
       const run = startRkv(
         flags(folder, 'memcached', [own.port, store.port], ...clean, ...few, '--duration', '2s'),
@@ -140,6 +143,8 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
       await until('the run', () => run.output().stderr.includes('seed 1,4,3'));
       await own.stop();
       const { code, stdout } = await run.ended;
+      // Only the dead server is tried again.
+      expect((await deletes()) - before).toBe(500);
       expect(stdout).toMatch(/Keys that begin with b: are left in the store \(cannot connect to .*; delete/);
       const problem = expect.stringContaining('cannot connect');
       const { cleanUp } = await resultsIn(folder);
@@ -167,6 +172,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
 describe('on an HTTP service, with a driver that cannot list keys', () => {
   const values = new Map<string, Buffer>();
   let writes = 0;
+  let deletes = 0;
   /** Keys that it does not delete. */
   let kept: RegExp;
   let delayMs: number;
@@ -182,6 +188,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
         else setTimeout(() => response.end(value), delayMs);
       };
       if (request.method === 'GET') return reply(values.has(key) ? 200 : 404, values.get(key));
+      if (key === 'b:8' && request.method === 'DELETE') deletes++;
       if (request.method === 'DELETE' && kept.test(key)) return reply(403);
       if (request.method === 'DELETE') return reply(values.delete(key) ? 204 : 404);
       writes++;
@@ -198,7 +205,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
   beforeEach(() => {
     values.clear();
     values.set('theirs', Buffer.from('1')).set('b:theirs', Buffer.from('2'));
-    [writes, kept, delayMs] = [0, /^$/, 0];
+    [writes, deletes, kept, delayMs] = [0, 0, /^$/, 0];
   });
 
   /** A module as users write it. */
@@ -247,6 +254,8 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
       const problem = expect.stringContaining('403');
       expect((await resultsIn(folder)).cleanUp).toEqual({ keyPrefix: 'b:', deleted: 499, problem });
       expect([code, [...values.keys()]]).toEqual([2, ['theirs', 'b:theirs', 'b:7']]);
+      // Pauses grow, so the store is not asked for all keys again and again.
+      expect(deletes).toBeLessThanOrEqual(6);
     });
   });
 

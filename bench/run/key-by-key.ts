@@ -41,6 +41,8 @@ export class KeyByKey {
   readonly #context: LoadContext;
   readonly #driver: Driver;
   readonly #passes: readonly Pass[];
+  /** The passes that have deleted all their keys. */
+  readonly #cleared = new Set<Pass>();
   readonly #seen = new SeenKeys();
   /** Of keys that the run may write. */
   readonly count: number;
@@ -97,18 +99,24 @@ export class KeyByKey {
     return this.#seen.deleted;
   }
 
-  /** Deletes every key and resolves with `deleted`. Rejects when some are left, with the reason of the first. */
+  /**
+   * Deletes every key and resolves with `deleted`. Rejects when some are left, with the reason of the first. A further call
+   * repeats only the passes that have failed.
+   */
   async delete(): Promise<number> {
     // After Ctrl-C as well; a second one ends the process.
     const { signal } = new AbortController();
     const onOperations = (report: OperationsReport): void => this.#seen.add(report);
     let first: string | undefined;
-    for (const { count, load } of this.#passes) {
+    for (const pass of this.#passes) {
+      if (this.#cleared.has(pass)) continue;
+      const { count, load } = pass;
       // Of several servers, the others may be up.
       const { ok, problem } = await this.#run({ ...load, ...deleting }, { signal, onOperations }).catch(
         (error: Error) => ({ ok: 0, problem: error.message }),
       );
-      first ??= problem ?? (ok < count ? `${formatCount(count - ok)} keys were not deleted` : undefined);
+      if (problem === undefined && ok >= count) this.#cleared.add(pass);
+      else first ??= problem ?? `${formatCount(count - ok)} keys were not deleted`;
     }
     if (first !== undefined) throw new Error(first);
     return this.deleted;

@@ -21,6 +21,7 @@ const commandMsMin = 10 * 60_000;
 
 /** A store that a fault has ended may just be starting again. */
 const deleteMsMax = 10_000;
+/** The first pause between attempts. It doubles, since an attempt may go through all keys. */
 const deletePauseMs = 500;
 
 class StoreDataError extends Error {
@@ -104,8 +105,9 @@ export class StoreData {
     // A store that refuses the load, too, gets no write: then its refusal is all that is said.
     if (answer === null && !isOpen) await this.#openLoad();
     const { place, keys } = answer ?? {};
+    const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';
     const holds =
-      keys === undefined ? '' : `, which holds ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
+      keys === undefined ? '' : `, which ${verb} ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
     return `${where}${place === undefined ? '' : `, ${place}`}${holds}`;
   }
 
@@ -145,7 +147,7 @@ export class StoreData {
     const leave = signal.aborted ? ' (press Ctrl-C again to leave them)' : '';
     note(`Deleting the keys that begin with ${prefix}${leave} ...`);
     let failedMs: number | undefined;
-    for (;;) {
+    for (let pauseMs = deletePauseMs; ; pauseMs *= 2) {
       try {
         // Of a prefix, keys that a failed attempt has deleted are not counted.
         const deleted = await (this.#keys?.delete() ??
@@ -153,9 +155,10 @@ export class StoreData {
         return { keyPrefix: prefix, deleted, problem: null };
       } catch (error) {
         failedMs ??= performance.now();
-        if (performance.now() - failedMs > deleteMsMax)
+        const leftMs = failedMs + deleteMsMax - performance.now();
+        if (leftMs <= 0)
           return { keyPrefix: prefix, deleted: this.#keys?.deleted ?? 0, problem: reasonOf(error) };
-        await new Promise((resolve) => setTimeout(resolve, deletePauseMs));
+        await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
       }
     }
   }
