@@ -2,12 +2,10 @@ import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './.ci/longest-first.ts';
 
 const rooms = '{server,bench,drivers,charts,results,bin,.ci}';
-/** What starts servers, what computes for long, and what looks at V8's own state; each file has a process of its own. */
-const long = [
-  `${rooms}/**/*.e2e.test.ts`,
-  'server/testing/simulation/**/*.test.ts',
-  'server/coordinator/small-integers.test.ts',
-];
+/** What starts servers. */
+const endToEnd = [`${rooms}/**/*.e2e.test.ts`];
+/** What replaces parts of the product, or looks at V8's own state; each file has a process of its own. */
+const isolated = ['server/testing/simulation/**/*.test.ts', 'server/coordinator/small-integers.test.ts'];
 /** What looks at latencies, and has the machine to itself before all others. */
 const alone = ['bench/run/standstill.e2e.test.ts'];
 const left = ['dist/**', 'node_modules/**'];
@@ -29,7 +27,17 @@ export default defineConfig({
       { extends: true, test: { name: 'alone', include: alone, sequence: { groupOrder: 0 } } },
       {
         extends: true,
-        test: { name: 'long', include: long, exclude: [...left, ...alone], sequence: { groupOrder: 1 } },
+        test: { name: 'isolated', include: isolated, exclude: left, sequence: { groupOrder: 1 } },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'e2e',
+          include: endToEnd,
+          exclude: [...left, ...alone, ...isolated],
+          isolate: false,
+          sequence: { groupOrder: 1 },
+        },
       },
       {
         extends: true,
@@ -37,7 +45,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: [`${rooms}/**/*.test.ts`],
-          exclude: [...left, ...long],
+          exclude: [...left, ...endToEnd, ...isolated],
           isolate: false,
           sequence: { groupOrder: 1 },
         },

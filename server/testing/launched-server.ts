@@ -104,12 +104,15 @@ function killAtExit(child: ChildProcess): void {
 export async function freePort(): Promise<number> {
   // Each number is given out once, also to callers at the same time.
   for (;;) {
-    const port = nextPort++;
+    const range = Number(process.env.VITEST_POOL_ID ?? 0) % 8;
+    const port = 20_000 + range * portsPerRange + (portsTried++ % portsPerRange);
     if (await isFree(port)) return port;
   }
 }
 
-let nextPort = 20_000 + (process.pid % 1000) * 10;
+/** Each worker of the test runner has its own range. Processes that share one start at different places. */
+const portsPerRange = 1500;
+let portsTried = (process.pid % 100) * 10;
 
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
