@@ -14,6 +14,8 @@ export interface RedisTest {
   readonly title: string;
   /** An rkv server has the command, too. */
   readonly isOnRkv: boolean;
+  /** They need a hash tag on a Redis Cluster. */
+  readonly hasSeveralKeys?: true;
   operation(numbers: Numbers): OwnOperation;
   /** Elements that it reads or takes away, to be put there before it: `count` of them, or one for each operation. */
   readonly filledWith?: { readonly command: string; readonly count?: number };
@@ -77,18 +79,27 @@ export const redisTests: readonly RedisTest[] = [
     operation: onList('lrange', '0', String(count - 1)).operation,
     filledWith: { command: 'LPUSH mylist {value}', count },
   })),
-  {
-    name: 'mset',
-    title: 'MSET (10 keys)',
+  onTenKeys('mset', '{value}'),
+  // Older versions of the tool lack these two.
+  onTenKeys('mget'),
+  onSet('xadd', 'mystream', () => ['*', 'myfield', '{value}']),
+];
+
+function onTenKeys(name: string, ...behindEach: string[]): RedisTest {
+  return {
+    name,
+    title: `${name.toUpperCase()} (10 keys)`,
     isOnRkv: true,
+    hasSeveralKeys: true,
     operation: ({ key, inText, prefix, isCluster }) => {
       // The keys of one command need one slot there.
       const other = `${prefix}key:${isCluster ? `${workerTag}:` : ''}${inText}`;
       const keys = [isCluster ? other : '{key}', ...Array<string>(9).fill(other)];
-      return { command: ['MSET', ...keys.flatMap((one) => [one, '{value}'])], keyGenerator: key('key:') };
+      const command = [name.toUpperCase(), ...keys.flatMap((one) => [one, ...behindEach])];
+      return { command, keyGenerator: key('key:') };
     },
-  },
-];
+  };
+}
 
 function onList(name: string, ...more: string[]): RedisTest {
   const command = [name.toUpperCase(), '{key}', ...more];
@@ -211,6 +222,6 @@ export function redisTestData(
       .map((word, at) => (at === 1 ? asText(keyPrefix) + word : word));
     return { keyGenerator: ['partitioned_sequential_int', filledWith.count ?? operations], command };
   }
-  if (name !== 'get' || !isEmpty) return undefined;
+  if ((name !== 'get' && name !== 'mget') || !isEmpty) return undefined;
   return { keyGenerator: ['to_binstr', `key:${digits}`, ['partitioned_sequential_int', 0, keys]] };
 }

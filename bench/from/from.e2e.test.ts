@@ -32,7 +32,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
   test('redis-benchmark’s tests run one after the other, find their data, and are rows of one table', async () => {
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '-n', '600', '-c', '3', '-r', '50', '-d', '7', '--csv'];
-      const tests = ['-t', 'set,lpop,sadd,spop,zadd,zpopmin,lrange_100,mset'];
+      const tests = ['-t', 'set,lpop,sadd,spop,zadd,zpopmin,lrange_100,mset,mget,xadd'];
       const { code, stdout, stderr } = await runRkv(
         ['bench', 'from', 'redis-benchmark', ...words, ...tests],
         folder,
@@ -48,6 +48,8 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
         'ZPOPMIN',
         'LRANGE_100 (first 100 elements)',
         'MSET (10 keys)',
+        'MGET (10 keys)',
+        'XADD',
       ]);
       expect(stdout).not.toMatch(/found nothing|failed/);
       expect(stderr).toContain('--csv is left out');
@@ -56,6 +58,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
       expect(key).toHaveLength(50);
       expect(key[0]).toMatch(/^key:\d{12}$/);
       expect(cli('strlen', key[0]!)).toBe('7');
+      expect(cli('xlen', 'mystream')).toBe('600');
     });
   });
 
@@ -83,16 +86,32 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
-  test('the ten keys of their MSET share a slot on a cluster, and reach every master', async () => {
+  test('the ten keys of their MSET and MGET share a slot on a cluster, and reach every master', async () => {
     const cluster = await startRedisCluster({ hasReplicas: false });
     onTestFinished(() => cluster.stop());
     await withFolder(async (folder) => {
-      const words = ['-p', String(cluster.masters[0]!.port), '-n', '200', '-r', '50', '-t', 'mset'];
+      const words = ['-p', String(cluster.masters[0]!.port), '-n', '200', '-r', '50', '-t', 'mset,mget'];
       const { code, stdout, stderr } = await runRkv(['bench', 'from', 'redis-benchmark', ...words], folder);
       expect(code, stderr).toBe(0);
       expect(stdout).not.toContain('failed');
     });
     for (const { port } of cluster.masters) expect(Number(await redisCli(port, 'DBSIZE'))).toBeGreaterThan(0);
+  });
+
+  test('a sequence of valkey-benchmark sends as many commands, and its __rand_1st__ is one number', async () => {
+    await withFolder(async (folder) => {
+      const words = ['-p', String(redis.port), '--dbnum', '6', '-n', '500', '-c', '3', '-r', '4', '--'];
+      const sequence = 'multi ; 2 incr twice:__rand_1st__ ; incr once:__rand_1st__ ; exec'.split(' ');
+      const { code, stderr } = await runRkv(
+        ['bench', 'from', 'valkey-benchmark', ...words, ...sequence, '--', '--no-charts'],
+        folder,
+      );
+      expect(code, stderr).toBe(0);
+      const counts = (name: string): number[] =>
+        [0, 1, 2, 3].map((key) => Number(cli('-n', '6', 'get', `${name}:00000000000${key}`)));
+      expect(counts('once').reduce((sum, count) => sum + count)).toBe(100);
+      expect(counts('twice')).toEqual(counts('once').map((count) => 2 * count));
+    });
   });
 
   test('a configuration from --dry-run runs the same, and only it goes to the standard output', async () => {

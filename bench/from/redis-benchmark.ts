@@ -1,9 +1,16 @@
-// redis-benchmark: its tests are a workload of that name, and a command of the user becomes one here.
-import { redisTestsOf, workerTag } from '../config/workloads-redis-benchmark.js';
+// redis-benchmark and valkey-benchmark: their tests are a workload, and a command of the user becomes one here.
+import { redisTestsOf } from '../config/workloads-redis-benchmark.js';
+import { ConfigurationError } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
+import { commandsOf } from './redis-benchmark-command.js';
 import { bare, GivenFlags, valued } from './tool-flags.js';
 import { pipelined, settings, type Tool, type Translate } from './translation.js';
+
+const ofFunctions = ['function_load', 'fcall'];
+const noFunctions =
+  "rkv has no tests of functions; load yours with -- --setup 'FUNCTION LOAD ...', and give FCALL as the command";
+const noFuzzing = 'rkv sends no random commands; use valkey-benchmark for that';
 
 const flags = {
   ...redisAccessFlags,
@@ -13,6 +20,8 @@ const flags = {
   sni: valued('--sni'),
   clients: valued('-c'),
   requests: valued('-n'),
+  duration: valued('--duration'),
+  warmUp: valued('--warmup'),
   size: valued('-d'),
   keyspace: valued('-r'),
   pipeline: valued('-P'),
@@ -20,6 +29,7 @@ const flags = {
   tests: valued('-t'),
   keepAlive: valued('-k'),
   cluster: bare('--cluster'),
+  replicas: valued('--rfr'),
   rate: valued('--rps'),
   seed: { names: ['--seed'], takes: 'value', leftOut: 'for other draws, write -- --random-seed 1,2,3.' },
   resp3: { names: ['-3'], leftOut: 'rkv speaks RESP2, whose replies to these commands are the same.' },
@@ -42,7 +52,21 @@ const flags = {
     refused:
       'rkv does not track keys, which costs the server time; leave it out in both tools to compare them',
   },
+  sequential: {
+    names: ['--sequential'],
+    refused:
+      'the workers of rkv share no counter; to write each key once, leave it out and write -- --preload, or use rkv bench run --key-generator partitioned_sequential_int:N',
+  },
+  functions: { names: ['--num-functions', '--num-keys-in-fcall'], takes: 'value', refused: noFunctions },
+  multipath: {
+    names: ['--mptcp'],
+    refused: 'rkv connects with plain TCP; leave it out in both tools to compare them',
+  },
+  fuzz: { names: ['--fuzz'], refused: noFuzzing },
+  fuzzing: { names: ['--fuzz-mode', '--fuzz-loglevel'], takes: 'value', refused: noFuzzing },
 } as const;
+
+type Given = GivenFlags<typeof flags>;
 
 const translate: Translate = (words) => {
   const given = new GivenFlags(flags, words, { tool: 'redis-benchmark', style: 'exact' });
@@ -59,10 +83,11 @@ const translate: Translate = (words) => {
   const keys = given.number('keyspace', 1, 0) || 1;
   if (given.text('keepAlive') === '0')
     given.refuse('keepAlive', 'rkv keeps its connections; leave out -k 0, which measures how fast they open');
+  const commands = given.words.length > 0 ? ownCommands(given, keys) : undefined;
   const load =
-    given.words.length > 0
-      ? ownCommand(given, keys)
-      : { workload: workloadOf(given, keys), valueGenerator: `fixed_char:${given.number('size', 3)}` };
+    commands === undefined
+      ? { workload: workloadOf(given, keys), valueGenerator: `fixed_char:${given.number('size', 3)}` }
+      : loadOf(given, commands);
   if (keys === 1 && given.words.length === 0)
     given.notes.push(
       'Without -r, all requests go to one key, as in redis-benchmark; -r 100000 is closer to a real load.',
@@ -79,7 +104,8 @@ const translate: Translate = (words) => {
     ...access,
     threads: threads === 1 ? undefined : threads,
     mode: rate > 0 ? { rate } : undefined,
-    maxOperations: given.number('requests', 100_000),
+    ...lengthOf(given, commands?.length ?? 1),
+    driverOptions: readsFromReplicas(given) ? { readFrom: 'replicas' } : undefined,
     ...load,
   });
   given.check();
@@ -88,12 +114,41 @@ const translate: Translate = (words) => {
 
 export const redisBenchmarkTool: Tool = { flags, example: '-t set,get -n 100000 -r 10000', translate };
 
-function workloadOf(given: GivenFlags<typeof flags>, keys: number): string {
+/** The tool counts each command of a sequence as a request. */
+function lengthOf(given: Given, commands: number): BenchConfigInput {
+  const warmUp = given.number('warmUp', 0, 0);
+  if (given.has('duration')) {
+    if (given.has('requests'))
+      given.refuse('requests', 'a run ends with -n or with --duration; leave out one');
+    return { duration: `${given.number('duration', 10)}s`, ...(warmUp > 0 && { warmUp: `${warmUp}s` }) };
+  }
+  if (warmUp > 0)
+    given.refuse(
+      'warmUp',
+      'a warm-up would use up the requests of -n; write --duration SECONDS in place of -n',
+    );
+  return { maxOperations: Math.ceil(given.number('requests', 100_000) / commands) };
+}
+
+function readsFromReplicas(given: Given): boolean {
+  const mode = given.text('replicas') ?? 'no';
+  if (mode !== 'no' && mode !== 'yes')
+    given.refuse(
+      'replicas',
+      `rkv reads from the masters or from their replicas; write no or yes, not "${mode}"`,
+    );
+  return mode === 'yes';
+}
+
+function workloadOf(given: Given, keys: number): string {
   const names = (given.text('tests') ?? '').toLowerCase().split(',').filter(Boolean);
   const inline = names.includes('ping_inline');
   if (inline || names.includes('ping') || names.length === 0)
     given.notes.push('PING_INLINE is left out: rkv sends every command as an array, as PING_MBULK does.');
-  const tests = names.filter((name) => name !== 'ping_inline');
+  if (names.length === 0)
+    given.notes.push('The tests FUNCTION LOAD and FCALL of valkey-benchmark are left out.');
+  if (names.some((name) => ofFunctions.includes(name))) given.refuse('tests', noFunctions);
+  const tests = names.filter((name) => name !== 'ping_inline' && !ofFunctions.includes(name));
   if (inline && tests.length === 0) given.refuse('tests', 'rkv sends no inline commands; use -t ping');
   const text = [
     'redis-benchmark',
@@ -104,20 +159,25 @@ function workloadOf(given: GivenFlags<typeof flags>, keys: number): string {
   return text.join(':');
 }
 
-/** `lpush mylist __rand_int__`, where the placeholder is twelve digits. */
-function ownCommand(given: GivenFlags<typeof flags>, keys: number): BenchConfigInput {
-  const { words } = given;
-  const tag = given.has('cluster') ? workerTag : '{{tag}';
-  const digits = `{to_binstr:~12..0b(uniform_int:0:${keys})}`;
-  const command = words.map((word) =>
-    word
-      .replaceAll('{', '{{')
-      .replaceAll('{{tag}', () => tag)
-      .replaceAll('__rand_int__', () => digits),
-  );
-  const hasData = words.some((word) => word.includes('__data__'));
+function ownCommands(given: Given, keys: number): string[][] {
+  const commands = commandsOf(given.words, { keys, isCluster: given.has('cluster') });
+  if (typeof commands === 'string') {
+    // The value of an unknown flag looks like a command, so the flag is named first.
+    given.check();
+    throw new ConfigurationError([{ path: 'command', message: commands }]);
+  }
+  if (commands.length > 1)
+    given.notes.push(
+      `The ${commands.length} commands are one operation here, and ${commands.length} requests in valkey-benchmark: multiply ops/s by ${commands.length} to compare.`,
+    );
+  return commands;
+}
+
+function loadOf(given: Given, commands: string[][]): BenchConfigInput {
+  const [name, command] = commands.length === 1 ? [commands[0]![0]!, commands[0]!] : ['sequence', commands];
+  const hasData = given.words.some((word) => word.includes('__data__'));
   return {
-    operations: [{ name: words[0]!.toLowerCase(), command }],
+    operations: [{ name: name.toLowerCase(), command }],
     ...(hasData && { valueGenerator: `fixed_char:${given.number('size', 3)}` }),
   };
 }

@@ -68,6 +68,12 @@ test.each([
     'bench from --results out --duration 5s /usr/bin/redis-benchmark',
     '-c 5',
   ],
+  [
+    'bench from valkey-benchmark -n 5 -- get a -- --json',
+    'bench from --json valkey-benchmark',
+    '-n 5 -- get a',
+  ],
+  ['bench from wrk url --', 'bench from wrk', 'url'],
   ['bench from ab -n 5 url', 'bench from ab', '-n 5 url'],
 ])('of "%s", rkv reads "%s"', (line, own, ofTool) => {
   const split = splitToolWords(line.split(' '));

@@ -58,7 +58,8 @@ export class GivenFlags<Table extends FlagTable> {
     const reader = { left: [...written], tool };
     while (reader.left.length > 0) {
       const word = reader.left.shift()!;
-      if (!/^-./.test(word)) {
+      if (word === '--') this.words.push(...reader.left.splice(0));
+      else if (!/^-./.test(word)) {
         this.words.push(word);
         if (style === 'exact') this.words.push(...reader.left.splice(0));
       } else if (style === 'exact') this.#add(word, word, reader);

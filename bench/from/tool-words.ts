@@ -28,7 +28,8 @@ export function splitToolWords(words: readonly string[]): SplitWords {
   const at = named < 0 ? rest.findIndex((word) => !word.startsWith('-')) : named;
   if (at < 0) return { own: [...words], ofTool: [] };
   const behind = rest.slice(at + 1);
-  const end = behind.indexOf('--');
+  // Before a word that is no flag, `--` is the tool's own.
+  const end = behind.findIndex((word, at) => word === '--' && (behind[at + 1] ?? '-').startsWith('-'));
   const flags = [...rest.slice(0, at), ...(end < 0 ? [] : behind.slice(end + 1))];
   return { own: [room, verb, ...flags, rest[at]!], ofTool: end < 0 ? behind : behind.slice(0, end) };
 }

@@ -204,6 +204,27 @@ test.each([
     { endpoints: ['postgres://127.0.0.1:5432/?options=-csearch_path%3Da'] },
   ],
   ['ycsb run redis -P workloada -p redis.host=::1', { endpoints: ['[::1]:6379'] }],
+  [
+    'valkey-benchmark -n 101 -r 9 -- multi ; 2 incr __rand_1st__ ; exec',
+    {
+      maxOperations: 26,
+      operations: [
+        {
+          name: 'sequence',
+          command: [
+            ['multi'],
+            ['incr', '{rand_1st=to_binstr:~12..0b(uniform_int:0:9)}'],
+            ['incr', '{rand_1st}'],
+            ['exec'],
+          ],
+        },
+      ],
+    },
+  ],
+  [
+    'valkey-benchmark --cluster --rfr yes --duration 30 --warmup 5 get a',
+    { duration: '30s', warmUp: '5s', driverOptions: { readFrom: 'replicas' } },
+  ],
   ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
   [
     'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',
@@ -226,6 +247,7 @@ test.each([
     ['--csv is left out: each run has', '-q is left out: for less text'],
   ],
   ['redis-benchmark -t get', ['Without -r, all requests go to one key']],
+  ['valkey-benchmark set a 1 ; 3 get a', ['multiply ops/s by 4']],
   ['redis-benchmark -r 9 -t ping_inline,set', ['PING_INLINE is left out']],
   [
     'memtier_benchmark -o out.txt --run-count=3',
@@ -245,6 +267,13 @@ test.each([
   ['redis-benchmark --dry-run', 'put flags of rkv at the end, after --'],
   ['redis-benchmark -z 5', '-z: redis-benchmark has no such flag that rkv knows'],
   ['redis-benchmark --tls --insecure', '--insecure: rkv always checks the certificate'],
+  ['valkey-benchmark -n 5 --duration 5', '-n: a run ends with -n or with --duration'],
+  ['valkey-benchmark --warmup 5', '--warmup: a warm-up would use up the requests'],
+  ['valkey-benchmark --rfr all', 'write no or yes, not "all"'],
+  ['valkey-benchmark -r 9 --sequential', '--sequential: the workers of rkv share no counter'],
+  ['valkey-benchmark -t set,fcall', '-t: rkv has no tests of functions'],
+  ['valkey-benchmark get a ;', 'a command of the sequence is empty'],
+  ['valkey-benchmark 99999999999 get a', 'at most 1000 commands'],
   ['memtier_benchmark --ratio 1', '--ratio: "1" is not SETS:GETS'],
   ['memtier_benchmark --key-pattern=Z:Z --key-minimum=5', '--key-pattern: rkv draws these keys from 0 on'],
   ['memtier_benchmark --wait-ratio=1:1', '--wait-ratio: write the command'],

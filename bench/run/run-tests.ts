@@ -108,7 +108,7 @@ export async function prepareTests(
     const name = `${settings.name ?? redisBenchmark}-${test.test.name}`;
     const prepare = (workload: string) => prepareRun(config, { ...given, workload, name }, base);
     const plain = await prepare(test.workload);
-    const needsTags = test.test.name === 'mset' && !test.isCluster && (await isOnCluster(plain));
+    const needsTags = test.test.hasSeveralKeys === true && !test.isCluster && (await isOnCluster(plain));
     const run = needsTags ? await prepare(`${test.workload}:${clusterPart}`) : plain;
     run.notes.forEach(note);
     prepared.push({ ...run, test });
