@@ -25,6 +25,9 @@ const flags = {
   simpleUpdate: bare('-N', '--skip-some-updates'),
   variables: valued('-D', '--define'),
   protocol: valued('-M', '--protocol'),
+  exitOnAbort: bare('--exit-on-abort'),
+  // It takes the database from version 17 on, and means --debug before. Either way, the next word is the database.
+  beforeDatabase: bare('-d'),
   ...postgresAccessFlags,
   initialize: { names: ['-i', '--initialize'], refused: 'run pgbench -i itself first; rkv uses its tables' },
   reconnect: { names: ['-C', '--connect'], refused: 'rkv keeps its connections; leave it out' },
@@ -35,7 +38,7 @@ const flags = {
   },
   output: {
     names: [
-      ...['-l', '--log', '-r', '--report-per-command', '--report-latencies', '-d', '--debug'],
+      ...['-l', '--log', '-r', '--report-per-command', '--report-latencies', '--debug'],
       ...['--failures-detailed', '--verbose-errors', '--progress-timestamp'],
     ],
     leftOut: 'the report and the folder of the run have more than that.',
@@ -72,6 +75,7 @@ const translate: Translate = (words) => {
       : { maxOperations: given.number('transactions', 10) * clients }),
     ...rateOf(given),
     retries: given.number('tries', 1) > 1 ? given.number('tries', 1) - 1 : undefined,
+    shutdownOnError: given.has('exitOnAbort') || undefined,
     operations: operationsOf(given),
   });
   given.check();

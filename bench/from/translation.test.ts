@@ -185,6 +185,10 @@ test.each([
     { endpoints: ['postgres://[::1]:5433/shop?sslmode=require'], user: 'app', tls: { ca: 'ca.pem' } },
   ],
   ['pgbench -S -p 5433 postgresql://localhost/shop', { endpoints: ['postgres://localhost:5433/shop'] }],
+  [
+    'pgbench -d shop -S --exit-on-abort',
+    { endpoints: ['postgres://127.0.0.1:5432/shop'], shutdownOnError: true },
+  ],
   ['redis-benchmark -u redis://localhost --dbnum 2 -t set', { endpoints: ['redis://localhost/2'] }],
   [
     "memtier_benchmark --command 'SET __key__ 1' --command 'GET __key__' --command-ratio 9",
