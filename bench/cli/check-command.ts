@@ -1,5 +1,6 @@
 // `rkv bench check`: makes all the checks that `run` makes before it starts, and prints the plan or every problem.
 import type { Argv, CommandModule } from 'yargs';
+import { commandText } from '../commands/command-template.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
@@ -128,7 +129,7 @@ function describeOperations({ operations }: BenchPlan): string[] {
     const { name, weight, operation, command, steps, thinkTime, keyGenerator, valueGenerator } =
       withWrittenCommand(one);
     const parts = [`${name} ${((100 * weight) / sum).toFixed(1)} %`];
-    if (command !== undefined) parts.push(`runs ${[command].flat(2).join(' ')}`);
+    if (command !== undefined) parts.push(`runs ${commandText(command)}`);
     else if (operation !== undefined) parts.push(`runs ${operation}`);
     if (steps !== undefined) parts.push(`runs ${steps.map(describeStep).join(', ')}`);
     if (thinkTime !== undefined) parts.push(`think time ${thinkTime.meanMs} ms`);

@@ -61,6 +61,14 @@ const examples: Readonly<Record<CommandSyntax, string>> = {
 
 type WrittenCommand = string | readonly string[] | readonly (readonly string[])[];
 
+/** For people: the words in one text, with ` ; ` between the commands of a list. */
+export function commandText(written: WrittenCommand): string {
+  if (typeof written === 'string') return written;
+  return written.every((one) => typeof one === 'string')
+    ? written.join(' ')
+    : written.map(commandText).join(` ${separator} `);
+}
+
 function storeCommandsOf(
   given: WrittenCommand,
   syntax: CommandSyntax,

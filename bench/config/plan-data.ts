@@ -1,6 +1,6 @@
 // What a plan does to the store before and after the load: its own commands, the records to load, and the clean-up. Whatever
 // the driver or the rest of the plan does not allow becomes a problem; bench-plan.ts collects them.
-import { keySlot, type StoreCommand } from '../commands/command-template.js';
+import { commandText, keySlot, type StoreCommand } from '../commands/command-template.js';
 import { writtenWords } from '../commands/written-words.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
@@ -111,7 +111,7 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
     .map(({ commands, written = '' }) => {
       const mayWrite = commands.some((words) => hasOthers(words) && writtenWords(words)?.length !== 0);
       const left = cleanUp === true && mayWrite ? ' --clean-up leaves them; use --teardown.' : '';
-      const shown = textWithoutSecrets([written].flat(2).join(' '));
+      const shown = textWithoutSecrets(commandText(written));
       return `--key-prefix begins only the keys that are written as {key}, and "${shown}" has others.${left}`;
     });
 }

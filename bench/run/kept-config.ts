@@ -1,6 +1,7 @@
 // What results.json and the other files keep of a plan: the configuration in force, without the secrets that it may have in
 // options, headers, paths and commands.
 import type { Results } from '../../results/schema.js';
+import { commandText } from '../commands/command-template.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedCommand } from '../config/plan-operations.js';
 import { withoutSecrets } from '../config/secret-options.js';
@@ -95,7 +96,7 @@ export function withWrittenCommand<T extends { command?: PlannedCommand }>({
 
 /** A command of the store as one text, in which a word behind AUTH and the like is left out. */
 export function withoutSecretWords(written: WrittenCommand): string {
-  return commandWithoutSecrets([written].flat(2).flatMap((text) => text.split(' '))).join(' ');
+  return commandWithoutSecrets(commandText(written).split(' ')).join(' ');
 }
 
 /** A fault that took place, for all that is written about it. */

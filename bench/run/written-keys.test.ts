@@ -49,6 +49,17 @@ test.each<[string | undefined, BenchConfigInput]>([
   ],
   ['writes the key 1 of PLACE', { keyGenerator: 'uniform_int:1' }],
   ['sends "LPUSH list {value}" to PLACE', { commands: { push: 'LPUSH list {value}' } }],
+  [
+    'sends "SET a 1 ; DEL b" to PLACE',
+    {
+      commands: {
+        both: [
+          ['SET', 'a', '1'],
+          ['DEL', 'b'],
+        ],
+      },
+    },
+  ],
   // {key} is not always the key, and not always the only one.
   ...[
     'ZADD board:{int:1:10} {now} {key}',

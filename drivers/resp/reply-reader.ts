@@ -4,7 +4,7 @@
 // last element.
 
 export const replyValue = 0;
-/** A null, or an empty array, set or map: the key does not exist. */
+/** A null, or an array, set or map that is empty or has only nulls, as of MGET: no key exists. */
 export const replyNull = 1;
 /** An error; its text is in `errorText`. */
 export const replyError = 2;
@@ -48,6 +48,8 @@ export class ReplyReader {
   #depth = 0;
   /** An element of the open array was an error, as of a command in a transaction: so is the whole reply. */
   #hasErrorInside = false;
+  /** An element of the open array was no null. */
+  #hasValueInside = false;
 
   /** `onValue` gets each bulk string before the `onReply` of its reply; the bytes are valid within the call. */
   constructor(onReply: (reply: number) => void, onValue?: OnValue) {
@@ -62,6 +64,7 @@ export class ReplyReader {
     this.#carried = undefined;
     this.#depth = 0;
     this.#hasErrorInside = false;
+    this.#hasValueInside = false;
   }
 
   /** Reads chunk[0..length). Throws ReplyProtocolError where the bytes are not RESP. */
@@ -174,11 +177,13 @@ export class ReplyReader {
     let result = reply;
     while (this.#depth > 0) {
       if (reply === replyError) this.#hasErrorInside = true;
+      else if (reply !== replyNull) this.#hasValueInside = true;
       if (--this.#open[this.#depth - 1]! > 0) return;
       this.#depth--;
-      result = this.#hasErrorInside ? replyError : replyValue;
+      result = this.#hasErrorInside ? replyError : this.#hasValueInside ? replyValue : replyNull;
     }
     this.#hasErrorInside = false;
+    this.#hasValueInside = false;
     this.#onReply(result);
   }
 }
