@@ -74,7 +74,7 @@ async function prepare(given: EmbeddedConfig | string) {
   if (typeof driver === 'string') return checked(await prepareRun({ ...config, driver }, {}));
   if (driver instanceof URL)
     return checked(await prepareRun({ ...config, driver: fileURLToPath(driver) }, {}));
-  const prepared = await prepareRun(config, {}, undefined, driver);
+  const prepared = await prepareRun(config, {}, undefined, { driver });
   const { threads, agents } = prepared.plan;
   if (threads === 1 && agents === undefined) return checked(prepared);
   const message =

@@ -1,5 +1,5 @@
 // Which words of a command name the keys that it writes, for the common commands of Redis, memcached and HTTP. Pure.
-import type { StoreCommand } from './command-template.js';
+import type { CommandTemplate, StoreCommand } from './command-template.js';
 
 function names(text: string): ReadonlySet<string> {
   return new Set(text.split(' '));
@@ -31,4 +31,9 @@ export function writtenWords([command, ...rest]: StoreCommand): StoreCommand | u
   if (writesFirstTwo.has(name)) return rest.slice(0, 2);
   if (writesPairs.has(name)) return rest.filter((_, at) => at % 2 === 0);
   return writesAll.has(name) ? rest : undefined;
+}
+
+/** Whether the commands are known to change nothing. */
+export function onlyReads({ isQuery, commands }: CommandTemplate): boolean {
+  return isQuery === true || commands.every((words) => writtenWords(words)?.length === 0);
 }

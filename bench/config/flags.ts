@@ -177,9 +177,9 @@ export const runFlags = {
   },
   preload: {
     type: 'optional',
-    read: (text) => (text === '' ? true : { keyGenerator: text }),
+    read: readPreloadFlag,
     group: 'load',
-    help: 'Put a record for each key that the run can draw first, unmeasured; or for each key of this generator',
+    help: 'Put a record for each key that the run can draw first, unmeasured; or for each key of this generator; or with this command, which has {key}',
   },
   setup: {
     type: 'list',
@@ -549,6 +549,15 @@ function readOutcome(text: string, refuse: (message: string) => void): [string, 
   if (reply === '')
     refuse(`"${text}" is not REPLY=ok, REPLY=missing or REPLY=failed; for example http_409=ok`);
   return [[reply, kind]];
+}
+
+/** Nothing, a command, or a generator of keys. */
+function readPreloadFlag(text: string, refuse: (message: string) => void): BenchConfigInput['preload'] {
+  if (text === '') return true;
+  if (text.includes('{key}')) return { command: text };
+  if (/^[a-z]+\s+\S/i.test(text))
+    refuse("a command needs {key}, as in 'HSET user:{key} name {value}'; to run a command once, use --setup");
+  return { keyGenerator: text };
 }
 
 function readSeed(text: string, refuse: (message: string) => void): number[] {

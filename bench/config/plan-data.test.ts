@@ -25,6 +25,17 @@ describe('the records to load', () => {
     expect(planOf({ preload: false }).preload).toBeUndefined();
   });
 
+  test.each([
+    [[{ name: 'get', keyGenerator: 'uniform_int:7' }, { name: 'put' }], 7],
+    [[{ name: 'many', command: 'MGET {key} a', keyGenerator: 'uniform_int:7' }], 7],
+    [[{ name: 'hot', operation: 'get', keyGenerator: 'uniform_int:7' }, { name: 'get' }], 9],
+    // A put would spoil the counters.
+    [[{ name: 'count', command: 'INCR {key}', keyGenerator: 'uniform_int:7' }], 9],
+  ])('are those that are read: %j', (operations, count) => {
+    const { preload } = planOf({ operations, keyGenerator: 'uniform_int:9', preload: true });
+    expect(preload?.keyGenerator).toEqual(['partitioned_sequential_int', 1, count]);
+  });
+
   test('must have an end', () => {
     expect(() => planOf({ preload: true, keyGenerator: 'uuid_v4' })).toThrow(
       /nobody can list the keys of uuid_v4/,
@@ -33,6 +44,8 @@ describe('the records to load', () => {
 
   test('may be written by a command, of a driver that takes some', () => {
     const preload = { command: 'HSET {key} a {value}' };
+    expect(readFlags({ preload: preload.command }).config).toEqual({ preload });
+    expect(readFlags({ preload: 'HSET a b c' }).problems[0]?.message).toContain('a command needs {key}');
     expect(planOf({ preload }, { operations: ['get'] }).preload?.command?.commands).toEqual([
       [['HSET'], [0], ['a'], [1]],
     ]);

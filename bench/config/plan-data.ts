@@ -1,7 +1,7 @@
 // What a plan does to the store before and after the load: its own commands, the records to load, and the clean-up. Whatever
 // the driver or the rest of the plan does not allow becomes a problem; bench-plan.ts collects them.
 import { commandText, keySlot, type StoreCommand } from '../commands/command-template.js';
-import { writtenWords } from '../commands/written-words.js';
+import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
@@ -9,6 +9,7 @@ import { textWithoutSecrets } from '../output/index.js';
 import type { BenchConfig } from '../schema.js';
 import { everyKeyOf } from './key-range.js';
 import {
+  askedOf,
   noCommands,
   type PlannedCommand,
   type PlannedOperation,
@@ -45,18 +46,19 @@ interface WholePlan extends PlannedData {
 
 type Problems = ConfigurationProblem[];
 
-/** `true` loads each key that the run can draw. */
+/** `true` loads each key that the run can read. */
 export function readPreload(
   { preload }: Pick<BenchConfig, 'preload'>,
-  ofRun: Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'>,
+  ofRun: Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'> & Pick<WholePlan, 'operations'>,
   driver: Driver,
   problems: Problems,
 ): PlannedPreload | undefined {
   if (preload === undefined || preload === false) return undefined;
   const { keyGenerator, valueGenerator, command } = preload === true ? {} : preload;
-  const everyKey = everyKeyOf(ofRun.keyGenerator);
+  const read = keysOfReads(ofRun.operations) ?? ofRun.keyGenerator;
+  const everyKey = everyKeyOf(read);
   if (keyGenerator === undefined && everyKey === undefined) {
-    const message = `nobody can list the keys of ${describeSpec(ofRun.keyGenerator)}; name those to load, for example partitioned_sequential_int:100000`;
+    const message = `nobody can list the keys of ${describeSpec(read)}; name those to load, for example partitioned_sequential_int:100000`;
     problems.push({ path: 'preload', message });
     return undefined;
   }
@@ -73,6 +75,16 @@ export function readPreload(
   if (command !== undefined) planned.command = readCommand('preload', command, driver, problems);
   problems.push(...preloadProblems(planned, driver));
   return planned;
+}
+
+/** Where each read has a generator of its own: the first whose keys can be listed. */
+function keysOfReads(operations: readonly PlannedOperation[]): GeneratorSpec | undefined {
+  const generators = operations
+    .filter((one) => (one.command === undefined ? askedOf(one).includes('get') : onlyReads(one.command)))
+    .map(({ keyGenerator }) => keyGenerator);
+  return generators.includes(undefined)
+    ? undefined
+    : generators.find((one) => everyKeyOf(one!) !== undefined);
 }
 
 /** Commands to run one after the other. */

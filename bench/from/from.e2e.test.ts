@@ -86,6 +86,19 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
+  test('--preload gives each of those tests its own data, and no other', async () => {
+    await withFolder(async (folder) => {
+      const words = ['-p', String(redis.port), '--dbnum', '7', '-n', '50', '-c', '2', '-r', '20'];
+      const { code, stdout, stderr } = await runRkv(
+        ['bench', 'from', 'redis-benchmark', ...words, '-t', 'ping,get,lpop', '--', '--preload'],
+        folder,
+      );
+      expect(code, stderr).toBe(0);
+      expect(stdout).not.toContain('found nothing');
+      expect(cli('-n', '7', 'dbsize')).toBe('20');
+    });
+  });
+
   test('the ten keys of their MSET and MGET share a slot on a cluster, and reach every master', async () => {
     const cluster = await startRedisCluster({ hasReplicas: false });
     onTestFinished(() => cluster.stop());

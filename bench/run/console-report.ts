@@ -11,6 +11,7 @@ import type {
 import { faultLines } from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { verificationLines } from '../verify/verification.js';
+import { missAdvice } from './miss-advice.js';
 
 const pc = coloursFor(process.stdout);
 
@@ -130,7 +131,7 @@ function table({ operations, total }: Results): string[] {
 }
 
 /** Reads that find nothing cost a store less than others, or more. Nearly all of them are a reason of the verdict. */
-function missLines({ operations, verdict }: Results): string[] {
+function missLines({ operations, verdict, config }: Results): string[] {
   return Object.entries(operations)
     .filter(([name, { ok, missing }]) => {
       const isSaid = verdict.reasons.some((reason) => reason.includes(`reads of ${name} found nothing`));
@@ -138,7 +139,7 @@ function missLines({ operations, verdict }: Results): string[] {
     })
     .map(([name, { ok, missing }]) =>
       pc.yellow(
-        `${formatCount(missing)} of ${formatCount(ok)} reads of ${name} found nothing. To write the keys first, add --preload or use a workload such as --workload ycsb-b.`,
+        `${formatCount(missing)} of ${formatCount(ok)} reads of ${name} found nothing. ${missAdvice(name, config)}.`,
       ),
     );
 }

@@ -1,6 +1,7 @@
 // What a verdict says about the store: that it did not serve, was lost or frozen for a time, broke a guarantee, or had none
 // of the keys that were read.
 import { formatCount } from '../formats.js';
+import { missAdvice } from './miss-advice.js';
 import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
 
 /** Nothing may succeed for this share of the time, or for this long at the end, where the store never came back. */
@@ -103,12 +104,12 @@ function silenceReasons({ silences, plannedSeconds, measuredSeconds }: VerdictIn
 }
 
 /** An operation that finds nothing is faster than one that reads, or slower, but never the same. */
-export function missReasons({ operations }: VerdictInput): Reason[] {
+export function missReasons({ operations, load }: VerdictInput): Reason[] {
   const missed = Object.entries(operations).filter(
     ([, { ok, missing }]) => ok > 0 && missing > missingShareMax * ok,
   );
   return missed.map(([name, { ok, missing }]) => ({
-    mend: 'Write the keys first, with --preload or a workload such as --workload ycsb-b',
+    mend: missAdvice(name, load),
     found: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
   }));
 }

@@ -30,13 +30,14 @@ const anyDriver: Driver = { name: '', bundledCluster: true, open: () => ({ run: 
 
 /**
  * `config` is a configuration or the path of its file; `base` lies below the named workload, the configuration and the
- * flags. `driver` replaces the one that they name. Rejects with ConfigurationError that has every problem.
+ * flags, and `above` lies above them. `driver` replaces the one that they name. Rejects with ConfigurationError that has
+ * every problem.
  */
 export async function prepareRun(
   config: string | BenchConfigInput | undefined,
   flags: BenchFlags,
   base?: BenchConfigInput,
-  driver?: Driver,
+  { driver, above }: { driver?: Driver; above?: BenchConfigInput } = {},
 ): Promise<PreparedRun> {
   const problems: ConfigurationProblem[] = [];
   const fromFile = await collect(() => load(config), problems);
@@ -49,7 +50,7 @@ export async function prepareRun(
     async () => (typeof workload === 'string' ? workloadConfig(workload, keyPrefix) : undefined),
     problems,
   );
-  const layers: (BenchConfigInput | undefined)[] = [base, named, fromFile?.config, fromFlags.config];
+  const layers: (BenchConfigInput | undefined)[] = [base, named, fromFile?.config, fromFlags.config, above];
   const found = await collect(() => findDriver(driver ?? driverNameOf(...layers)), problems);
   const plan = await collect(async () => resolveBenchPlan(found?.driver ?? anyDriver, ...layers), problems);
   problems.push(...(plan === undefined ? [] : networkProblems(plan)));

@@ -216,6 +216,7 @@ function verdictInput(
     failed: total.failed,
     unmeasured: collector.totals.outside.ok + collector.totals.outside.failed,
     operations,
+    load: plan,
     errors,
     end: 'completed',
     plannedSeconds: plannedSeconds(plan),

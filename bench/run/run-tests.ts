@@ -96,7 +96,9 @@ export async function prepareTests(
       },
     ]);
   if (missing.length > 0) note(`Left out, since an rkv cluster has no such commands: ${missing.join(', ')}`);
-  const isEmpty = isRkv && settings.endpoints === undefined;
+  // A plain --preload means the data of each test, not a record for each key of the run.
+  const wantsData = settings.preload === true;
+  const isEmpty = wantsData || (isRkv && settings.endpoints === undefined);
   const prepared: PreparedTest[] = [];
   for (const test of left) {
     const { maxOperations: operations = operationsDefault, keyPrefix } = settings;
@@ -106,7 +108,8 @@ export async function prepareTests(
       ...(preload === undefined ? {} : { preload }),
     };
     const name = `${settings.name ?? redisBenchmark}-${test.test.name}`;
-    const prepare = (workload: string) => prepareRun(config, { ...given, workload, name }, base);
+    const above = wantsData ? { preload: preload ?? false } : {};
+    const prepare = (workload: string) => prepareRun(config, { ...given, workload, name }, base, { above });
     const plain = await prepare(test.workload);
     const needsTags = test.test.hasSeveralKeys === true && !test.isCluster && (await isOnCluster(plain));
     const run = needsTags ? await prepare(`${test.workload}:${clusterPart}`) : plain;

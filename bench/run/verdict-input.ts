@@ -11,6 +11,7 @@ import type {
   Verification,
 } from '../../results/schema.js';
 import type { Silence } from '../statistics/index.js';
+import type { LoadOfReads } from './miss-advice.js';
 
 export interface VerdictInput {
   ok: number;
@@ -19,6 +20,8 @@ export interface VerdictInput {
   unmeasured: number;
   /** By name. */
   operations: Readonly<Record<string, Pick<OperationStatistics, 'ok' | 'missing'>>>;
+  /** For advice about reads that find nothing. */
+  load?: LoadOfReads;
   errors: readonly ErrorCount[];
   end: RunEnd;
   /** It has not ended: that it is short means nothing yet. */

@@ -289,6 +289,22 @@ describe('the verdict', () => {
       { operations: { get: { ok: 600, missing: 600 }, put: { ok: 400, missing: 0 } } },
       /^Write the keys first, with --preload .*ycsb-b: all 600 reads of get found nothing$/,
     ],
+    [
+      'all reads missed after a preload',
+      {
+        operations: { get: { ok: 600, missing: 600 } },
+        load: { operations: [{ name: 'get' }], preload: {} },
+      },
+      /^Check that --preload writes the keys that are read/,
+    ],
+    [
+      'a command found nothing',
+      {
+        operations: { user: { ok: 600, missing: 600 } },
+        load: { operations: [{ name: 'user', command: 'HGET' }] },
+      },
+      /^Write the keys first, with --preload 'COMMAND'/,
+    ],
   ])('is UNSTABLE, with what to do first, when %s', (_what, change, reason) => {
     const { kind, reasons } = verdictOf({ ...good, busyShare: 1, ...change });
     expect(kind, 'whatever the generator did').toBe('UNSTABLE');

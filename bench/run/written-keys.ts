@@ -1,7 +1,7 @@
 // Which keys a run will write: in words, for whoever looks after the store, and as a list, where they are known before it.
 import { oneLine } from '../../results/figures.js';
 import { type CommandPart, keySlot, type StoreCommand } from '../commands/command-template.js';
-import { writtenWords } from '../commands/written-words.js';
+import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyRangeOf } from '../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../config/plan-operations.js';
@@ -30,7 +30,7 @@ export function describeWrites(plan: BenchPlan, place: string): string | undefin
   const writing = writingOperations(plan);
   const isSure = preload !== undefined || writing.some(({ command }) => command === undefined);
   const keys = new Set<string>();
-  const sent = new Set([...setup, ...teardown].filter((command) => !isRead(command)).map(shownCommand));
+  const sent = new Set([...setup, ...teardown].filter((command) => !onlyReads(command)).map(shownCommand));
   if (trace !== undefined && writing.length > 0)
     keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each behind ${keyPrefix}`}`);
   const drawn = trace === undefined ? writing : [];
@@ -103,12 +103,8 @@ function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
 
 /** A command may do anything, and so may an operation that only its driver knows. */
 function mayWrite(one: PlannedOperation): boolean {
-  if (one.command !== undefined) return !isRead(one.command);
+  if (one.command !== undefined) return !onlyReads(one.command);
   return askedOf(one).some((name) => !reads.includes(name));
-}
-
-function isRead({ isQuery, commands }: PlannedCommand): boolean {
-  return isQuery === true || commands.every((words) => writtenWords(words)?.length === 0);
 }
 
 function shownCommand({ written = '' }: PlannedCommand): string {
