@@ -65,12 +65,12 @@ test.each([
   ['bench from redis-benchmark -h ::1 -t set', 'bench from redis-benchmark', '-h ::1 -t set'],
   [
     'bench from --results out /usr/bin/redis-benchmark -c 5 -- --duration 5s',
-    'bench from --results out --duration 5s /usr/bin/redis-benchmark',
+    'bench from /usr/bin/redis-benchmark --results out --duration 5s',
     '-c 5',
   ],
   [
     'bench from valkey-benchmark -n 5 -- get a -- --json',
-    'bench from --json valkey-benchmark',
+    'bench from valkey-benchmark --json',
     '-n 5 -- get a',
   ],
   ['bench from wrk url --', 'bench from wrk', 'url'],

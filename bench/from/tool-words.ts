@@ -14,7 +14,7 @@ export const toolNames = {
 export type ToolName = keyof typeof toolNames;
 
 interface SplitWords {
-  /** With the name of the tool at the end, if there is one. */
+  /** The name of the tool stands before all flags, where `--verify` and the like cannot take it for their value. */
   own: string[];
   /** Behind its name. */
   ofTool: string[];
@@ -31,7 +31,7 @@ export function splitToolWords(words: readonly string[]): SplitWords {
   // Before a word that is no flag, `--` is the tool's own.
   const end = behind.findIndex((word, at) => word === '--' && (behind[at + 1] ?? '-').startsWith('-'));
   const flags = [...rest.slice(0, at), ...(end < 0 ? [] : behind.slice(end + 1))];
-  return { own: [room, verb, ...flags, rest[at]!], ofTool: end < 0 ? behind : behind.slice(0, end) };
+  return { own: [room, verb, rest[at]!, ...flags], ofTool: end < 0 ? behind : behind.slice(0, end) };
 }
 
 /** Its name may have a path before it. */
