@@ -166,6 +166,8 @@ function ownCommands(given: Given, keys: number): string[][] {
     given.check();
     throw new ConfigurationError([{ path: 'command', message: commands }]);
   }
+  if (given.has('tests'))
+    given.notes.push('-t is left out: a command takes the place of the tests, as in the tool.');
   if (commands.length > 1)
     given.notes.push(
       `The ${commands.length} commands are one operation here, and ${commands.length} requests in valkey-benchmark: multiply ops/s by ${commands.length} to compare.`,

@@ -251,6 +251,7 @@ test.each([
     ['--csv is left out: each run has', '-q is left out: for less text'],
   ],
   ['redis-benchmark -t get', ['Without -r, all requests go to one key']],
+  ['redis-benchmark -t set get a', ['-t is left out']],
   ['valkey-benchmark set a 1 ; 3 get a', ['multiply ops/s by 4']],
   ['redis-benchmark -r 9 -t ping_inline,set', ['PING_INLINE is left out']],
   [
