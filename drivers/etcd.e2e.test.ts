@@ -128,11 +128,22 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     );
   });
 
+  test('that checks its clients says so, and takes their certificate', async () => {
+    const flags = ['--client-cert-auth', '--trusted-ca-file', authority.ca];
+    const strict = await startEtcd({ tls: authority.sign('strict', 'IP:127.0.0.1'), flags });
+    onTestFinished(() => strict.stop());
+    const [url, { ca }] = [`etcds://127.0.0.1:${strict.port}`, authority];
+    await expect(open(url, { tls: { ca } })).rejects.toThrow('name a client certificate');
+    const { run, close } = await open(url, { tls: { ca, ...authority.sign('client', 'DNS:client') } });
+    onTestFinished(close);
+    expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
+  });
+
   test('is told from one without TLS', async () => {
     const plain = await startEtcd();
     onTestFinished(() => plain.stop());
     await expect(open(`etcd://127.0.0.1:${plain.port}?tls=true`)).rejects.toThrow(
-      /without TLS; leave out --tls/,
+      /without TLS.*; leave out --tls/,
     );
   });
 });

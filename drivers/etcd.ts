@@ -17,7 +17,13 @@ import {
   readSettings,
   scanLength,
 } from './key-value.js';
-import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  unreachableMessage,
+} from './wire/connect-errors.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({ serializable: z.boolean().default(false) });
@@ -225,11 +231,12 @@ function refusalOf(
     return new Error(foreignMessage(endpoint, 'etcd', message));
   if (code === 'UND_ERR_HEADERS_TIMEOUT')
     return new Error(silenceMessage(endpoint, 'sends no reply', 'etcd'));
-  // With TLS on one side alone, either side just closes the connection.
-  if (/other side closed|ECONNRESET|socket disconnected|EPROTO|wrong version/i.test(`${code} ${message}`))
-    return new Error(
-      `${place} closes the connection without a reply (${message}), as etcd does ${isSecure ? 'without TLS; leave out --tls' : 'with TLS; add --tls'}`,
-    );
+  if (/other side closed|ECONNRESET|EPIPE|socket disconnected/i.test(`${code} ${message}`)) {
+    const when = isSecure
+      ? `without TLS, or when it checks its clients; leave out --tls, or ${clientCertificateHint}`
+      : 'with TLS; add --tls';
+    return new Error(`${place} closes the connection without a reply (${message}), as etcd does ${when}`);
+  }
   return new Error(unreachableMessage(endpoint, message));
 }
 

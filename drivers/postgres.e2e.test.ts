@@ -154,7 +154,8 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
       copyFileSync(from, join(data, `server.${to}`));
       chownSync(join(data, `server.${to}`), uid, gid);
     }
-    writeFileSync(rules, `host all app 127.0.0.1/32 scram-sha-256\n${readFileSync(rules, 'utf8')}`);
+    const ofUsers = 'host all app 127.0.0.1/32 scram-sha-256\nhostnossl all strict 127.0.0.1/32 reject';
+    writeFileSync(rules, `${ofUsers}\n${readFileSync(rules, 'utf8')}`);
     await admin.query(`CREATE USER app PASSWORD 'p@ss'`);
     await admin.query(`ALTER SYSTEM SET ssl_cert_file = 'server.cert'`);
     await admin.query(`ALTER SYSTEM SET ssl_key_file = 'server.key'`);
@@ -186,6 +187,7 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
     await expect(open({ secure }, { ...login, password: 'x' })).rejects.toThrow(
       /refuses \(password authentication failed for user "app"\)/,
     );
+    await expect(open({ secure }, { ...login, user: 'strict' })).rejects.toThrow('add --tls if it wants TLS');
     await expect(open({ secure }, { ...login, tls: true })).rejects.toThrow(/certificate/);
 
     onTestFinished(() => void vi.unstubAllEnvs());

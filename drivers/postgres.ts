@@ -14,7 +14,13 @@ import { PostgresProtocol } from './sql/postgres-protocol.js';
 import type { SqlTemplate } from './sql/statement.js';
 import { type SqlEndpoint, tableDriver } from './table-driver.js';
 import { type TableClient, type TableQueries, withDeadline } from './table-maintenance.js';
-import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  unreachableMessage,
+} from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -170,15 +176,21 @@ function placeOfSocket(endpoint: SqlEndpoint): SqlEndpoint {
 const sqlState = /^(?=.*[0-9])[0-9A-Z]{5}$/;
 const tooMany = /^53300$/;
 
+function refusalHint(code: string, message: string): string {
+  if (tooMany.test(code))
+    return 'raise its max_connections, or use fewer --workers, which have a connection each';
+  // The wordings of PostgreSQL 14 and later, of earlier versions, and of PgBouncer.
+  if (/no encryption|SSL off|SSL required/.test(message))
+    return 'add --tls if it wants TLS, which psql tries by itself; otherwise check its pg_hba.conf';
+  if (message.includes('client certificate')) return clientCertificateHint;
+  return 'check --user, --password-file or PGPASSWORD, and the database';
+}
+
 function refusalOf(endpoint: SqlEndpoint, error: unknown, wasConnected = true): Error {
   const { code = '', message } = error as { code?: string; message: string };
   const place = placeOf(endpoint);
-  if (sqlState.test(code)) {
-    const hint = tooMany.test(code)
-      ? 'raise its max_connections, or use fewer --workers, which have a connection each'
-      : 'check --user, --password-file or PGPASSWORD, and the database';
-    return new Error(`PostgreSQL on ${place} refuses (${message}); ${hint}`);
-  }
+  if (sqlState.test(code))
+    return new Error(`PostgreSQL on ${place} refuses (${message}); ${refusalHint(code, message)}`);
   if (wasConnected && message.startsWith('timeout expired'))
     return new Error(silenceMessage(endpoint, 'sends no reply', 'PostgreSQL'));
   // PostgreSQL says why it closes a connection.

@@ -1,5 +1,5 @@
 // The drivers that speak TLS, on a server that does.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readServerTls } from '../server/security/server-tls.js';
 import { type Authority, createAuthority, opensslMissing } from '../server/testing/certificates.js';
 import { startTestServer, type TestServer } from '../server/testing/test-server.js';
@@ -34,5 +34,23 @@ describe.skipIf(opensslMissing)('on a server that serves TLS', () => {
     await expect(openDriver(driver, endpoints, { tls: { ca: '/nowhere' } })).rejects.toThrow(
       'cannot be read',
     );
+  });
+
+  it('a server that checks its clients is named as such, and so are files that do not fit', async () => {
+    const { ca } = authority;
+    const [own, client] = [authority.sign('strict', 'IP:127.0.0.1'), authority.sign('client', 'DNS:client')];
+    const strict = await startTestServer({
+      tls: await readServerTls({ ...own, ca, clientAuth: true, cluster: false }),
+    });
+    onTestFinished(() => strict.stop());
+    const open = (tls: object) =>
+      openDriver(redisDriver, [{ host: '127.0.0.1', port: strict.clientPort }], { tls });
+    await expect(open({ ca })).rejects.toThrow(/^[^\n]*name a client certificate[^\n]*$/);
+    await expect(open({ ca, cert: client.cert, key: own.key })).rejects.toThrow(
+      'name the key of that certificate',
+    );
+    await expect(open({ ca: client.key })).rejects.toThrow('has no certificate in PEM');
+    await expect(open({ ca, ...client, serverName: 'other' })).rejects.toThrow('--tls-server-name');
+    await (await open({ ca, ...client })).close();
   });
 });

@@ -7,3 +7,24 @@ test.each([
 ])('a server without TLS is not said to be down: %s', (reason) => {
   expect(unreachableMessage({ host: 'a', port: 1 }, reason)).toMatch(/^a:1 .*TLS.*; leave out --tls[^\n]*$/);
 });
+
+const alert = (text: string): string =>
+  `C0E6:error:0A00045C:SSL routines:ssl3_read_bytes:${text}:../deps/openssl/rec_layer_s3.c:1601:SSL alert number 116\n`;
+
+test.each([
+  [alert('tlsv13 alert certificate required'), '--tls-cert'],
+  [alert('tlsv1 alert unknown ca'), '--tls-cert'],
+  [alert('sslv3 alert certificate expired'), '--tls-cert'],
+  [alert('tlsv1 alert protocol version'), 'TLS 1.2'],
+  [
+    "Hostname/IP does not match certificate's altnames: IP: ::1 is not in the cert's list: ",
+    '--tls-server-name',
+  ],
+  ['certificate has expired', 'renew it'],
+  ['self-signed certificate', '--tls-ca'],
+])('a failed handshake is one line with its own mend: %s', (reason, mend) => {
+  const message = unreachableMessage({ host: 'a', port: 1 }, reason);
+  expect(message).toContain(mend);
+  expect(message).not.toMatch(/\n|openssl|start the store/);
+  expect(message.includes('--tls-ca')).toBe(mend === '--tls-ca');
+});

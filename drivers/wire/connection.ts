@@ -7,7 +7,14 @@ import type { TicketedContext } from '../../bench/driver.js';
 import { withMachineLimit } from '../../server/machine-limits.js';
 import { SocketWriter } from '../../server/socket-writer.js';
 import type { ByteWriter } from './byte-writer.js';
-import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './connect-errors.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  tlsMessage,
+  unreachableMessage,
+} from './connect-errors.js';
 import { type SecureOptions, serverNameOf } from './login.js';
 
 const connectTimeoutMs = 5000;
@@ -419,16 +426,10 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
       return new Error(`${place} refuses the connection: ${reason}${hintFor?.(reason) ?? ''}`);
     if (this.#isForeign) return new Error(foreignMessage(endpoint, server, reason));
     const isSilent = reason.startsWith(noReply);
-    const isClosed = reason === closedByServer || /ECONNRESET|socket disconnected/.test(reason);
+    const isClosed = reason === closedByServer || /ECONNRESET|EPIPE|socket disconnected/.test(reason);
     if (this.#isAccepted && (isSilent || isClosed)) return this.#silenceError(isSilent);
-    if (endpoint.secure !== undefined && /wrong version number|packet length too long/i.test(reason))
-      return new Error(
-        `${place} does not answer in TLS; leave out --tls, or write redis:// for rediss://, and http:// for https://`,
-      );
-    if (endpoint.secure !== undefined && /certificate|SSL|TLS/i.test(reason)) {
-      const hint = 'name the authority of its certificate with --tls-ca FILE';
-      return new Error(`the certificate of ${place} is not trusted (${reason}); ${hint}`);
-    }
+    const ofTls = endpoint.secure && tlsMessage(endpoint, reason);
+    if (ofTls !== undefined) return new Error(ofTls);
     return new UnreachableError(unreachableMessage(endpoint, reason));
   }
 
@@ -439,6 +440,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     if (this.#options.secure === undefined) {
       if (!isSilent) hints.unshift('if it wants TLS, add --tls');
     } else if (!this.#hasBegun) hints.unshift('if it has no TLS, leave out --tls');
+    else if (!isSilent) hints.unshift(`if it checks its clients, ${clientCertificateHint}`);
     const does = isSilent
       ? `sends no reply within ${connectTimeoutMs / 1000} s`
       : 'closes it without a reply';

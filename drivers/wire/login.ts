@@ -2,6 +2,7 @@
 // URL of the store; results keep none of them.
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
+import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeMarked, decodeSecret, TextEncodingError } from '../../server/decode-text.js';
 
@@ -16,7 +17,10 @@ const tlsSetting = z.union([
       key: file.optional(),
       serverName: z.string().min(1).optional(),
     })
-    .refine(({ cert, key }) => (cert === undefined) === (key === undefined), 'cert and key go together'),
+    .refine(
+      ({ cert, key }) => (cert === undefined) === (key === undefined),
+      'cert and key go together; give both --tls-cert and --tls-key',
+    ),
 ]);
 
 /** The `driverOptions` of drivers that log in. */
@@ -73,28 +77,44 @@ async function readPasswordFile(path: string): Promise<string> {
   return password;
 }
 
-/** Undefined for a connection without TLS. Rejects with an error of one sentence when a file cannot be read. */
+/** Undefined for a connection without TLS. Rejects with an error of one sentence when a file cannot be used. */
 export async function secureOptionsOf(
   setting: z.output<typeof tlsSetting> | undefined,
 ): Promise<SecureOptions | undefined> {
   if (setting === undefined || setting === false) return undefined;
   if (setting === true) return {};
   const { ca, cert, key, serverName } = setting;
-  return {
+  const files = {
     ca: await readTlsFile('ca', ca),
     cert: await readTlsFile('cert', cert),
     key: await readTlsFile('key', key),
-    serverName,
   };
+  try {
+    if (cert !== undefined) createSecureContext({ cert: files.cert, key: files.key });
+  } catch (error) {
+    const { reason, message } = error as Error & { reason?: string };
+    throw new Error(
+      `the certificate ${cert} and the key ${key} cannot be used (${reason ?? message}); name the key of that certificate, without a passphrase`,
+    );
+  }
+  return { ...files, serverName };
 }
 
-async function readTlsFile(setting: string, path: string | undefined): Promise<Buffer | undefined> {
+async function readTlsFile(
+  setting: 'ca' | 'cert' | 'key',
+  path: string | undefined,
+): Promise<Buffer | undefined> {
   if (path === undefined) return undefined;
   const bytes = await readFile(path).catch((error: Error) => {
     throw new Error(`the file ${path} of tls.${setting} cannot be read: ${error.message}`);
   });
   // OpenSSL finds no certificate behind a byte-order mark.
-  return decoded(`the file ${path} of tls.${setting}`, () => decodeMarked(bytes));
+  const text = decoded(`the file ${path} of tls.${setting}`, () => decodeMarked(bytes));
+  const kind = setting === 'key' ? 'PRIVATE KEY' : 'CERTIFICATE';
+  if (text.includes(`${kind}-----`)) return text;
+  throw new Error(
+    `the file ${path} of tls.${setting} has no ${kind.toLowerCase()} in PEM; name one with a line like -----BEGIN ${kind}-----`,
+  );
 }
 
 function decoded<T>(file: string, decode: () => T): T {
