@@ -23,6 +23,8 @@ const deletesAtOnce = 128;
 /** A lost connection may still write for a moment, so keys are looked for until there are none, at most so often. */
 const passesMax = 10;
 
+const rightsHint = '--clean-up needs the rights to SCAN and UNLINK';
+
 const scan = 0;
 const unlink = 1;
 const keyspace = 2;
@@ -167,7 +169,7 @@ class CommandSender implements TicketedContext {
       this.#endOf[ticket] = (failure) => {
         clearTimeout(late);
         if (failure === undefined) resolve(this.#replies[ticket]!);
-        else reject(new Error(failure));
+        else reject(new Error(failure.startsWith('NOPERM') ? `${failure}; ${rightsHint}` : failure));
       };
       this.#session!.submit(ticket, command);
     });

@@ -1,6 +1,7 @@
 // Whether a Redis server is a node of a cluster. Everything else that speaks RESP, a single server or a proxy, says no in its own
 // way: by an error, another reply, silence, or the end of the connection.
 import { askServer, NoAnswerError, type ServerAccess } from '../resp/ask-server.js';
+import { ErrorReply } from '../resp/reply-value.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { UnreachableError } from '../wire/connection.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
@@ -15,7 +16,7 @@ interface FoundCluster {
 
 /**
  * The cluster, from the first endpoint that can be reached; undefined if that is none. Rejects with an error of one sentence when no
- * endpoint can be reached, one refuses the login, or the cluster has no slots yet.
+ * endpoint can be reached, one refuses the login or is a Sentinel, or the cluster has no slots yet.
  */
 export async function findCluster(
   endpoints: readonly NodeEndpoint[],
@@ -30,6 +31,8 @@ export async function findCluster(
         timeoutMs: questionTimeoutMs,
         questions: [['CLUSTER', 'SLOTS']],
       });
+      if (reply instanceof ErrorReply && /unknown command/i.test(reply.text))
+        await refuseSentinel(from, access);
       const shards = shardsOf(reply, from);
       if (shards === undefined) return undefined;
       if (shards.length > 0) return { shards, from };
@@ -43,4 +46,18 @@ export async function findCluster(
     }
   }
   throw unreachable ?? new Error('no endpoint was given');
+}
+
+/** A Sentinel knows neither CLUSTER nor any command of a load. */
+async function refuseSentinel(endpoint: NodeEndpoint, access: ServerAccess): Promise<void> {
+  const [role] = await askServer({
+    ...endpoint,
+    ...access,
+    timeoutMs: questionTimeoutMs,
+    questions: [['ROLE']],
+  });
+  if (Array.isArray(role) && role[0] === 'sentinel')
+    throw new Error(
+      `${placeOf(endpoint)} is a Redis Sentinel, which has no keys; name the master with --endpoint: SENTINEL GET-MASTER-ADDR-BY-NAME gives its address`,
+    );
 }

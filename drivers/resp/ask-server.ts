@@ -4,7 +4,7 @@ import type { TicketedContext } from '../../bench/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
 import type { Login, SecureOptions } from '../wire/login.js';
-import { commandOf, handshakeOf, loginHint } from './handshake.js';
+import { commandOf, handshakeOf, isRefusal, loginHint } from './handshake.js';
 import { ErrorReply, type ReplyValue, ReplyValueReader } from './reply-value.js';
 
 /** How to reach a server and be let in. */
@@ -128,7 +128,7 @@ class QuestionProtocol implements WireProtocol {
     for (const value of this.#reader.push(bytes.subarray(0, length))) {
       this.#connection.takeTicket();
       if (this.#handshakeLeft === 0) this.#answers.push(value);
-      else if (value instanceof ErrorReply) this.#connection.refuse(value.text);
+      else if (value instanceof ErrorReply && isRefusal(value.text)) this.#connection.refuse(value.text);
       else if (--this.#handshakeLeft === 0) this.#connection.opened();
     }
     if (this.#answers.length === this.#awaited.count) this.#awaited.done(this.#answers);

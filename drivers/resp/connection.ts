@@ -3,7 +3,7 @@
 import { WireConnection, type WireOptions, type WireProtocol } from '../wire/connection.js';
 import type { Login } from '../wire/login.js';
 import { CommandWriter } from './command-writer.js';
-import { handshakeOf, loginHint } from './handshake.js';
+import { handshakeOf, isRefusal, loginHint } from './handshake.js';
 import { ReplyReader, replyError } from './reply-reader.js';
 
 export type RespConnection = WireConnection<CommandWriter>;
@@ -109,7 +109,8 @@ class RespProtocol implements WireProtocol {
       const error = reply === replyError ? this.#reader.errorText : undefined;
       this.#replies.onPart?.(firstPart - ticket, error);
     } else if (ticket === silentCommand) return;
-    else if (reply === replyError) this.#connection.refuse(this.#reader.errorText);
+    else if (reply === replyError && isRefusal(this.#reader.errorText))
+      this.#connection.refuse(this.#reader.errorText);
     else if (--this.#handshakeLeft === 0) this.#connection.opened();
   }
 }

@@ -17,12 +17,20 @@ export function commandOf(...words: readonly string[]): Buffer {
   return Buffer.from(`*${words.length}\r\n${parts.join('')}`);
 }
 
-/** What to do about an error reply to the handshake, if it concerns the login or the database. */
+/** Whether an error reply to the handshake means that the server takes no commands. A user may have no right to PING. */
+export function isRefusal(error: string): boolean {
+  return !/^NOPERM .*'ping'/i.test(error);
+}
+
+/** What to do about an error reply to the handshake; empty where that is not known. */
 export function loginHint(error: string): string {
   if (/DB index is out of range/.test(error))
     return ': this server has fewer databases, so write a lower number, or none for database 0';
   if (/SELECT is not allowed in cluster mode/.test(error))
     return ': this cluster has database 0 only, so leave the number out';
+  if (/max number of clients/.test(error))
+    return '; raise its maxclients, or use fewer --workers or --connections';
+  if (error.startsWith('NOPERM')) return '; allow the user that command with ACL SETUSER';
   if (!/^(NOAUTH|WRONGPASS)/.test(error)) return '';
   return ' Set RKV_PASSWORD (driver redis: REDISCLI_AUTH) or --password-file, and --user unless it is the default user.';
 }
