@@ -203,3 +203,11 @@ test('memcached ends a connection on which nobody’s replies arrive', async () 
     },
   );
 });
+
+test('a server that speaks only HTTP/2 is named as such', async () => {
+  const settingsFrame = Buffer.from('000000040000000000', 'hex');
+  await withServer(
+    (socket) => socket.once('data', () => socket.write(settingsFrame)),
+    (endpoints) => expect(openDriver(httpDriver, endpoints)).rejects.toThrow('speaks only HTTP/2'),
+  );
+});

@@ -474,6 +474,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 /** What answers there, if these first bytes of a reply say so. */
 function otherServer(bytes: Buffer): string | undefined {
   if (bytes.toString('latin1', 0, 5) === 'HTTP/') return 'an HTTP server';
+  // The frame SETTINGS on stream 0.
+  if (bytes[0] === 0 && bytes.toString('hex', 3, 9) === '040000000000')
+    return 'a server that speaks only HTTP/2';
   // An alert, as servers answer a request that is not encrypted.
   return bytes[0] === 0x15 && bytes[1] === 3 ? 'a server that wants TLS (--tls)' : undefined;
 }
