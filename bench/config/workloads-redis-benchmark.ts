@@ -14,7 +14,7 @@ export interface RedisTest {
   readonly title: string;
   /** An rkv server has the command, too. */
   readonly isOnRkv: boolean;
-  /** They need a hash tag on a Redis Cluster. */
+  /** Its command has several keys, which need a hash tag on a Redis Cluster. */
   readonly hasSeveralKeys?: true;
   operation(numbers: Numbers): OwnOperation;
   /** Elements that it reads or takes away, to be put there before it: `count` of them, or one for each operation. */

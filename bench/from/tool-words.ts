@@ -29,7 +29,7 @@ export function splitToolWords(words: readonly string[]): SplitWords {
   if (at < 0) return { own: [...words], ofTool: [] };
   const behind = rest.slice(at + 1);
   // Before a word that is no flag, `--` is the tool's own.
-  const end = behind.findIndex((word, at) => word === '--' && (behind[at + 1] ?? '-').startsWith('-'));
+  const end = behind.findIndex((word, index) => word === '--' && (behind[index + 1] ?? '-').startsWith('-'));
   const flags = [...rest.slice(0, at), ...(end < 0 ? [] : behind.slice(end + 1))];
   return { own: [room, verb, rest[at]!, ...flags], ofTool: end < 0 ? behind : behind.slice(0, end) };
 }
