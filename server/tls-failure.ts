@@ -3,9 +3,14 @@ import type { Socket } from 'node:net';
 
 export const withoutTlsText = 'the other side does not use TLS';
 
-/** The cause, without the codes and source lines that OpenSSL puts around it. */
+/** The cause, without the codes and source lines that OpenSSL puts around it; undefined for a message of others. */
+export function openSslCause(message: string): string | undefined {
+  return /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1];
+}
+
+/** Why a handshake failed, for the logs and messages of a server and its clients. */
 export function tlsFailureText(error: Error): string {
-  const cause = /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1];
+  const cause = openSslCause(error.message);
   if (cause === undefined)
     return error.message === 'socket hang up'
       ? 'the other side ended the handshake; it may not trust the certificate of this node'

@@ -126,12 +126,13 @@ function joined(parts: readonly CommandPart[]): CommandPart[] {
 }
 
 function commandsOf(given: WrittenCommand): (readonly string[])[] {
-  if (typeof given === 'string') return split(wordsOf(given));
+  if (typeof given === 'string') return splitCommands(wordsOf(given));
   const words = given.filter((one) => typeof one === 'string');
   return words.length > 0 ? [words] : (given as (readonly string[])[]);
 }
 
-function split(words: readonly string[]): string[][] {
+/** Cuts the words at each `;`. */
+export function splitCommands(words: readonly string[]): string[][] {
   const commands: string[][] = [[]];
   for (const word of words) {
     if (word === separator) commands.push([]);

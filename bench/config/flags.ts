@@ -179,7 +179,7 @@ export const runFlags = {
     type: 'optional',
     read: readPreloadFlag,
     group: 'load',
-    help: 'Put a record for each key that the run can draw first, unmeasured; or for each key of this generator; or with this command, which has {key}',
+    help: 'Write the keys that the run reads first, unmeasured. May take a generator of other keys, or a command with {key} that writes each',
   },
   setup: {
     type: 'list',

@@ -1,5 +1,6 @@
 // The command that a user gives to redis-benchmark, as an operation. valkey-benchmark also takes a sequence of commands:
 // `MULTI ; 2 INCR n:__rand_1st__ ; EXEC`, where a number repeats a command. Pure.
+import { splitCommands } from '../commands/command-template.js';
 import { workerTag } from '../config/workloads-redis-benchmark.js';
 
 interface CommandOptions {
@@ -38,13 +39,8 @@ export function commandsOf(
 }
 
 function sequenceOf(words: readonly string[]): string[][] | string {
-  const written: string[][] = [[]];
-  for (const word of words) {
-    if (word === ';') written.push([]);
-    else written.at(-1)!.push(word);
-  }
   const sequence: string[][] = [];
-  for (const one of written) {
+  for (const one of splitCommands(words)) {
     const isRepeated = /^[1-9]\d*$/.test(one[0] ?? '');
     const [times, command] = isRepeated ? [Number(one[0]), one.slice(1)] : [1, one];
     if (command.length === 0)

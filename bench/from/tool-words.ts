@@ -28,7 +28,7 @@ export function splitToolWords(words: readonly string[]): SplitWords {
   const at = named < 0 ? rest.findIndex((word) => !word.startsWith('-')) : named;
   if (at < 0) return { own: [...words], ofTool: [] };
   const behind = rest.slice(at + 1);
-  // Before a word that is no flag, `--` is the tool's own.
+  // Flags of rkv follow a `--`. One before a command, as in `valkey-benchmark -- GET a`, belongs to the tool.
   const end = behind.findIndex((word, index) => word === '--' && (behind[index + 1] ?? '-').startsWith('-'));
   const flags = [...rest.slice(0, at), ...(end < 0 ? [] : behind.slice(end + 1))];
   return { own: [room, verb, rest[at]!, ...flags], ofTool: end < 0 ? behind : behind.slice(0, end) };

@@ -33,7 +33,6 @@ export { OwnPuts } from './own-puts.js';
 export {
   createKeyGenerator,
   createKeyGenerators,
-  createValueGenerator,
   createValueGenerators,
   type GeneratorResources,
   keysAre,

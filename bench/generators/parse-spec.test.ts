@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { testContext } from '../testing/generator-context.js';
 import { type GeneratorRole, keyGeneratorDefinitions, valueGeneratorDefinitions } from './definitions.js';
 import { describeSpec, type expectationOf, type GeneratorSpec } from './generator.js';
-import { createKeyGenerator, createValueGenerator, parseSpec, resourcesOf } from './parse-spec.js';
+import { createKeyGenerators, createValueGenerators, parseSpec, resourcesOf } from './parse-spec.js';
 
 describe('a generator may be written', () => {
   test.each([
@@ -107,8 +107,8 @@ describe('every generator', () => {
       file: () => content,
       function: () => () => () => 'x',
     });
-    const create = role === 'key' ? createKeyGenerator : createValueGenerator;
-    expect(create(example, context)).toBeTruthy();
+    const create = role === 'key' ? createKeyGenerators : createValueGenerators;
+    expect(create(example, [context])[0]).toBeTruthy();
   });
 
   test('knows what it needs of the machine, inside others, too', () => {

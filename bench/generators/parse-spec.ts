@@ -42,17 +42,14 @@ export function createKeyGenerator(input: unknown, context: GeneratorContext): K
   return makeGenerator('key', validSpec('key', input), context) as KeyGenerator;
 }
 
-/** Throws GeneratorError as above. The same seed gives the same bytes on every machine. */
-export function createValueGenerator(input: unknown, context: GeneratorContext): ValueGenerator {
-  return makeGenerator('value', validSpec('value', input), context) as ValueGenerator;
-}
-
 /** A generator for each worker; the same one for all if it is stateless. Throws GeneratorError as above. */
 export function createKeyGenerators(input: unknown, contexts: readonly GeneratorContext[]): KeyGenerator[] {
   return makeGenerators('key', validSpec('key', input), contexts) as KeyGenerator[];
 }
 
-/** The same for values. Read `start` and `end` before any worker draws again. */
+/**
+ * The same for values. A seed gives the same bytes on every machine. Read `start` and `end` before any worker draws again.
+ */
 export function createValueGenerators(
   input: unknown,
   contexts: readonly GeneratorContext[],

@@ -4,12 +4,7 @@ import { type Random, workerStreams } from '../random/index.js';
 import { testContext } from '../testing/generator-context.js';
 import { keyGeneratorDefinitions, valueGeneratorDefinitions } from './definitions.js';
 import type { AnyDefinition, GeneratorContext, IntegerKeys } from './generator.js';
-import {
-  createKeyGenerator,
-  createKeyGenerators,
-  createValueGenerator,
-  createValueGenerators,
-} from './parse-spec.js';
+import { createKeyGenerator, createKeyGenerators, createValueGenerators } from './parse-spec.js';
 
 const workers = 3;
 
@@ -46,7 +41,7 @@ test.each(stateless(keyGeneratorDefinitions))('sharing $name changes no key', ({
 
 test.each(stateless(valueGeneratorDefinitions))('sharing $name changes no value', ({ example }) => {
   const shared = createValueGenerators(example, contexts());
-  const own = contexts().map((context) => createValueGenerator(example, context));
+  const own = contexts().flatMap((context) => createValueGenerators(example, [context]));
   expect(new Set(shared).size).toBe(1);
   // A value is sent after other workers have drawn theirs, so its bytes are compared only at the end.
   const [fromShared, fromOwn] = [shared, own].map((all) =>

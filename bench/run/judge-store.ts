@@ -1,7 +1,6 @@
 // What a verdict says about the store: that it did not serve, was lost or frozen for a time, broke a guarantee, or had none
 // of the keys that were read.
 import { formatCount } from '../formats.js';
-import { missAdvice } from './miss-advice.js';
 import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
 
 /** Nothing may succeed for this share of the time, or for this long at the end, where the store never came back. */
@@ -112,6 +111,16 @@ export function missReasons({ operations, load }: VerdictInput): Reason[] {
     mend: missAdvice(name, load),
     found: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
   }));
+}
+
+/** What to do when the reads of an operation find nothing, for the verdict and the report; without a full stop. */
+export function missAdvice(name: string, load: VerdictInput['load']): string {
+  // A plain preload puts strings at {key}, and a command may read other names, a hash or a table.
+  if (load?.operations.some((one) => one.name === name && one.command !== undefined))
+    return "Write the keys first, with --preload 'COMMAND', where the command writes what is read at {key}";
+  return load?.preload === undefined
+    ? 'Write the keys first, with --preload or a workload such as --workload ycsb-b'
+    : 'Check that --preload writes the keys that are read, and that the store keeps them';
 }
 
 /** The figures are those of the other operations, which is another load than the planned one. */

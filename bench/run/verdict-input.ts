@@ -11,7 +11,6 @@ import type {
   Verification,
 } from '../../results/schema.js';
 import type { Silence } from '../statistics/index.js';
-import type { LoadOfReads } from './miss-advice.js';
 
 export interface VerdictInput {
   ok: number;
@@ -20,8 +19,8 @@ export interface VerdictInput {
   unmeasured: number;
   /** By name. */
   operations: Readonly<Record<string, Pick<OperationStatistics, 'ok' | 'missing'>>>;
-  /** For advice about reads that find nothing. */
-  load?: LoadOfReads;
+  /** The plan, or its copy in results.json; for advice about reads that find nothing. */
+  load?: { operations: readonly { name: string; command?: unknown }[]; preload?: unknown };
   errors: readonly ErrorCount[];
   end: RunEnd;
   /** It has not ended: that it is short means nothing yet. */

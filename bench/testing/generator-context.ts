@@ -2,7 +2,7 @@
 
 import {
   createKeyGenerator,
-  createValueGenerator,
+  createValueGenerators,
   type GeneratorContext,
   type KeyGenerator,
   RandomPools,
@@ -63,7 +63,7 @@ export function keyBytesFrom(input: unknown, world?: TestWorld): () => Buffer | 
 }
 
 export function valuesOf(input: unknown, world?: TestWorld): ValueGenerator {
-  return createValueGenerator(input, testContext(world));
+  return createValueGenerators(input, [testContext(world)])[0]!;
 }
 
 /** A function that draws values; the bytes may be shared. */

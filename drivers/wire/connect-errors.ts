@@ -1,5 +1,6 @@
 // Why a server cannot be used, in the same words for every driver: the place, the reason, and what to do.
 import { machineLimitMessage } from '../../server/machine-limits.js';
+import { openSslCause } from '../../server/tls-failure.js';
 
 interface Endpoint {
   /** Or the path of a unix socket. */
@@ -30,8 +31,7 @@ export const clientCertificateHint =
 /** Undefined when `reason` is not about TLS. */
 export function tlsMessage(endpoint: Endpoint, reason: string): string | undefined {
   const place = placeOf(endpoint);
-  // OpenSSL puts codes and lines about its source around the cause.
-  const ofOpenSsl = /:SSL routines:[^:]*:([^:]+)/.exec(reason)?.[1];
+  const ofOpenSsl = openSslCause(reason);
   const cause = ofOpenSsl ?? reason;
   const leaveOut = 'leave out --tls, or what asks for it in the URL or in a variable';
   if (/does not support '?(SSL|secure connection|TLS)/i.test(cause))

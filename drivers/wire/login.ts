@@ -90,7 +90,7 @@ export async function secureOptionsOf(
     key: await readTlsFile('key', key),
   };
   try {
-    if (cert !== undefined) createSecureContext({ cert: files.cert, key: files.key });
+    if (cert !== undefined) createSecureContext(files);
   } catch (error) {
     const { reason, message } = error as Error & { reason?: string };
     throw new Error(
