@@ -7,7 +7,7 @@ const endToEnd = [`${rooms}/**/*.e2e.test.ts`];
 /** What replaces parts of the product, or looks at V8's own state; each file has a process of its own. */
 const isolated = ['server/testing/simulation/**/*.test.ts', 'server/coordinator/small-integers.test.ts'];
 /** What looks at latencies, and has the machine to itself before all others. */
-const alone = ['bench/run/standstill.e2e.test.ts'];
+const alone = ['bench/run/stall.e2e.test.ts'];
 const left = ['dist/**', 'node_modules/**'];
 
 export default defineConfig({

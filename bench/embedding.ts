@@ -5,7 +5,7 @@ import type { Results } from '../results/schema.js';
 import { ConfigurationError } from './configuration-error.js';
 import type { Driver } from './driver.js';
 import { needOwnNetwork } from './faults/index.js';
-import { isInOwnNetwork } from './run/own-network.js';
+import { isInOwnNetwork } from './stores/own-network.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
 import type { BenchConfigInput } from './schema.js';

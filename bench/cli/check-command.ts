@@ -10,10 +10,10 @@ import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs, formatEndpoint } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
-import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../run/kept-config.js';
+import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../config/redact-plan.js';
 import { checkWorkload, prepareRun } from '../run/prepare-run.js';
 import { RunFiles } from '../run/run-files.js';
-import { prepareTests, testSeriesOf } from '../run/run-tests.js';
+import { prepareTests, testSeriesOf } from '../run/redis-benchmark-suite.js';
 
 type CheckArguments = RunArguments & { file?: string | undefined };
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
-import { configOf } from '../run/kept-config.js';
+import { configOf } from './redact-plan.js';
 import type { BenchConfigInput } from '../schema.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { sampleResults } from '../../charts/testing/samples.js';
 import type { Results } from '../../results/schema.js';
-import { renderReport } from '../run/console-report.js';
+import { renderReport } from '../terminal/console-report.js';
 import { prepareTrace } from './prepare-trace.js';
 import { prepareReplay, replayNotes } from './replay-command.js';
 

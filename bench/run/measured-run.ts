@@ -16,15 +16,15 @@ import { recordedMax } from '../load/trace-recorder.js';
 import { type Measurement, type TraceFile, writeViolationsFile } from '../output/index.js';
 import { LiveSinks, type Sink } from '../sinks/index.js';
 import { withThresholds } from '../statistics/index.js';
-import type { BundledCluster } from './bundled-cluster.js';
-import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
-import type { LiveView } from './live-view.js';
-import { type MachineReading, MachineWatch } from './machine-watch.js';
+import type { BundledCluster } from '../stores/bundled-cluster.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
+import type { LiveView } from '../terminal/live-view.js';
+import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
 import { RunCollector } from './run-collector.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import { RunVerification } from './run-verification.js';
-import { ServerMetricsProbe } from './server-metrics-probe.js';
+import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
 
 /** Time between two readings of the machine: a report interval within these. */
 const machineMsMin = 250;

@@ -16,7 +16,7 @@ import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resou
 import { Workload } from '../load/workload.js';
 import type { BenchConfigInput } from '../schema.js';
 import { headerBytes } from '../verify/index.js';
-import { ownNetworkMissing } from './own-network.js';
+import { ownNetworkMissing } from '../stores/own-network.js';
 
 export interface PreparedRun {
   found: FoundDriver;

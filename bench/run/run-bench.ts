@@ -5,13 +5,13 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
-import type { BundledCluster } from './bundled-cluster.js';
-import { storeDataLines } from './console-report.js';
+import type { BundledCluster } from '../stores/bundled-cluster.js';
+import { storeDataLines } from '../terminal/console-report.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
 import { checkWorkload } from './prepare-run.js';
 import { RunFiles, writeResults } from './run-files.js';
-import { StoreData } from './store-data.js';
+import { StoreData } from '../store-data/store-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 interface RunBenchOptions extends RunOptions {
@@ -100,7 +100,7 @@ async function startCluster(
   if (cluster === undefined) return undefined;
   note(`Starting ${cluster.nodes === 1 ? '1 server' : `${cluster.nodes} servers`} ...`);
   // Only runs with a cluster of their own load the server's code.
-  const { startBundledCluster } = await import('./bundled-cluster.js');
+  const { startBundledCluster } = await import('../stores/bundled-cluster.js');
   return startBundledCluster({ cluster, faults, mayGetFaults }, (name) =>
     note(`Server ${name} has stopped unexpectedly.`),
   );

@@ -22,10 +22,10 @@ import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
 import { textWithoutSecrets } from '../output/index.js';
 import { isConstant } from '../schedule/index.js';
 import { latencyStatistics, type Silence, steadyStateOf } from '../statistics/index.js';
-import { configOf, outcomeWithoutSecrets } from './kept-config.js';
-import { capacities, type MachineReading, machineLoad } from './machine-watch.js';
+import { configOf, outcomeWithoutSecrets } from '../config/redact-plan.js';
+import { capacities, type MachineReading, machineLoad } from '../probes/machine-watch.js';
 import type { RunCollector } from './run-collector.js';
-import { runningVerdictOf, type VerdictInput, verdictOf } from './verdict.js';
+import { runningVerdictOf, type VerdictInput, verdictOf } from '../verdict/verdict.js';
 
 interface ResultsInput {
   id: string;

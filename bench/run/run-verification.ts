@@ -26,7 +26,7 @@ import {
   type ViolationKind,
   ViolationList,
 } from '../verify/index.js';
-import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 

@@ -5,7 +5,7 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import type { LoadPlan, WindowReport } from '../load/load-plan.js';
 import { type LoadHost, LoadThreads } from '../load/load-threads.js';
 import { hasSettled, LatencyHistogram, latencyStatistics, settlingWindows } from '../statistics/index.js';
-import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 
 /** Servers that are not steady by then are measured all the same; the test of the run shows it. */
 const warmUpMsMax = 60_000;

@@ -2,7 +2,7 @@
 import { coloursFor } from '../formats.js';
 import { formatMetricOf, type Metric, parseMetric } from '../statistics/index.js';
 import { type History, type HistoryChange, historyRunsMin } from './history.js';
-import { plainText, startText } from './text-table.js';
+import { plainText, startText } from '../terminal/text-table.js';
 
 const pc = coloursFor(process.stdout);
 const barWidth = 32;

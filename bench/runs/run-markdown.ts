@@ -6,7 +6,7 @@ import { describeMode } from '../config/describe-load.js';
 import { formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
 import { codeSpan, markdownTable, markdownText } from '../markdown.js';
-import { startText } from './text-table.js';
+import { startText } from '../terminal/text-table.js';
 
 export function runMarkdown(results: Results): string {
   const { run, verdict, errors, thresholds = [] } = results;

@@ -6,7 +6,7 @@ import { formatMetricOf, type Metric, metricValue, tooFewOperations } from '../s
 import { chooseRuns } from './choose-runs.js';
 import { ArgumentReader } from './read-arguments.js';
 import { readRuns, type StoredRun } from './stored-runs.js';
-import { plainText, startText, textTable } from './text-table.js';
+import { plainText, startText, textTable } from '../terminal/text-table.js';
 
 interface RunsArguments {
   words: string[];

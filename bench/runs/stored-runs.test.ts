@@ -16,7 +16,7 @@ import { ArgumentReader } from './read-arguments.js';
 import { runMarkdown } from './run-markdown.js';
 import { metricText } from './runs-command.js';
 import { findRun, readRuns } from './stored-runs.js';
-import { plainText } from './text-table.js';
+import { plainText } from '../terminal/text-table.js';
 
 interface Sample {
   readonly day: number;

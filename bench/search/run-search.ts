@@ -7,7 +7,7 @@ import type { Results, ThresholdOutcome } from '../../results/schema.js';
 import { writeWholeFile } from '../../results/write-whole-file.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { reasonOfFailure, unwritableFolder } from '../output/index.js';
-import { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from '../run/verdict.js';
+import { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from '../verdict/verdict.js';
 import { parseThreshold, type Threshold, unitOf } from '../statistics/index.js';
 import { type Capacity, capacityOf } from './capacity.js';
 import { boundTrials, nextStep, type SearchSettings, type Step, servedShareMin } from './next-step.js';

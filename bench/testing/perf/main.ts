@@ -3,7 +3,7 @@
 import { cpus } from 'node:os';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { readProcessorTimes } from '../../run/machine-watch.js';
+import { readProcessorTimes } from '../../probes/machine-watch.js';
 import { CannotMeasureError, type Figure, isReached, type Measurement, median } from './figure.js';
 import { figures } from './figures.js';
 

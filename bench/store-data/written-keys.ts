@@ -13,7 +13,7 @@ import {
   type GeneratorSpec,
 } from '../generators/index.js';
 import { keyName } from '../load/command-fields.js';
-import { withoutSecretWords } from './kept-config.js';
+import { withoutSecretWords } from '../config/redact-plan.js';
 
 const reads = ['get', 'get_own_puts', 'scan'];
 /** Operations that write the drawn key and no other, in every driver. */

@@ -1,7 +1,7 @@
 // Loads the store before the run, unmeasured: one put, or one command, for each key of a sequence, from enough workers to keep the
 // store busy. A record that cannot be put ends the run before it begins.
 import { formatCount } from '../formats.js';
-import { busyWorkers, type LoadContext, runUnmeasured } from './unmeasured-load.js';
+import { busyWorkers, type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
 class PreloadError extends Error {
   override readonly name = 'PreloadError';

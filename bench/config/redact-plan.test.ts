@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
-import { resolveBenchPlan } from '../config/bench-plan.js';
-import { configOf, outcomeWithoutSecrets } from './kept-config.js';
+import { resolveBenchPlan } from './bench-plan.js';
+import { configOf, outcomeWithoutSecrets } from './redact-plan.js';
 
 const secret = 'Xy7_secret-4711';
 

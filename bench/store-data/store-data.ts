@@ -8,10 +8,10 @@ import { ConfigurationError } from '../configuration-error.js';
 import type { StoreMaintenance } from '../driver.js';
 import { formatCount, formatEndpoint } from '../formats.js';
 import type { FoundDriver } from '../load/find-driver.js';
-import { withoutSecretWords } from './kept-config.js';
+import { withoutSecretWords } from '../config/redact-plan.js';
 import { KeyByKey } from './key-by-key.js';
 import { preloadStore } from './preload.js';
-import { type LoadContext, runUnmeasured } from './unmeasured-load.js';
+import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 import { describeWrites } from './written-keys.js';
 
 /** Nobody waits longer to be told how many keys a store holds. */

@@ -11,7 +11,7 @@ import type {
 import { faultLines } from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { verificationLines } from '../verify/verification.js';
-import { missAdvice } from './judge-store.js';
+import { missAdvice } from '../verdict/judge-store.js';
 
 const pc = coloursFor(process.stdout);
 

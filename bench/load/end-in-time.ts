@@ -1,8 +1,8 @@
 // Ends load threads that do not end by themselves. A thread that a store keeps busy, or that a driver blocks, has no turn for
 // its timers or for messages; without a deadline from outside it would outlive its run, and Ctrl-C as well.
 import type { BenchPlan } from '../config/bench-plan.js';
-import { plannedMs } from '../load/load-plan.js';
-import type { LoadThreads, ThreadEnd } from '../load/load-threads.js';
+import { plannedMs } from './load-plan.js';
+import type { LoadThreads, ThreadEnd } from './load-threads.js';
 
 /** After the end of the run and the timeout of its last operations. A busy machine may need some of it. */
 const graceMs = 5000;

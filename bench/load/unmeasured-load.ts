@@ -1,8 +1,8 @@
 // A load that nothing is measured of, before or after the run: to put its records, and to run single commands.
 import { oneLine } from '../../results/figures.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import type { LoadPlan, OperationsReport } from '../load/load-plan.js';
-import { type LoadHost, LoadThreads } from '../load/load-threads.js';
+import type { LoadPlan, OperationsReport } from './load-plan.js';
+import { type LoadHost, LoadThreads } from './load-threads.js';
 import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
 
 /** Longer than any such load, which ends with its keys or its operations. */

@@ -2,9 +2,9 @@
 // options, headers, paths and commands.
 import type { Results } from '../../results/schema.js';
 import { commandText } from '../commands/command-template.js';
-import type { BenchPlan } from '../config/bench-plan.js';
-import type { PlannedCommand } from '../config/plan-operations.js';
-import { withoutSecrets } from '../config/secret-options.js';
+import type { BenchPlan } from './bench-plan.js';
+import type { PlannedCommand } from './plan-operations.js';
+import { withoutSecrets } from './secret-options.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { commandWithoutSecrets, notKept, textWithoutSecrets } from '../output/index.js';

@@ -7,7 +7,7 @@ import { ServerError } from '../../server/server-error.js';
 import type { PlannedCluster } from '../config/bench-plan.js';
 import type { Undo } from '../faults/fault-runner.js';
 import { type ClusterFault, needOwnNetwork, type PlannedFault } from '../faults/index.js';
-import { ProcessTimes } from './machine-watch.js';
+import { ProcessTimes } from '../probes/machine-watch.js';
 import { cutOff } from './own-network.js';
 
 export interface BundledCluster {
