@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './.ci/longest-first.ts';
 
-const rooms = '{server,bench,drivers,charts,results,bin,.ci}';
+const rooms = '{server,bench,drivers,charts,results,platform,bin,.ci}';
 /** What starts servers. */
 const endToEnd = [`${rooms}/**/*.e2e.test.ts`];
 /** What replaces parts of the product, or looks at V8's own state; each file has a process of its own. */

@@ -95,6 +95,7 @@ const order = [
   'results',
   // The loader of users' modules, for drivers, engines and configurations.
   'bin/user-modules',
+  'platform',
 ];
 
 /** Folders whose code decides: what happens in them depends on their arguments alone. */
@@ -141,7 +142,7 @@ interface SourceFile {
   readonly imports: readonly string[];
 }
 
-const files = ['server', 'bench', 'drivers', 'charts', 'results', 'bin'].flatMap((folder) =>
+const files = ['server', 'bench', 'drivers', 'charts', 'results', 'bin', 'platform'].flatMap((folder) =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
     .map((file) => readSource(`${folder}/${file.split(sep).join('/')}`)),

@@ -30,7 +30,7 @@ import { bundleAll, pageFolder } from './bundle.js';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
 const current = join(root, '.build-current');
-const sourceFolders = ['server', 'bench', 'drivers', 'charts', 'results', 'bin'];
+const sourceFolders = ['server', 'bench', 'drivers', 'charts', 'results', 'bin', 'platform'];
 
 const ifChanged = process.argv.includes('--if-changed');
 const compiler = findCompiler();

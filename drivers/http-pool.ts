@@ -2,7 +2,7 @@
 // status means for an operation is left to the driver. Bodies are whole buffers.
 import { Pool } from 'undici';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
-import { withMachineLimit } from '../server/machine-limits.js';
+import { withMachineLimit } from '../platform/machine-limits.js';
 import { endpointOf, pauseBeforeReconnect } from './key-value.js';
 import { type SecureOptions, serverNameOf } from './wire/login.js';
 

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import type { NatsConnection, NodeConnectionOptions, TlsOptions } from '@nats-io/transport-node';
-import { decodeText, TextEncodingError } from '../server/decode-text.js';
+import { decodeText, TextEncodingError } from '../platform/decode-text.js';
 import type { SecureOptions } from './wire/login.js';
 
 export interface NatsServers extends Omit<NodeConnectionOptions, 'user' | 'pass' | 'tls'> {

@@ -17,7 +17,7 @@ import {
   type RoutingTable,
   routeOf,
 } from '../server/client/index.js';
-import { machineLimitMessage } from '../server/machine-limits.js';
+import { machineLimitMessage } from '../platform/machine-limits.js';
 import { openKeyScan } from './key-scan.js';
 import { readSettings } from './key-value.js';
 import type { RespConnection } from './resp/connection.js';

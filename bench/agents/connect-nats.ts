@@ -2,7 +2,7 @@
 // of the `nats` tool.
 import type { NatsConnection } from '@nats-io/transport-node';
 import { openNatsConnection } from '../../drivers/nats-connection.js';
-import { withMachineLimit } from '../../server/machine-limits.js';
+import { withMachineLimit } from '../../platform/machine-limits.js';
 
 interface ConnectNatsOptions {
   /** `nats://HOST:4222`, also `tls://`, with `USER:PASSWORD@`, and several with commas between them. */

@@ -2,7 +2,7 @@
 // basho_bench. The content is checked later, together with the flags.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
-import { decodeText, TextEncodingError } from '../../server/decode-text.js';
+import { decodeText, TextEncodingError } from '../../platform/decode-text.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
 import { readBashoConfig } from './basho-config.js';

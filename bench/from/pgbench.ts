@@ -1,7 +1,7 @@
 // pgbench: its built-in scripts, or those of the user, on PostgreSQL. A transaction is one operation.
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, extname } from 'node:path';
-import { decodeText } from '../../server/decode-text.js';
+import { decodeText } from '../../platform/decode-text.js';
 import { resolveBenchPlan } from '../config/bench-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';

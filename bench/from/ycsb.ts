@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { decodeText } from '../../server/decode-text.js';
+import { decodeText } from '../../platform/decode-text.js';
 import { parseStoreUrl } from '../config/store-url.js';
 import { ConfigurationError, type ConfigurationProblem, nearestName } from '../configuration-error.js';
 import { formatEndpoint } from '../formats.js';

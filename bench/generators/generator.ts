@@ -1,7 +1,7 @@
 // What a generator is, and what its definition consists of. A generator turns draws from a random stream into keys or
 // values. One instance belongs to one worker, unless it is stateless. What it draws depends only on its specification,
 // the seed, the worker's number and the number of draws. Files and users' functions reach it through its context.
-import { TextEncodingError } from '../../server/decode-text.js';
+import { TextEncodingError } from '../../platform/decode-text.js';
 import { CsvError } from '../input/csv.js';
 import type { Random } from '../random/index.js';
 

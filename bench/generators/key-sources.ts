@@ -1,5 +1,5 @@
 // Keys that are bytes from the start: UUIDs, constants, lines of a file, results of a user's function, and values.
-import { decodeMarked } from '../../server/decode-text.js';
+import { decodeMarked } from '../../platform/decode-text.js';
 import { indexLines, type LineIndex } from '../input/line-index.js';
 import type { Random } from '../random/index.js';
 import {

@@ -2,7 +2,7 @@
 // Everything else (driver, workers, timeout) is as for every run.
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { decodeMarked, decodeText, TextEncodingError } from '../../server/decode-text.js';
+import { decodeMarked, decodeText, TextEncodingError } from '../../platform/decode-text.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { type BenchFlags, modeFlags } from '../config/flags.js';
 import { loadConfig } from '../config/load-config.js';

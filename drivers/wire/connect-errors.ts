@@ -1,6 +1,6 @@
 // Why a server cannot be used, in the same words for every driver: the place, the reason, and what to do.
-import { machineLimitMessage } from '../../server/machine-limits.js';
-import { openSslCause } from '../../server/tls-failure.js';
+import { machineLimitMessage } from '../../platform/machine-limits.js';
+import { openSslCause } from '../../platform/tls-failure.js';
 
 interface Endpoint {
   /** Or the path of a unix socket. */

@@ -4,8 +4,8 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { TicketedContext } from '../../bench/driver.js';
-import { withMachineLimit } from '../../server/machine-limits.js';
-import { SocketWriter } from '../../server/socket-writer.js';
+import { withMachineLimit } from '../../platform/machine-limits.js';
+import { SocketWriter } from '../../platform/socket-writer.js';
 import type { ByteWriter } from './byte-writer.js';
 import {
   clientCertificateHint,

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
-import { decodeMarked, decodeSecret, TextEncodingError } from '../../server/decode-text.js';
+import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
 
 const file = z.string().min(1);
 /** `true`, or files in PEM; `serverName` is the name in the server's certificate where it is not the host. */

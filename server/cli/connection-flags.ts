@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import type { ClientOptions, ClientTls, Login } from '../client/rkv-client.js';
 import { defaultUser } from '../commands/access.js';
-import { decodeMarked, decodeSecret, TextEncodingError } from '../decode-text.js';
+import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
 import { definiteError } from '../server-error.js';
 
 export interface ConnectionArguments {

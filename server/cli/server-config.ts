@@ -7,7 +7,7 @@
 import { readFile } from 'node:fs/promises';
 import { parseDocument } from 'yaml';
 import * as z from 'zod';
-import { decodeText } from '../decode-text.js';
+import { decodeText } from '../../platform/decode-text.js';
 import { serviceLimitMax, serviceLimits } from '../process/service-limits.js';
 import { definiteError } from '../server-error.js';
 import { whyUnreadable } from './connection-flags.js';

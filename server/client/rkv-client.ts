@@ -6,7 +6,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Consistency } from '../coordinator/index.js';
 import { ServerError } from '../server-error.js';
-import { tlsFailureText, withoutTlsText } from '../tls-failure.js';
+import { tlsFailureText, withoutTlsText } from '../../platform/tls-failure.js';
 import { ErrorReply, type Reply, ReplyParser } from './reply-parser.js';
 
 export interface ClientOptions {

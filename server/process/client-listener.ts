@@ -4,7 +4,7 @@ import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import type { LogEvent } from '../environment.js';
 import type { RkvNode } from '../node/index.js';
 import { type ServerTls, tlsVersionMin } from '../security/server-tls.js';
-import { addressOf, rememberAddress, tlsFailureText } from '../tls-failure.js';
+import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
 import { RateLimitedLog } from './log.js';
 import { readBytes, SocketPort } from './sockets.js';
 

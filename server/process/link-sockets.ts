@@ -27,7 +27,7 @@ import {
   secretRefusedText,
 } from '../security/cluster-secret.js';
 import { type ServerTls, serverNameOf, tlsVersionMin } from '../security/server-tls.js';
-import { addressOf, rememberAddress, tlsFailureText } from '../tls-failure.js';
+import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
 import { RateLimitedLog } from './log.js';
 import { type OnBytes, readBytes, SocketPort } from './sockets.js';
 

@@ -3,7 +3,7 @@ import { type AddressInfo, type Server, Socket, type SocketConstructorOpts } fro
 import { TLSSocket } from 'node:tls';
 import type { ClientPort } from '../environment.js';
 import { definiteError, type ServerError } from '../server-error.js';
-import { SocketWriter } from '../socket-writer.js';
+import { SocketWriter } from '../../platform/socket-writer.js';
 
 export class SocketPort implements ClientPort {
   readonly #socket: Socket;

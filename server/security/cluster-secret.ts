@@ -17,7 +17,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
-import { decodeSecret } from '../decode-text.js';
+import { decodeSecret } from '../../platform/decode-text.js';
 import { definiteError } from '../server-error.js';
 
 /** Shorter ones could be guessed from an overheard proof. */

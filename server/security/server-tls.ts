@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
-import { decodeMarked } from '../decode-text.js';
+import { decodeMarked } from '../../platform/decode-text.js';
 import { definiteError } from '../server-error.js';
 
 /** Older versions are insecure. */

@@ -12,7 +12,7 @@ import { createHmac, randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { defaultUser, rightsOf, userRights } from '../commands/access.js';
-import { decodeText } from '../decode-text.js';
+import { decodeText } from '../../platform/decode-text.js';
 import type { Access, LoginResult } from '../environment.js';
 import { definiteError } from '../server-error.js';
 

@@ -2,7 +2,7 @@
 // share of the machine and of Node.js in a figure. Run as a process of its own: PORT RATE SECONDS.
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { SocketWriter } from '../../../server/socket-writer.js';
+import { SocketWriter } from '../../../platform/socket-writer.js';
 
 /** What it prints, as JSON. */
 export interface BareClientReport {
