@@ -2,10 +2,10 @@
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type * as ServerModule from './index.js';
-import { passingTests, runSuite, suiteMissing } from './testing/redis-server.js';
+import type * as ServerModule from '../index.js';
+import { passingTests, runSuite, suiteMissing } from '../testing/redis-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const server = (await import(pathToFileURL(join(dist, 'server', 'index.js')).href)) as typeof ServerModule;
 

@@ -5,10 +5,10 @@
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type * as LoopDiskModule from './testing/power-loss/loop-disk.js';
-import type * as PowerLossModule from './testing/power-loss/power-loss-run.js';
+import type * as LoopDiskModule from '../testing/power-loss/loop-disk.js';
+import type * as PowerLossModule from '../testing/power-loss/power-loss-run.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const compiled = (file: string) =>
   import(pathToFileURL(join(dist, 'server', 'testing', 'power-loss', file)).href);

@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RkvClient } from './client/index.js';
-import { startTestServer } from './testing/test-server.js';
+import { RkvClient } from '../client/index.js';
+import { startTestServer } from '../testing/test-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 const deadlineMs = 60_000;
 

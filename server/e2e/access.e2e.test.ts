@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RkvClient } from './client/index.js';
+import { RkvClient } from '../client/index.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 
 const endings: (() => Promise<unknown> | unknown)[] = [];

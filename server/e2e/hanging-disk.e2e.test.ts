@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import type * as ServerModule from './index.js';
-import { LoopDisk, loopDiskMissing } from './testing/power-loss/loop-disk.js';
+import type * as ServerModule from '../index.js';
+import { LoopDisk, loopDiskMissing } from '../testing/power-loss/loop-disk.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const server = (await import(pathToFileURL(join(dist, 'server', 'index.js')).href)) as typeof ServerModule;
 

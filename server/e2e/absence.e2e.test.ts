@@ -8,13 +8,13 @@
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import type * as ServerModule from './index.js';
-import type { ServerMember } from './index.js';
-import type * as ChildModule from './process/child-server.js';
-import type * as SecretModule from './security/cluster-secret.js';
-import { until } from './testing/test-server.js';
+import type * as ServerModule from '../index.js';
+import type { ServerMember } from '../index.js';
+import type * as ChildModule from '../process/child-server.js';
+import type * as SecretModule from '../security/cluster-secret.js';
+import { until } from '../testing/test-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'server');
 const load = async (file: string): Promise<unknown> => import(pathToFileURL(join(dist, file)).href);
 const { RkvClient, startServer } = (await load('index.js')) as typeof ServerModule;

@@ -9,9 +9,9 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { RkvClient } from './client/index.js';
+import { RkvClient } from '../client/index.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 const deadlineMs = 60_000;
 

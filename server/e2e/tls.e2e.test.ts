@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type ClientTls, RkvClient } from './client/index.js';
-import { readServerTls } from './security/server-tls.js';
-import { type Authority, createAuthority, opensslMissing } from './testing/certificates.js';
-import { startTestServer, type TestServer, until } from './testing/test-server.js';
+import { type ClientTls, RkvClient } from '../client/index.js';
+import { readServerTls } from '../security/server-tls.js';
+import { type Authority, createAuthority, opensslMissing } from '../testing/certificates.js';
+import { startTestServer, type TestServer, until } from '../testing/test-server.js';
 
 const redisCliMissing =
   spawnSync('redis-cli', ['--help'], { encoding: 'utf8' }).stdout?.includes('--tls') === true

@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 
-const page = fileURLToPath(new URL('TUTORIAL.md', import.meta.url));
+const page = fileURLToPath(new URL('../TUTORIAL.md', import.meta.url));
 const main = join(dirname(dirname(page)), 'dist', 'bin', 'main.js');
 const block = /```sh\n([\s\S]*?)```(?:\n\n```text( figures)?\n([\s\S]*?)```)?/g;
 const limitMs = 60_000;

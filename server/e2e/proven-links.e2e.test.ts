@@ -2,11 +2,11 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { RkvClient } from './client/index.js';
-import { clusterSecretOf } from './security/cluster-secret.js';
-import { readServerTls, type ServerTls } from './security/server-tls.js';
-import { type Authority, createAuthority, opensslMissing } from './testing/certificates.js';
-import { startTestServer, type TestServer, type TestServerOptions, until } from './testing/test-server.js';
+import { RkvClient } from '../client/index.js';
+import { clusterSecretOf } from '../security/cluster-secret.js';
+import { readServerTls, type ServerTls } from '../security/server-tls.js';
+import { type Authority, createAuthority, opensslMissing } from '../testing/certificates.js';
+import { startTestServer, type TestServer, type TestServerOptions, until } from '../testing/test-server.js';
 
 const [right, wrong] = ['the secret of the cluster', 'the secret of somebody else'].map((text) =>
   clusterSecretOf(text, 'a test'),

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RkvClient } from './index.js';
-import { startTestServer, until } from './testing/test-server.js';
+import { RkvClient } from '../index.js';
+import { startTestServer, until } from '../testing/test-server.js';
 
 const sizeBytes = 40 * 2 ** 20;
 

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RkvClient } from './client/index.js';
-import { startTestServer, type TestServer, type TestServerOptions, until } from './testing/test-server.js';
+import { RkvClient } from '../client/index.js';
+import { startTestServer, type TestServer, type TestServerOptions, until } from '../testing/test-server.js';
 
 const endings: (() => Promise<unknown> | unknown)[] = [];
 afterEach(async () => {

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { RkvClient } from './client/index.js';
-import { hashPassword, readUsersFile, userWithPassword } from './security/users.js';
-import { startTestServer, type TestServer, type TestServerOptions, until } from './testing/test-server.js';
+import { RkvClient } from '../client/index.js';
+import { hashPassword, readUsersFile, userWithPassword } from '../security/users.js';
+import { startTestServer, type TestServer, type TestServerOptions, until } from '../testing/test-server.js';
 
 const endings: (() => Promise<unknown> | unknown)[] = [];
 afterEach(async () => {

@@ -9,11 +9,11 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { afterEach, expect, it } from 'vitest';
-import { RkvClient } from './client/index.js';
-import { freePort, LaunchedServer } from './testing/launched-server.js';
-import { until } from './testing/test-server.js';
+import { RkvClient } from '../client/index.js';
+import { freePort, LaunchedServer } from '../testing/launched-server.js';
+import { until } from '../testing/test-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const present = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 
 const endings: (() => Promise<unknown> | unknown)[] = [];

@@ -9,10 +9,10 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type * as ServerModule from './index.js';
-import { redisMissing } from './testing/redis-server.js';
+import type * as ServerModule from '../index.js';
+import { redisMissing } from '../testing/redis-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const server = (await import(pathToFileURL(join(dist, 'server', 'index.js')).href)) as typeof ServerModule;
 const run = promisify(execFile);

@@ -11,11 +11,11 @@ import { dirname, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { ChaosReport } from './testing/chaos/chaos-run.js';
-import type { HistoryOperation } from './testing/chaos/history.js';
-import { loopDiskMissing } from './testing/power-loss/loop-disk.js';
+import type { ChaosReport } from '../testing/chaos/chaos-run.js';
+import type { HistoryOperation } from '../testing/chaos/history.js';
+import { loopDiskMissing } from '../testing/power-loss/loop-disk.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'server', 'testing', 'chaos', 'main.js');
 const folder = mkdtempSync(join(tmpdir(), 'rkv-chaos-history-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,8 +1,8 @@
 /** Servers that are started to join a cluster, on real sockets: let in by plan and commit, and back after a loss. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { transferLimitsOf } from './cli/server-flags.js';
-import { RkvClient } from './client/index.js';
-import { startTestServer, type TestServer, type TestServerOptions, until } from './testing/test-server.js';
+import { transferLimitsOf } from '../cli/server-flags.js';
+import { RkvClient } from '../client/index.js';
+import { startTestServer, type TestServer, type TestServerOptions, until } from '../testing/test-server.js';
 
 const endings: (() => Promise<unknown> | unknown)[] = [];
 afterEach(async () => {

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
-import { opensslMissing } from './testing/certificates.js';
-import { freePort } from './testing/launched-server.js';
+import { opensslMissing } from '../testing/certificates.js';
+import { freePort } from '../testing/launched-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 
 /** What the page leaves to its reader: `start`, `stop`, and a cluster with keys. */

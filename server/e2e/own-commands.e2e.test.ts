@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
-import counter from '../bin/templates/vnode.js';
-import { RkvClient } from './client/index.js';
-import { freePort } from './testing/launched-server.js';
-import { startTestServer } from './testing/test-server.js';
+import counter from '../../bin/templates/vnode.js';
+import { RkvClient } from '../client/index.js';
+import { freePort } from '../testing/launched-server.js';
+import { startTestServer } from '../testing/test-server.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 const host = '127.0.0.1';
 const endings: (() => Promise<unknown> | unknown)[] = [];
