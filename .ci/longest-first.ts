@@ -4,13 +4,13 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Half a minute or more. */
 const longest = [
-  'server/chaos.e2e',
+  'server/e2e/chaos.e2e',
   'server/testing/simulation/register-run',
   'bench/run/open-loop.e2e',
   'server/testing/simulation/runs/simulated-run',
   'bench/run/faults.e2e',
   'server/testing/simulation/mutations/mutations',
-  'server/redis-suite.e2e',
+  'server/e2e/redis-suite.e2e',
   'bench/run/bench.e2e',
 ];
 

@@ -5,11 +5,11 @@ import type { Results } from '../results/schema.js';
 import { ConfigurationError } from './configuration-error.js';
 import type { Driver } from './driver.js';
 import { needOwnNetwork } from './faults/index.js';
-import { isInOwnNetwork } from './stores/own-network.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
 import type { BenchConfigInput } from './schema.js';
 import type { WindowFigures } from './sinks/index.js';
+import { isInOwnNetwork } from './stores/own-network.js';
 
 /** As in a configuration file; the driver may also be the URL of a module, or a `Driver`. */
 export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {

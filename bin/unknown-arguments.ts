@@ -1,7 +1,8 @@
 // Error messages for flags and arguments that a command does not have: each as the user wrote it, with the flag that has
 // the most similar name.
+
 import { flagsElsewhere } from '../bench/config/flags-elsewhere.js';
-import { nearestName } from '../bench/configuration-error.js';
+import { nearestName } from '../platform/nearest-name.js';
 
 /** Verbs of `rkv bench` that people write without it. */
 const benchVerbs = [

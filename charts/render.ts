@@ -1,8 +1,10 @@
 // From a chart as Vega-Lite describes it to SVG (by vega), PNG (paint.ts) and a file. The same spec gives the same bytes on
 // every machine: nothing here reads a clock, a screen or a system font.
 // Vega is loaded with the first chart. It takes a third of a second, which no command that draws nothing should pay.
+
 import { setImmediate } from 'node:timers/promises';
 import type { TopLevelSpec } from 'vega-lite';
+import { RkvError } from '../platform/rkv-error.js';
 import { writeWholeFile } from '../results/write-whole-file.js';
 import { type FontFace, textWidth } from './font.js';
 import { svgToPng } from './paint.js';
@@ -78,7 +80,6 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /** A wrong request for charts, in one sentence; with the exit code of every wrong configuration. */
-export class ChartError extends Error {
+export class ChartError extends RkvError {
   override readonly name = 'ChartError';
-  readonly exitCode = 3;
 }

@@ -9,6 +9,7 @@ import {
   type TicketedContext,
   type TicketedSession,
 } from '../bench/driver.js';
+import { machineLimitMessage } from '../platform/machine-limits.js';
 import {
   type ClientOptions,
   fetchRing,
@@ -17,7 +18,6 @@ import {
   type RoutingTable,
   routeOf,
 } from '../server/client/index.js';
-import { machineLimitMessage } from '../platform/machine-limits.js';
 import { openKeyScan } from './key-scan.js';
 import { readSettings } from './key-value.js';
 import type { RespConnection } from './resp/connection.js';

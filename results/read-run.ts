@@ -3,6 +3,7 @@
 // Columns are found by their names in the header, so that files of older runs, with fewer columns, and of newer ones or
 // forks of basho_bench, with more, read as well. A killed run leaves an incomplete last line, which is dropped; anything
 // else that is wrong is a RunFileError, never a silent zero.
+import { RkvError } from '../platform/rkv-error.js';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
@@ -288,10 +289,8 @@ export interface Place {
 }
 
 /** A file of a run folder that is missing or damaged. The message is one sentence and begins with the place. */
-export class RunFileError extends Error {
+export class RunFileError extends RkvError {
   override readonly name = 'RunFileError';
-  /** That of a wrong input. */
-  readonly exitCode = 3;
   readonly path: string;
   readonly line: number | undefined;
 

@@ -2,6 +2,7 @@
  * The error of starting or reaching a server: something that the user can correct. The command line prints its message
  * without a stack trace, so the message says what was given, what is right and what to do.
  */
+import { RkvError } from '../platform/rkv-error.js';
 
 export type ServerErrorCode =
   | 'port-in-use'
@@ -23,13 +24,11 @@ export type ServerErrorCode =
   | 'error-reply'
   | 'timeout';
 
-export class ServerError extends Error {
+export class ServerError extends RkvError {
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
   /** Whether the request that failed certainly had no effect. */
   readonly definite: boolean;
-  /** Exit code of the command line. */
-  readonly exitCode = 3;
 
   constructor(code: ServerErrorCode, message: string, options: ErrorOptions & { definite?: boolean } = {}) {
     super(message, options);
@@ -41,13 +40,4 @@ export class ServerError extends Error {
 /** The error of something that was refused before it had any effect, as wrong input is. */
 export function definiteError(code: ServerErrorCode, message: string, cause?: unknown): ServerError {
   return new ServerError(code, message, { definite: true, cause });
-}
-
-/** The message of whatever a user's code has thrown. It never throws itself. */
-export function reasonOf(thrown: unknown): string {
-  try {
-    return String(thrown instanceof Error ? thrown.message : thrown);
-  } catch {
-    return 'an object without a message was thrown';
-  }
 }

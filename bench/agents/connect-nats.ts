@@ -1,8 +1,10 @@
 // Connects to the NATS server that runs and agents share. Login and certificates come from the environment variables
 // of the `nats` tool.
+
 import type { NatsConnection } from '@nats-io/transport-node';
 import { openNatsConnection } from '../../drivers/nats-connection.js';
 import { withMachineLimit } from '../../platform/machine-limits.js';
+import { RkvError } from '../../platform/rkv-error.js';
 
 interface ConnectNatsOptions {
   /** `nats://HOST:4222`, also `tls://`, with `USER:PASSWORD@`, and several with commas between them. */
@@ -14,9 +16,8 @@ interface ConnectNatsOptions {
 }
 
 /** The NATS server or the agents cannot be reached. */
-export class NatsError extends Error {
+export class NatsError extends RkvError {
   override readonly name = 'NatsError';
-  readonly exitCode = 3;
 }
 
 const connectMsMax = 5_000;

@@ -6,14 +6,14 @@ import { declareFlags } from '../config/declare-flags.js';
 import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
+import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../config/redact-plan.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs, formatEndpoint } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
-import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../config/redact-plan.js';
 import { checkWorkload, prepareRun } from '../run/prepare-run.js';
-import { RunFiles } from '../run/run-files.js';
 import { prepareTests, testSeriesOf } from '../run/redis-benchmark-suite.js';
+import { RunFiles } from '../run/run-files.js';
 
 type CheckArguments = RunArguments & { file?: string | undefined };
 

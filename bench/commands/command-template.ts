@@ -1,6 +1,6 @@
 // A command of the store as its user wrote it, `HSET user:{key} seen {value}`, read once into parts: what stands there for good, and
 // what is drawn anew for each operation. Drivers send it in the form of their protocol. Pure.
-import { nearestName } from '../configuration-error.js';
+import { nearestName } from '../../platform/nearest-name.js';
 import { type GeneratorSpec, parseSpec } from '../generators/index.js';
 import { isSqlQuery, type SqlPiece, sqlStatements, withPlaceholders } from './sql-text.js';
 

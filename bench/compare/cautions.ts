@@ -1,5 +1,5 @@
 // Reasons to doubt a comparison, each said once however many runs it holds for.
-import { counted, isSupported } from '../../results/figures.js';
+import { counted, isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { type Metric, tooFewOperations } from '../statistics/index.js';
 import type { Design } from './comparison.js';

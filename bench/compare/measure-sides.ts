@@ -2,7 +2,7 @@
 // all of them in turn. Each is a normal run with its own folder, so comparing the folders later gives the same
 // result.
 import { basename, extname, join } from 'node:path';
-import { isSupported } from '../../results/figures.js';
+import { isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { FoundDriver } from '../load/find-driver.js';

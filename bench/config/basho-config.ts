@@ -1,6 +1,7 @@
 // Translates a configuration of basho_bench, which is Erlang terms, to rkv's. Keys keep their names, which config-layer.ts
 // knows, and terms become lists, texts and numbers. Every key without effect here is reported, and an unknown one refused.
-import { type ConfigurationProblem, nearestName, suggestion } from '../configuration-error.js';
+import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import type { ConfigurationProblem } from '../configuration-error.js';
 import { ErlangSyntaxError, type ErlangTerm, parseErlangTerms, showTerm } from './erlang-terms.js';
 
 interface BashoConfig {

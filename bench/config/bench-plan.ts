@@ -2,13 +2,9 @@
 // configuration module, under the flags. Every problem is found here, before anything is started.
 
 import { isDeepStrictEqual } from 'node:util';
+import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import type { Outcomes } from '../commands/outcomes.js';
-import {
-  ConfigurationError,
-  type ConfigurationProblem,
-  nearestName,
-  suggestion,
-} from '../configuration-error.js';
+import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import type { PlannedFault } from '../faults/index.js';
 import { planFaults } from '../faults/plan-faults.js';

@@ -1,7 +1,9 @@
 // What zod finds wrong with a configuration, as problems for people: the place, the value there, a right value, and the
 // nearest known name.
+
 import type { z } from 'zod';
-import { type ConfigurationProblem, nearestName, suggestion } from '../configuration-error.js';
+import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import type { ConfigurationProblem } from '../configuration-error.js';
 import { benchConfigSchema } from '../schema.js';
 
 type Issue = z.core.$ZodIssue;

@@ -1,8 +1,9 @@
 // The operations of a plan, with their generators and their order. Whatever contradicts the driver or the rest of the plan
 // becomes a problem; bench-plan.ts collects them.
+import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import { type CommandTemplate, parseCommand } from '../commands/command-template.js';
 import { type Outcomes, outcomeProblem, withReportedCodes } from '../commands/outcomes.js';
-import { type ConfigurationProblem, nearestName, suggestion } from '../configuration-error.js';
+import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import {
   describeSpec,

@@ -2,13 +2,13 @@
 // options, headers, paths and commands.
 import type { Results } from '../../results/schema.js';
 import { commandText } from '../commands/command-template.js';
-import type { BenchPlan } from './bench-plan.js';
-import type { PlannedCommand } from './plan-operations.js';
-import { withoutSecrets } from './secret-options.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { commandWithoutSecrets, notKept, textWithoutSecrets } from '../output/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
+import type { BenchPlan } from './bench-plan.js';
+import type { PlannedCommand } from './plan-operations.js';
+import { withoutSecrets } from './secret-options.js';
 
 /** The plan in force, as results.json has it. */
 export function configOf(plan: BenchPlan): Results['config'] {

@@ -1,8 +1,9 @@
 // Addresses of stores as the URLs that people have in their configurations: `redis://:p%40ss@host/2`,
 // `postgres://app@host/shop`, `unix:/run/redis.sock`, `https://host/kv/{key}`, `sqlite:data/shop.db`. The scheme names the
 // driver, and the rest becomes its settings. A message never shows a password.
+
 import { resolve } from 'node:path';
-import { nearestName } from '../configuration-error.js';
+import { nearestName } from '../../platform/nearest-name.js';
 import { firstOf, isOn, tlsModeParameters, tlsModes, tlsOf, tlsSwitches } from './url-tls.js';
 
 export interface StoreAddress {

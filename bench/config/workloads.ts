@@ -3,7 +3,8 @@
 // (Cooper et al., "Benchmarking Cloud Serving Systems with YCSB", SoCC 2010), with its key names and distributions. Each
 // is named after the application that it imitates. A record is one value of 1000 bytes, where YCSB has ten fields of 100;
 // an update writes all of it, where YCSB writes one field.
-import { ConfigurationError, suggestion } from '../configuration-error.js';
+import { suggestion } from '../../platform/nearest-name.js';
+import { ConfigurationError } from '../configuration-error.js';
 import { readNumber } from '../input/numbers.js';
 import type { BenchConfigInput } from '../schema.js';
 import {

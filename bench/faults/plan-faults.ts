@@ -1,6 +1,7 @@
 // From `faults` in a configuration to planned faults: checks each by itself, and whether they can follow each other on
 // this cluster. All mistakes are reported at once, each with its place.
-import { type ConfigurationProblem, nearestName } from '../configuration-error.js';
+import { nearestName } from '../../platform/nearest-name.js';
+import type { ConfigurationProblem } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';
 import { commandWithoutSecrets } from '../output/secret-texts.js';
 import {

@@ -1,6 +1,6 @@
 // The kinds of faults that a run can have, and a fault as it is planned. A new kind is an entry here and
 // one in faultActions (bench/run/bundled-cluster.ts); the configuration, --fault and all messages follow from them.
-import { nearestName } from '../configuration-error.js';
+import { nearestName } from '../../platform/nearest-name.js';
 
 type FaultKey = 'target' | 'duration' | 'command' | 'undo' | 'timeout';
 

@@ -1,11 +1,13 @@
 // `rkv bench from redis-benchmark -c 50 -n 100000`: the load of another tool's command line, here. Prints the configuration that it
 // makes, so that the next run needs that tool's flags no more.
+
 import type { Argv, CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
+import { suggestion } from '../../platform/nearest-name.js';
 import { readFlags } from '../config/config-layer.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { type BenchFlags, flagNames, type RunArguments, settingFlags, settingOf } from '../config/flags.js';
-import { ConfigurationError, suggestion } from '../configuration-error.js';
+import { ConfigurationError } from '../configuration-error.js';
 import { textWithoutSecrets } from '../output/index.js';
 import { runConfigured } from '../run/run-command.js';
 import type { BenchConfigInput } from '../schema.js';

@@ -1,11 +1,13 @@
 // YCSB: `ycsb run redis -P workloads/workloada -p recordcount=1000000 -threads 8`. The properties of its core workload become
 // operations and generators; the six files that come with it need not be there.
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { decodeText } from '../../platform/decode-text.js';
+import { nearestName } from '../../platform/nearest-name.js';
 import { parseStoreUrl } from '../config/store-url.js';
-import { ConfigurationError, type ConfigurationProblem, nearestName } from '../configuration-error.js';
+import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import { formatEndpoint } from '../formats.js';
 import { readNumber } from '../input/numbers.js';
 import type { BenchConfigInput } from '../schema.js';

@@ -1,7 +1,9 @@
 // What a generator is, and what its definition consists of. A generator turns draws from a random stream into keys or
 // values. One instance belongs to one worker, unless it is stateless. What it draws depends only on its specification,
 // the seed, the worker's number and the number of draws. Files and users' functions reach it through its context.
+
 import { TextEncodingError } from '../../platform/decode-text.js';
+import { RkvError } from '../../platform/rkv-error.js';
 import { CsvError } from '../input/csv.js';
 import type { Random } from '../random/index.js';
 
@@ -262,9 +264,8 @@ export interface GeneratorProblem {
 }
 
 /** A specification with errors; the message has a line for each. */
-export class GeneratorError extends Error {
+export class GeneratorError extends RkvError {
   override readonly name = 'GeneratorError';
-  readonly exitCode = 3;
   readonly problems: readonly GeneratorProblem[];
 
   constructor(problems: readonly GeneratorProblem[] | string) {

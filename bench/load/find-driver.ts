@@ -1,9 +1,11 @@
 // Finds the driver that a configuration names: a built-in one, or a user's module in TypeScript or JavaScript.
+
 import { existsSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { builtInDriver, builtInDriverNames } from '../../drivers/index.js';
+import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import { importUserModule, moduleExtensions } from '../config/import-user-module.js';
-import { ConfigurationError, nearestName, suggestion } from '../configuration-error.js';
+import { ConfigurationError } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 
 /**

@@ -1,6 +1,8 @@
 // The load threads of a run as its main thread sees them: opened, started and ended together. They run in this
 // process, or on the machines of another `LoadHost`.
+
 import { MessageChannel } from 'node:worker_threads';
+import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { RecordedChunk } from '../trace/index.js';
@@ -68,9 +70,8 @@ interface LoadThreadsOptions {
 export type ThreadEnd = Extract<FromLoadThread, { kind: 'finished' }>;
 
 /** The driver could not be opened; nothing was measured. */
-class DriverRefusedError extends Error {
+class DriverRefusedError extends RkvError {
   override readonly name = 'DriverRefusedError';
-  readonly exitCode = 3;
 }
 
 /** A load thread died during the run. */

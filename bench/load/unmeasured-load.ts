@@ -1,9 +1,9 @@
 // A load that nothing is measured of, before or after the run: to put its records, and to run single commands.
-import { oneLine } from '../../results/figures.js';
+import { oneLine } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
 import type { LoadPlan, OperationsReport } from './load-plan.js';
 import { type LoadHost, LoadThreads } from './load-threads.js';
-import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
 
 /** Longer than any such load, which ends with its keys or its operations. */
 const durationMs = 7 * 24 * 3_600_000;

@@ -2,7 +2,7 @@
 // threshold is a test case, and so is the verdict. Where the exit code does not count a verdict, its case is skipped.
 import { existsSync } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
-import { oneLine } from '../../results/figures.js';
+import { oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 
 interface Case {

@@ -1,8 +1,10 @@
 // A run's folder, `<base>/<run id>`, and the link `<base>/current` to the newest one. `checkResultsBase` finds a folder
 // that cannot be written before anything is started.
+
 import { lstat, mkdir, mkdtemp, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { customAlphabet } from 'nanoid';
+import { RkvError } from '../../platform/rkv-error.js';
 import { reasonOfFailure } from './appended-file.js';
 
 /** Without letters and digits that are easily confused, so that an id can be read out. */
@@ -26,9 +28,8 @@ export function newRunId(name = '', now = new Date()): string {
 /** Room for the files of a short run, without its charts. */
 const roomBytes = 64 * 1024;
 
-export class ResultsFolderError extends Error {
+export class ResultsFolderError extends RkvError {
   override readonly name = 'ResultsFolderError';
-  readonly exitCode = 3;
 }
 
 /** Rejects with ResultsFolderError when runs cannot be written below `base`. Leaves no files. */

@@ -15,10 +15,10 @@ import { driverOfUrl } from '../config/store-url.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { notKept, traceFileName } from '../output/index.js';
-import { endpointFlags } from '../terminal/console-report.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runPrepared } from '../run/run-command.js';
 import type { BenchConfigInput } from '../schema.js';
+import { endpointFlags } from '../terminal/console-report.js';
 import { prepareTrace, stepsInput } from './prepare-trace.js';
 
 interface ReplayArguments extends RunArguments {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Results, resultsSchema } from '../../results/schema.js';
 import { faultColumns } from '../../results/tables.js';
-import { isAlive, runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
+import { isAlive, runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 const quiet = ['--no-charts', '--quiet'];
 /** Gentle: it is not the load that these tests look at, and others run beside them. */

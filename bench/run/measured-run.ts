@@ -8,23 +8,23 @@ import { type FaultOutcome, FaultRunner, performCommand } from '../faults/fault-
 import type { PlannedFault } from '../faults/index.js';
 import { formatEndpoint } from '../formats.js';
 import type { RunWatch } from '../live/run-watch.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { plannedMs } from '../load/load-plan.js';
 import { type LoadHost, type LoadProbe, LoadThreads, type ThreadEnd } from '../load/load-threads.js';
 import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
 import { recordedMax } from '../load/trace-recorder.js';
 import { type Measurement, type TraceFile, writeViolationsFile } from '../output/index.js';
+import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
+import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
 import { LiveSinks, type Sink } from '../sinks/index.js';
 import { withThresholds } from '../statistics/index.js';
 import type { BundledCluster } from '../stores/bundled-cluster.js';
-import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { LiveView } from '../terminal/live-view.js';
-import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
 import { RunCollector } from './run-collector.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import { RunVerification } from './run-verification.js';
-import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
 
 /** Time between two readings of the machine: a report interval within these. */
 const machineMsMin = 250;

@@ -15,8 +15,8 @@ import { type FoundDriver, findDriver } from '../load/find-driver.js';
 import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resources.js';
 import { Workload } from '../load/workload.js';
 import type { BenchConfigInput } from '../schema.js';
-import { headerBytes } from '../verify/index.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
+import { headerBytes } from '../verify/index.js';
 
 export interface PreparedRun {
   found: FoundDriver;

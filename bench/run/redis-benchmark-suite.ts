@@ -1,6 +1,6 @@
 // The tests of redis-benchmark, one after the other: each is a run with a folder of its own, and a row of one table, which has the
 // columns of that tool.
-import { isSupported, oneLine } from '../../results/figures.js';
+import { isSupported, oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { driverNameOf } from '../config/bench-plan.js';
 import { readFlags, readLayer } from '../config/config-layer.js';

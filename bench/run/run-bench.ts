@@ -5,13 +5,13 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
+import { StoreData } from '../store-data/store-data.js';
 import type { BundledCluster } from '../stores/bundled-cluster.js';
 import { storeDataLines } from '../terminal/console-report.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
 import { checkWorkload } from './prepare-run.js';
 import { RunFiles, writeResults } from './run-files.js';
-import { StoreData } from '../store-data/store-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 interface RunBenchOptions extends RunOptions {

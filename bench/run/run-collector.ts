@@ -8,8 +8,8 @@ import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js
 import { type LiveSinks, windowFigures } from '../sinks/index.js';
 import { SlicedWork, type Steps } from '../sliced-work.js';
 import { LatencyHistogram, latencyStatistics, SilenceWatch, type WindowSample } from '../statistics/index.js';
-import { CollectedWindow, limitedShare, type MergedWindow, WindowMerger } from './collected-window.js';
 import { historyMax, type LiveOperation, type LiveState, type LiveWindow } from '../terminal/live-block.js';
+import { CollectedWindow, limitedShare, type MergedWindow, WindowMerger } from './collected-window.js';
 import type { RunFiles } from './run-files.js';
 import { RunTotals } from './run-totals.js';
 

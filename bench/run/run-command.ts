@@ -6,14 +6,14 @@ import type { RunArguments } from '../config/flags.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { checkJunit, writeJunit } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
-import { renderReport, unwrittenLines } from '../terminal/console-report.js';
-import { interruptedExitCode, untilInterrupted } from './interruption.js';
-import { LiveView } from '../terminal/live-view.js';
-import type { RunOutcome } from './measured-run.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
+import { renderReport, unwrittenLines } from '../terminal/console-report.js';
+import { LiveView } from '../terminal/live-view.js';
+import { interruptedExitCode, untilInterrupted } from './interruption.js';
+import type { RunOutcome } from './measured-run.js';
 import { type PreparedRun, prepareRun } from './prepare-run.js';
-import { runBench } from './run-bench.js';
 import { runTests, testSeriesOf } from './redis-benchmark-suite.js';
+import { runBench } from './run-bench.js';
 import { type RunOnPage, runWithPage } from './run-with-page.js';
 
 export const runCommand: CommandModule<object, RunArguments> = {

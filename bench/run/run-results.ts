@@ -13,6 +13,7 @@ import type {
   Verdict,
 } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { configOf, outcomeWithoutSecrets } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations, faultReports } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { formatEndpoint } from '../formats.js';
@@ -20,12 +21,11 @@ import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
 import { textWithoutSecrets } from '../output/index.js';
+import { capacities, type MachineReading, machineLoad } from '../probes/machine-watch.js';
 import { isConstant } from '../schedule/index.js';
 import { latencyStatistics, type Silence, steadyStateOf } from '../statistics/index.js';
-import { configOf, outcomeWithoutSecrets } from '../config/redact-plan.js';
-import { capacities, type MachineReading, machineLoad } from '../probes/machine-watch.js';
-import type { RunCollector } from './run-collector.js';
 import { runningVerdictOf, type VerdictInput, verdictOf } from '../verdict/verdict.js';
+import type { RunCollector } from './run-collector.js';
 
 interface ResultsInput {
   id: string;

@@ -3,6 +3,7 @@
 // statistics count.
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan, PlannedVerification } from '../config/bench-plan.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
 import {
@@ -26,7 +27,6 @@ import {
   type ViolationKind,
   ViolationList,
 } from '../verify/index.js';
-import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 

@@ -1,11 +1,11 @@
 // Puts the load of the run on new servers until their speed is steady, before anything is measured: their code is slow until
 // it is compiled, for a few seconds on one machine and half a minute on another.
-import { formatRate } from '../../results/figures.js';
+import { formatRate } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { LoadPlan, WindowReport } from '../load/load-plan.js';
 import { type LoadHost, LoadThreads } from '../load/load-threads.js';
 import { hasSettled, LatencyHistogram, latencyStatistics, settlingWindows } from '../statistics/index.js';
-import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 
 /** Servers that are not steady by then are measured all the same; the test of the run shows it. */
 const warmUpMsMax = 60_000;

@@ -1,8 +1,8 @@
 // A history on a terminal: a bar for each run, and a line for each change where it happened.
 import { coloursFor } from '../formats.js';
 import { formatMetricOf, type Metric, parseMetric } from '../statistics/index.js';
-import { type History, type HistoryChange, historyRunsMin } from './history.js';
 import { plainText, startText } from '../terminal/text-table.js';
+import { type History, type HistoryChange, historyRunsMin } from './history.js';
 
 const pc = coloursFor(process.stdout);
 const barWidth = 32;

@@ -1,5 +1,5 @@
 // The arguments that the commands on stored runs share.
-import { oneLine } from '../../results/figures.js';
+import { oneLine } from '../../results/format.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import { readNumber } from '../input/numbers.js';
 import { type Metric, parseMetric, parseThreshold, type Threshold } from '../statistics/index.js';

@@ -1,6 +1,6 @@
 // A run as Markdown, for pull requests and tickets: the verdict and two numbers first, then a table of its operations and
 // what one needs to make the run again. Nothing that users or stores wrote can be markup in it.
-import { formatRate, isSupported, type Percentile } from '../../results/figures.js';
+import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
 import { describeMode } from '../config/describe-load.js';
 import { formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';

@@ -3,10 +3,10 @@ import type { Argv, CommandModule } from 'yargs';
 import { runFlags } from '../config/flags.js';
 import { formatCount } from '../formats.js';
 import { formatMetricOf, type Metric, metricValue, tooFewOperations } from '../statistics/index.js';
+import { plainText, startText, textTable } from '../terminal/text-table.js';
 import { chooseRuns } from './choose-runs.js';
 import { ArgumentReader } from './read-arguments.js';
 import { readRuns, type StoredRun } from './stored-runs.js';
-import { plainText, startText, textTable } from '../terminal/text-table.js';
 
 interface RunsArguments {
   words: string[];

@@ -3,9 +3,9 @@ import type { Argv, CommandModule } from 'yargs';
 import type { Results } from '../../results/schema.js';
 import { runFlags } from '../config/flags.js';
 import { renderReport } from '../terminal/console-report.js';
+import { plainText, startText } from '../terminal/text-table.js';
 import { runMarkdown } from './run-markdown.js';
 import { findRun } from './stored-runs.js';
-import { plainText, startText } from '../terminal/text-table.js';
 
 interface ShowArguments {
   run: string;

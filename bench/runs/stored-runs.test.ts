@@ -8,6 +8,7 @@ import type { Results } from '../../results/schema.js';
 import { percentileCautions } from '../compare/cautions.js';
 import { codeSpan, markdownTable } from '../markdown.js';
 import { type Metric, parseMetric, parseThreshold, type Threshold } from '../statistics/index.js';
+import { plainText } from '../terminal/text-table.js';
 import { withFolder } from '../testing/run-rkv.js';
 import { chooseRuns, type RunChoice } from './choose-runs.js';
 import { historyOf } from './history.js';
@@ -16,7 +17,6 @@ import { ArgumentReader } from './read-arguments.js';
 import { runMarkdown } from './run-markdown.js';
 import { metricText } from './runs-command.js';
 import { findRun, readRuns } from './stored-runs.js';
-import { plainText } from '../terminal/text-table.js';
 
 interface Sample {
   readonly day: number;

@@ -8,7 +8,7 @@
 
 import assert from 'node:assert/strict';
 import { build, type Histogram, type JsHistogram } from 'hdr-histogram-js';
-import { percentileShares } from '../../results/figures.js';
+import { percentileShares } from '../../results/format.js';
 import { StepCounter } from '../../results/latency-steps.js';
 import type { LatencyStatistics } from '../../results/schema.js';
 import type { LatencyRow } from '../../results/tables.js';

@@ -1,7 +1,7 @@
 // The numbers of a run by name, and bounds on them: `rate`, `p99`, `get.p99`, `put.service.mean`, `errors < 0.1%`.
 // Thresholds, comparisons and searches all use these names. A new metric is one entry: a count goes into
 // `countedStatistics`, a percentile into `latencyQuantiles` of latency-histogram.ts.
-import { counted, formatRate, isSupported } from '../../results/figures.js';
+import { counted, formatRate, isSupported } from '../../results/format.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { parseDurationMs, readNumber, readRate } from '../input/numbers.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';

@@ -5,8 +5,8 @@ import type { Driver } from '../driver.js';
 import { formatCount, formatEndpoint } from '../formats.js';
 import type { OperationsReport } from '../load/load-plan.js';
 import { localHost } from '../load/load-threads.js';
-import { SeenKeys } from './seen-keys.js';
 import { busyWorkers, type LoadContext, type LoadOutcome, runUnmeasured } from '../load/unmeasured-load.js';
+import { SeenKeys } from './seen-keys.js';
 import { describeKeys, listWrittenKeys } from './written-keys.js';
 
 /** At 100,000 reads a second, the look at so many takes 100 seconds. */

@@ -1,11 +1,11 @@
 // Loads the store before the run, unmeasured: one put, or one command, for each key of a sequence, from enough workers to keep the
 // store busy. A record that cannot be put ends the run before it begins.
+import { RkvError } from '../../platform/rkv-error.js';
 import { formatCount } from '../formats.js';
 import { busyWorkers, type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
-class PreloadError extends Error {
+class PreloadError extends RkvError {
   override readonly name = 'PreloadError';
-  readonly exitCode = 3;
 }
 
 /** Resolves when every record is there or the signal was aborted; rejects with PreloadError when one is not. */

@@ -1,17 +1,18 @@
 // What happens to the data of a store around the load, so that nobody's is harmed: users are told what will be written before
 // it is; `setup`, the records and `teardown` are the run's own; `--clean-up` deletes the keys of a prefix under which there was
 // none before, or one by one where a store cannot list them. None of it is in any figure.
-import { oneLine } from '../../results/figures.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import { oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { PlannedCommand } from '../config/plan-operations.js';
+import { withoutSecretWords } from '../config/redact-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { StoreMaintenance } from '../driver.js';
 import { formatCount, formatEndpoint } from '../formats.js';
 import type { FoundDriver } from '../load/find-driver.js';
-import { withoutSecretWords } from '../config/redact-plan.js';
+import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 import { KeyByKey } from './key-by-key.js';
 import { preloadStore } from './preload.js';
-import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 import { describeWrites } from './written-keys.js';
 
 /** Nobody waits longer to be told how many keys a store holds. */
@@ -24,9 +25,8 @@ const deleteMsMax = 10_000;
 /** The first pause between attempts. It doubles, since an attempt may go through all keys. */
 const deletePauseMs = 500;
 
-class StoreDataError extends Error {
+class StoreDataError extends RkvError {
   override readonly name = 'StoreDataError';
-  readonly exitCode = 3;
 }
 
 interface StoreDataOptions extends Omit<LoadContext, 'driver'> {

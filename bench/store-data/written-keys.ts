@@ -1,10 +1,11 @@
 // Which keys a run will write: in words, for whoever looks after the store, and as a list, where they are known before it.
-import { oneLine } from '../../results/figures.js';
+import { oneLine } from '../../results/format.js';
 import { type CommandPart, keySlot, type StoreCommand } from '../commands/command-template.js';
 import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyRangeOf } from '../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../config/plan-operations.js';
+import { withoutSecretWords } from '../config/redact-plan.js';
 import {
   createKeyGenerator,
   decimalEncoding,
@@ -13,7 +14,6 @@ import {
   type GeneratorSpec,
 } from '../generators/index.js';
 import { keyName } from '../load/command-fields.js';
-import { withoutSecretWords } from '../config/redact-plan.js';
 
 const reads = ['get', 'get_own_puts', 'scan'];
 /** Operations that write the drawn key and no other, in every driver. */

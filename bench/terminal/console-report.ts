@@ -1,6 +1,6 @@
 // The report that a run prints at its end: the tutorial's two lines, a table, throughput and 99th percentile, the verdict,
 // what else was found, and the folder of the files.
-import { counted, formatRate, isSupported, oneLine, type Percentile } from '../../results/figures.js';
+import { counted, formatRate, isSupported, oneLine, type Percentile } from '../../results/format.js';
 import type {
   AgentReport,
   LatencyStatistics,
@@ -10,8 +10,8 @@ import type {
 } from '../../results/schema.js';
 import { faultLines } from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
-import { verificationLines } from '../verify/verification.js';
 import { missAdvice } from '../verdict/judge-store.js';
+import { verificationLines } from '../verify/verification.js';
 
 const pc = coloursFor(process.stdout);
 

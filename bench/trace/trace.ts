@@ -1,6 +1,7 @@
 // A trace: the operations of a store's clients and their times, one entry per operation in the order of time. Entries
 // are in typed arrays, as a trace may have millions, and in shared memory, so that load threads do not each need a
 // copy.
+import { RkvError } from '../../platform/rkv-error.js';
 
 export interface Trace {
   /** Names of the operations; an entry has an index into them. */
@@ -35,9 +36,8 @@ export interface TraceEntry {
 }
 
 /** A trace that cannot be read, or is too large; the message says where. */
-export class TraceError extends Error {
+export class TraceError extends RkvError {
   override readonly name = 'TraceError';
-  readonly exitCode = 3;
 }
 
 /** Maximum number of entries; each takes about 20 bytes and its key. */

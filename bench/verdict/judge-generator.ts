@@ -2,7 +2,7 @@
 // different times on different machines. The bounds are such that what passes them changes no percentile by more than
 // about a tenth.
 
-import { formatRate } from '../../results/figures.js';
+import { formatRate } from '../../results/format.js';
 import type { AgentReport } from '../../results/schema.js';
 import { errorText, otherMachine, percent, type Reason, type VerdictInput } from './verdict-input.js';
 

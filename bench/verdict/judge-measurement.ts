@@ -1,6 +1,6 @@
 // What a verdict says about the measurement itself: that the machine was disturbed, that the run was too short or too small
 // to be judged, or that something changed while it lasted, and whether that was the store or the machine.
-import { counted, operationsNeeded } from '../../results/figures.js';
+import { counted, operationsNeeded } from '../../results/format.js';
 import type { Stretch, Trend } from '../../results/schema.js';
 import { formatCount } from '../formats.js';
 import { windowsMin } from '../statistics/index.js';

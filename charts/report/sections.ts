@@ -1,7 +1,7 @@
 // The sections of the report that have no pictures: what results.json says, as tables and lists. A run without a schedule,
 // thresholds or a verification has no section for them. Pure.
 
-import { formatRate, isSupported, type Percentile } from '../../results/figures.js';
+import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { RunTables } from '../../results/read-run.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { formatLatency } from '../axes.js';

@@ -3,9 +3,9 @@
  * RKV_PASSWORD or from a file, never from an argument, which every user of the machine can read.
  */
 import { readFile } from 'node:fs/promises';
+import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
 import type { ClientOptions, ClientTls, Login } from '../client/rkv-client.js';
 import { defaultUser } from '../commands/access.js';
-import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
 import { definiteError } from '../server-error.js';
 
 export interface ConnectionArguments {

@@ -8,6 +8,7 @@ import { readFile } from 'node:fs/promises';
 import { parseDocument } from 'yaml';
 import * as z from 'zod';
 import { decodeText } from '../../platform/decode-text.js';
+import { nearestName } from '../../platform/nearest-name.js';
 import { serviceLimitMax, serviceLimits } from '../process/service-limits.js';
 import { definiteError } from '../server-error.js';
 import { whyUnreadable } from './connection-flags.js';
@@ -97,7 +98,7 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown): string[] {
   if (issue.code === 'unrecognized_keys') {
     const known = place.length === 0 ? [...flagsByKey.keys()] : serviceLimits.map(({ name }) => name);
     return issue.keys.map((key) => {
-      const nearest = nearestKey(key, known);
+      const nearest = nearestName(key, known);
       const hint = nearest === undefined ? `known are ${known.join(', ')}` : `did you mean "${nearest}"?`;
       return `${[...place, key].join('.')}: there is no such key; ${hint}`;
     });
@@ -122,27 +123,4 @@ function expected([key, inner]: readonly string[]): string {
   if (limit !== undefined)
     return `a whole number from ${limit.least} to ${serviceLimitMax} (${limit.meaning})`;
   return flagsByKey.get(key)!.expected;
-}
-
-/** The known name within a third of its length in edits (Levenshtein distance), or undefined. */
-function nearestKey(written: string, known: readonly string[]): string | undefined {
-  const [nearest] = known
-    .map((name) => ({ name, edits: editsBetween(written.toLowerCase(), name.toLowerCase()) }))
-    .filter(({ name, edits }) => edits <= Math.max(1, Math.ceil(name.length / 3)))
-    .sort((a, b) => a.edits - b.edits);
-  return nearest?.name;
-}
-
-/** How many letters must be inserted, removed or replaced; one row of the table at a time. */
-function editsBetween(from: string, to: string): number {
-  let above = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (const [row, letter] of [...from].entries()) {
-    const next = [row + 1];
-    for (let column = 0; column < to.length; column++) {
-      const replaced = above[column]! + (letter === to[column] ? 0 : 1);
-      next.push(Math.min(replaced, above[column + 1]! + 1, next[column]! + 1));
-    }
-    above = next;
-  }
-  return above[to.length]!;
 }

@@ -4,9 +4,9 @@
  */
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { tlsFailureText, withoutTlsText } from '../../platform/tls-failure.js';
 import type { Consistency } from '../coordinator/index.js';
 import { ServerError } from '../server-error.js';
-import { tlsFailureText, withoutTlsText } from '../../platform/tls-failure.js';
 import { ErrorReply, type Reply, ReplyParser } from './reply-parser.js';
 
 export interface ClientOptions {

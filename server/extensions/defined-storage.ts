@@ -5,8 +5,8 @@
  * A get or a put that throws fails its request, and is reported. When another function throws, nobody can tell what the
  * storage still holds: it refuses everything from then on, and the node must end.
  */
+import { reasonOf } from '../../platform/rkv-error.js';
 import { positionOf, ringSizeOf } from '../ring/index.js';
-import { reasonOf } from '../server-error.js';
 import {
   emptyRecordView,
   expiryBytes,

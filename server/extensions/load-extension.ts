@@ -1,9 +1,11 @@
 /** Finds and loads the modules that users name with `--storage` and `--vnode`, in TypeScript or JavaScript. */
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { loadUserModule } from '../../bin/user-modules/load-user-module.js';
-import { definiteError, reasonOf } from '../server-error.js';
+import { reasonOf } from '../../platform/rkv-error.js';
+import { definiteError } from '../server-error.js';
 import type { VnodeCommands } from '../vnode/index.js';
 import { checkedStorage, type StorageDefinition } from './storage-definition.js';
 import { checkedVnode, type VnodeDefinition } from './vnode-definition.js';

@@ -1,10 +1,10 @@
 /** Accepts clients, with or without TLS, and passes their bytes to the node. Limits how many may be connected. */
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
+import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
 import type { LogEvent } from '../environment.js';
 import type { RkvNode } from '../node/index.js';
 import { type ServerTls, tlsVersionMin } from '../security/server-tls.js';
-import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
 import { RateLimitedLog } from './log.js';
 import { readBytes, SocketPort } from './sockets.js';
 

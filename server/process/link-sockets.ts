@@ -14,6 +14,7 @@ import {
   createServer as createTlsServer,
   TLSSocket,
 } from 'node:tls';
+import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
 import type { LogEvent } from '../environment.js';
 import type { MemberAddress } from '../membership/index.js';
 import type { RkvNode } from '../node/index.js';
@@ -27,7 +28,6 @@ import {
   secretRefusedText,
 } from '../security/cluster-secret.js';
 import { type ServerTls, serverNameOf, tlsVersionMin } from '../security/server-tls.js';
-import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
 import { RateLimitedLog } from './log.js';
 import { type OnBytes, readBytes, SocketPort } from './sockets.js';
 

@@ -1,9 +1,9 @@
 /** TCP sockets as a node uses them: listening on a port, reading into one shared buffer, and writing with backpressure. */
 import { type AddressInfo, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { SocketWriter } from '../../platform/socket-writer.js';
 import type { ClientPort } from '../environment.js';
 import { definiteError, type ServerError } from '../server-error.js';
-import { SocketWriter } from '../../platform/socket-writer.js';
 
 export class SocketPort implements ClientPort {
   readonly #socket: Socket;

@@ -5,7 +5,9 @@
  * - index: position * 2^160 / ringSize, as in Riak Core. People see it, and the Redis commands.
  * - id: position + ringSize. It also tells the size of the partition's ring.
  */
+
 import assert from 'node:assert/strict';
+import { RkvError } from '../../platform/rkv-error.js';
 
 /**
  * The bounds of the ring size, those of Riak's configuration. A ring size is a power of two, so that a partition is the
@@ -143,13 +145,11 @@ export type RingErrorCode =
  * The error of input that describes no ring: a wrong size or node name, or a damaged ring text. The message is one
  * sentence with what was given and what is right.
  */
-export class RingError extends Error {
+export class RingError extends RkvError {
   override readonly name = 'RingError';
   readonly code: RingErrorCode;
   /** Nothing was changed: a ring is checked before it is used. */
   readonly definite = true;
-  /** The exit code of the command line. */
-  readonly exitCode = 3;
 
   constructor(code: RingErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);

@@ -11,8 +11,8 @@ import assert from 'node:assert/strict';
 import { createHmac, randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { defaultUser, rightsOf, userRights } from '../commands/access.js';
 import { decodeText } from '../../platform/decode-text.js';
+import { defaultUser, rightsOf, userRights } from '../commands/access.js';
 import type { Access, LoginResult } from '../environment.js';
 import { definiteError } from '../server-error.js';
 

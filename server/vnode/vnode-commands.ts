@@ -7,9 +7,9 @@
  * updates; the replicas get its result as they get a put. So a vnode has no state beside its records, and quorums,
  * fallbacks, handoff and repair treat what a command has written as any other value.
  */
+import { reasonOf } from '../../platform/rkv-error.js';
 import { type ByteRange, rangeOf } from '../byte-range.js';
 import type { ReplyWriter } from '../protocol/index.js';
-import { reasonOf } from '../server-error.js';
 
 export interface VnodeCommand {
   /** How many arguments follow the key; default: none. Two numbers are the fewest and the most. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nearestName } from './configuration-error.js';
+import { nearestName } from '../platform/nearest-name.js';
 
 test('the nearest name is that of a misspelling, and nothing far-fetched', () => {
   const known = ['redis', 'rkv', 'memory', 'null'];

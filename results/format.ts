@@ -7,6 +7,14 @@ export function formatRate(perSecond: number): string {
   return String(Number(perSecond.toPrecision(3)));
 }
 
+/** Formats a share: 0.0523 is "5.2%" and 0.953 is "95%". With `signed`, a positive share gets a plus sign. */
+export function percent(share: number, { signed = false } = {}): string {
+  const value = share * 100;
+  const rounded = Math.abs(value) < 10 ? Number(value.toPrecision(2)) : Math.round(value);
+  const digits = rounded.toLocaleString('en-US', { maximumFractionDigits: 10 });
+  return `${signed && share > 0 ? '+' : ''}${digits}%`;
+}
+
 /** `1 window`, `1,200 windows`. */
 export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;

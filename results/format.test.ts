@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatRate, isSupported, oneLine, operationsNeeded } from './figures.js';
+import { formatRate, isSupported, oneLine, operationsNeeded } from './format.js';
 
 test.each([
   [0, '0'],
