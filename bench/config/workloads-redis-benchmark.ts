@@ -1,8 +1,8 @@
 // The tests of redis-benchmark under its names, each a workload of its own: `redis-benchmark:set`. Commands, keys and defaults are
 // that tool's: 50 connections, values of three bytes, and one key for all requests unless more are asked for.
 import { suggestion } from '../../platform/nearest-name.js';
+import { readNumber } from '../../platform/numbers.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { readNumber } from '../input/numbers.js';
 import type { BenchConfigInput } from '../schema.js';
 
 type Operation = Exclude<NonNullable<BenchConfigInput['operations']>, Record<string, number>>[number];

@@ -4,8 +4,8 @@
 // is named after the application that it imitates. A record is one value of 1000 bytes, where YCSB has ten fields of 100;
 // an update writes all of it, where YCSB writes one field.
 import { suggestion } from '../../platform/nearest-name.js';
+import { readNumber } from '../../platform/numbers.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { readNumber } from '../input/numbers.js';
 import type { BenchConfigInput } from '../schema.js';
 import {
   type ChosenTest,

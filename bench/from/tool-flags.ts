@@ -1,8 +1,8 @@
 // Reads the command line of another tool by the table of its flags. Each flag that has no like in rkv has its sentence there:
 // a harmless one is left out, and one that would change what is measured is refused.
 import { nearestName } from '../../platform/nearest-name.js';
+import { readNumber } from '../../platform/numbers.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import { readNumber } from '../input/numbers.js';
 
 export interface ToolFlag {
   /** `-c`, `--clients`. */

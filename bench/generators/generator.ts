@@ -2,9 +2,9 @@
 // values. One instance belongs to one worker, unless it is stateless. What it draws depends only on its specification,
 // the seed, the worker's number and the number of draws. Files and users' functions reach it through its context.
 
+import { CsvError } from '../../platform/csv.js';
 import { TextEncodingError } from '../../platform/decode-text.js';
 import { RkvError } from '../../platform/rkv-error.js';
-import { CsvError } from '../input/csv.js';
 import type { Random } from '../random/index.js';
 
 export type KeyGenerator = IntegerKeys | ByteKeys;

@@ -4,7 +4,7 @@
 // - objects with named parameters: `{ type: 'zipfian_int', count: 1000 }`
 // - texts, as flags have them: `uniform_int:1000`, `base64(uuid_v4)`, `concat_binary(constant:key-, uuid_v4)`
 import assert from 'node:assert/strict';
-import { readNumber } from '../input/numbers.js';
+import { readNumber } from '../../platform/numbers.js';
 import { findDefinition, type GeneratorRole, generatorNames } from './definitions.js';
 import {
   type AnyDefinition,

@@ -1,6 +1,7 @@
 // Values from elsewhere: files, a user's function, a size histogram, keys, and JSON documents made of other values.
+
+import { CsvError, type CsvFormat, numberIn, readCsv } from '../../platform/csv.js';
 import { decodeText } from '../../platform/decode-text.js';
-import { CsvError, type CsvFormat, numberIn, readCsv } from '../input/csv.js';
 import type { Random } from '../random/index.js';
 import {
   file,

@@ -1,7 +1,7 @@
 // Traces as CSV: a heading, then a line per operation. Columns are found by name, in any order: `offset_ms` (or
 // `offset_us`, `offset_s`), `operation`, `key`, and optionally `value_bytes`. A key that is not plain text, or that a
 // spreadsheet would take for a formula, is written as `hex:` and its bytes.
-import { CsvError, type CsvFormat, type CsvRow, numberIn, readCsv } from '../input/csv.js';
+import { CsvError, type CsvFormat, type CsvRow, numberIn, readCsv } from '../../platform/csv.js';
 import { keyStart, type Trace, TraceBuilder, TraceError } from './trace.js';
 
 /** Microseconds per unit of the column of that name. */
