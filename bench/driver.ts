@@ -44,6 +44,11 @@ export type DrawValue = () => Buffer;
 /** One worker's connection to the store. `run` is never called again before its promise has settled. */
 export interface Session {
   run(operation: string, drawKey: DrawKey, drawValue: DrawValue): Outcome | Promise<Outcome>;
+  /**
+   * Called when the pending `run` has timed out. Cancel the request so that its promise settles: the worker starts no
+   * other operation until then.
+   */
+  cancel?(): void;
   close?(): void | Promise<void>;
 }
 
@@ -184,6 +189,12 @@ export interface TicketedOperation {
   readonly commands?: readonly StoreCommand[];
   /** What the user says its replies count as. The load loop sees to errors and to `missing`; only a driver knows `zero`. */
   readonly outcomes?: Outcomes;
+  /**
+   * Set when this is one step of a multi-step operation. Every step has its own entry in `operations`, and waits do not
+   * count as steps here. All steps of an operation use the same ticket. A driver with session state, such as an open
+   * transaction, must send them on one connection, and must fail a later step if that connection was lost in between.
+   */
+  readonly step?: { readonly isFirst: boolean; readonly isLast: boolean };
 }
 
 /** Bytes of slot i are buffer[i] from start[i] to end[i]; a view, so nothing is copied to hand them over. */
@@ -207,7 +218,16 @@ export interface TicketedSession {
   submit(ticket: number, operation: number): void;
   /** Sends the queued operations. Called once per batch, directly after the start time was taken; completes nothing. */
   flush(): void;
-  /** The operation of `ticket` has taken longer than the timeout: end it now, with a failure. */
+  /**
+   * The request of `ticket` has timed out. Cancel it and call `complete`, either now or as soon as the store confirms the
+   * cancellation. It counts as a timeout whatever the result. The worker stays busy until then.
+   */
   expire(ticket: number): void;
+  /**
+   * A multi-step operation has ended before its last step was submitted, because a step failed or the operation timed
+   * out during a wait. Roll back and release what it holds. No request of `ticket` is in flight, and this must not
+   * complete one. It is called before the ticket's next `submit`, and a `flush` follows.
+   */
+  abandon?(ticket: number): void;
   close(): Promise<void>;
 }

@@ -51,6 +51,12 @@ export function createDispatch(
     : new PerWorkerDispatch({ source, workerIds, onDropped: drop });
 }
 
+/** Tells whether a dispatch can start another operation without a busy worker becoming free. */
+export function progressOf(dispatch: Dispatch): 'running' | 'blocked' | 'done' {
+  if (dispatch.nextUs < Number.POSITIVE_INFINITY) return 'running';
+  return dispatch.isExhausted ? 'done' : 'blocked';
+}
+
 /** Turns the running counts of a dispatch into those of each window. */
 export class ScheduleMeter {
   readonly #dispatch: Dispatch;

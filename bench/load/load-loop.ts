@@ -14,6 +14,9 @@ const timeoutCheckMs = 50;
 /** After this long without that check, operations keep the event loop busy: the driver replies without waiting. */
 const starvedUs = 100_000;
 
+/** A run that only an operation count can end waits at least this long, or five timeouts, for a stuck worker. */
+const stuckUsMin = 10_000_000;
+
 export interface LoadLoopOptions {
   /** Counts the operations that an open loop offers. */
   meter?: { count(nowUs: number): void } | undefined;
@@ -34,6 +37,11 @@ interface LoadLoopHooks {
    * call.
    */
   drain(): boolean;
+  /**
+   * Called while workers are stuck and nothing is in flight. `done`: no operation is left to start. `blocked`: only a
+   * stuck worker could start the next one.
+   */
+  progress(): 'running' | 'blocked' | 'done';
 }
 
 export class LoadLoop {
@@ -41,6 +49,8 @@ export class LoadLoop {
   nowUs = 0;
   endUs: number;
   inFlight = 0;
+  /** Number of workers whose operation was counted as a timeout, but whose driver has not returned yet. */
+  stuck = 0;
   /** The start of each worker's operation in flight; Infinity when it has none. */
   readonly startedUs: Float64Array;
   readonly #options: LoadLoopOptions;
@@ -51,6 +61,8 @@ export class LoadLoop {
   #isEnded = false;
   #drainUntilUs: number;
   #tickedUs = 0;
+  #timedOutUs = 0;
+  #hasStartedAll = false;
   #timer: NodeJS.Timeout | undefined;
   #rampTimer: NodeJS.Timeout | undefined;
 
@@ -77,7 +89,8 @@ export class LoadLoop {
     let end = first;
     while (end < workerIds.length && (rampUs === 0 || startUs(end) <= this.nowUs)) end++;
     if (end > first) this.#hooks.start(first, end);
-    if (end === workerIds.length || this.isEnding) return;
+    this.#hasStartedAll = end === workerIds.length;
+    if (this.#hasStartedAll || this.isEnding) return;
     this.#rampTimer = setTimeout(
       () => {
         this.readClock();
@@ -103,6 +116,18 @@ export class LoadLoop {
 
   get isEnding(): boolean {
     return this.nowUs >= this.endUs;
+  }
+
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  /** Stops waiting for the worker's operation. The worker is stuck until its driver returns. */
+  giveUp(worker: number): void {
+    this.startedUs[worker] = Number.POSITIVE_INFINITY;
+    this.inFlight--;
+    this.stuck++;
+    this.#timedOutUs = this.nowUs;
   }
 
   /** Starts no further operations. */
@@ -153,7 +178,23 @@ export class LoadLoop {
       if (this.startedUs[worker]! < startedBeforeUs) this.#hooks.expire(worker);
     }
     if (this.isEnding) this.finishWhenIdle();
+    else if (this.stuck > 0 && this.inFlight === 0) this.#endIfStuck();
     if (!this.#isEnded) this.#arm();
+  }
+
+  /** A stuck worker may never return, so a run with an operation limit must not depend on it. */
+  #endIfStuck(): void {
+    const { operationsMax, timeoutMs } = this.#options.plan;
+    const progress = this.#hooks.progress();
+    if (progress === 'done') this.stop('completed');
+    if (progress !== 'blocked' || !this.#hasStartedAll || !Number.isFinite(operationsMax)) return;
+    const waitedUs = this.nowUs - this.#timedOutUs;
+    if (waitedUs < Math.max(stuckUsMin, 5 * timeoutMs * 1000)) return;
+    this.stop(
+      'aborted',
+      `the remaining operations cannot start, because the driver has not returned from ${this.stuck} that timed out ` +
+        `${Math.round(waitedUs / 1e6)} s ago; make the driver settle every operation, or use more workers`,
+    );
   }
 }
 

@@ -4,6 +4,7 @@
 import type { DrawKey, DrawValue, Session } from '../driver.js';
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
+import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { OperationRecorder } from './operation-recorder.js';
@@ -85,6 +86,11 @@ export class PromiseLoop {
       drain: () => {
         this.#begin();
         return this.#isTurnRequested;
+      },
+      progress: () => {
+        if (dispatch !== undefined) return progressOf(dispatch);
+        if (this.#toStart <= 0) return 'done';
+        return this.#working === this.#loop.stuck ? 'blocked' : 'running';
       },
     });
     if (dispatch !== undefined) this.#pacer = createPacer(clock, plan, options.timer!, () => this.#onDue());
@@ -295,14 +301,19 @@ export class PromiseLoop {
         await new Promise<void>((resolve) => setTimeout(resolve, step.waitMs));
         continue;
       }
-      const { name, outcomes } = this.#workload.operations[step.operation]!;
+      const { name, outcomes, step: position } = this.#workload.operations[step.operation]!;
       const value = this.#verifier === undefined ? drawValue : () => this.#workload.value(worker);
       const run = (): unknown => session.run(name, () => key, value);
       outcome = applyOutcomes(
         await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run()),
         outcomes,
       );
-      if (!isOutcome(outcome) || !['ok', 'missing'].includes(outcome.kind)) return outcome;
+      if (!isOutcome(outcome)) return outcome;
+      // The earlier steps have taken effect, so a retry would repeat them.
+      if (outcome.kind === 'failed' && !position!.isFirst) return { ...outcome, definite: false };
+      // The driver's own timing covers one step, and would hide the other steps and the waits.
+      if (outcome.kind === 'ok') outcome = { ...outcome, elapsedUs: undefined };
+      else if (outcome.kind !== 'missing') return outcome;
     }
     return outcome;
   }
@@ -314,7 +325,10 @@ export class PromiseLoop {
     this.#pacer?.interrupted();
     const startedUs = loop.startedUs[worker]!;
     // After a timeout, `expire` has already counted the operation.
-    if (startedUs === Number.POSITIVE_INFINITY) return this.#followingOf(returned);
+    if (startedUs === Number.POSITIVE_INFINITY) {
+      loop.stuck--;
+      return this.#followingOf(returned);
+    }
     loop.startedUs[worker] = Number.POSITIVE_INFINITY;
     loop.inFlight--;
     const operation = this.#workload.operation[worker]!;
@@ -385,11 +399,15 @@ export class PromiseLoop {
     const loop = this.#loop;
     const operation = this.#workload.operation[worker]!;
     this.#verifier?.expired(worker, operation, loop.startedUs[worker]!);
-    loop.startedUs[worker] = Number.POSITIVE_INFINITY;
-    loop.inFlight--;
+    loop.giveUp(worker);
     this.#recording?.add(worker, this.#intendedUs[worker]!);
     const responseUs = loop.nowUs - this.#intendedUs[worker]!;
     this.#recorder.failed(operation, this.#timedOut, responseUs, loop.nowUs);
+    try {
+      this.#sessions[worker]!.cancel?.();
+    } catch {
+      // The operation already counts as failed, and a driver's error must not end the run.
+    }
     loop.failed(false);
   }
 

@@ -14,6 +14,7 @@ import {
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
 import { BusyPoll } from './busy-poll.js';
+import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
 import type { AttemptEnd, OperationRecorder } from './operation-recorder.js';
@@ -30,6 +31,14 @@ import type { Workload, WorkloadStep } from './workload.js';
  * minimum of 64 saves a sixth of the CPU time per operation on Redis, and costs 64 workers about as much throughput.
  */
 const batchMin = 64;
+
+/** How long a session may take to cancel a request before the loop counts the timeout without it. */
+const cancelUsMax = 5_000_000;
+
+/** The timeout state of a ticket. */
+const inTime = 0;
+const cancelling = 1;
+const givenUp = 2;
 
 interface TicketedLoopOptions extends LoadLoopOptions {
   workload: Workload;
@@ -78,7 +87,7 @@ export class TicketedLoop implements TicketedContext {
   readonly #owner: Int32Array;
   /** Operations that this thread may still start. */
   #toStart: number;
-  readonly #expired: Uint8Array;
+  readonly #expiry: Uint8Array;
   /** Tickets submitted since the last flush; they get their start time when they are sent. */
   readonly #unsent: Int32Array;
   #unsentCount = 0;
@@ -94,9 +103,9 @@ export class TicketedLoop implements TicketedContext {
     this.#batching!.sent(this.#batched);
     this.#sendBatch();
   };
-  /** For operations with steps: the current step of each worker, and whether it is a wait. */
+  /** For operations with steps: the current step of each worker, and its timer if that step is a wait. */
   readonly #step: Uint8Array;
-  readonly #waiting: Uint8Array;
+  readonly #waits = new Map<number, NodeJS.Timeout>();
   /** For verified operations with steps: the start of the current step. */
   readonly #stepCallUs: Float64Array;
   #hasUnsentSteps = false;
@@ -136,6 +145,11 @@ export class TicketedLoop implements TicketedContext {
         this.#begin();
         return false;
       },
+      progress: () => {
+        if (dispatch !== undefined) return progressOf(dispatch);
+        if (this.#toStart <= 0) return 'done';
+        return this.#idleCount === 0 ? 'blocked' : 'running';
+      },
     });
     this.#dispatch = dispatch;
     if (dispatch !== undefined) {
@@ -156,9 +170,8 @@ export class TicketedLoop implements TicketedContext {
     this.#owner = Int32Array.from({ length: this.workers }, (_, ticket) => ticket);
     // A dispatch has this limit itself.
     this.#toStart = dispatch === undefined ? threadOperationsMax(plan) : Number.POSITIVE_INFINITY;
-    this.#expired = new Uint8Array(this.workers);
+    this.#expiry = new Uint8Array(this.workers);
     this.#step = new Uint8Array(this.workers);
-    this.#waiting = new Uint8Array(this.workers);
     this.#stepCallUs = new Float64Array(this.workers);
     this.#isRetired = new Uint8Array(this.workers);
     this.#flushAt = Math.max(batchMin, Math.ceil(this.workers / 2));
@@ -216,17 +229,24 @@ export class TicketedLoop implements TicketedContext {
   complete(ticket: number, reported: number): void {
     const loop = this.#loop;
     const operation = this.#workload.operation[ticket]!;
-    let result =
-      this.#hasOutcomes && reported !== ticketOk
-        ? this.#applyOutcomes(ticket, operation, reported)
-        : reported;
-    const isExpired = this.#expired[ticket] === 1;
-    if (isExpired) {
-      this.#expired[ticket] = 0;
+    const expiry = this.#expiry[ticket]!;
+    let result = reported;
+    if (expiry !== inTime) {
+      this.#expiry[ticket] = inTime;
+      if (expiry === givenUp) {
+        loop.stuck--;
+        this.#failSteps(ticket, operation, this.#timedOut);
+        this.#release(ticket);
+        return;
+      }
       result = this.#timedOut;
     }
+    // The verifier needs what the store replied, whatever the user wants that reply to count as.
     if (this.#verifier !== undefined) this.#verify(ticket, operation, result);
-    if (!isExpired && result < ticketFailed && this.#startNextStep(ticket, operation)) return;
+    if (this.#hasOutcomes && result !== ticketOk && expiry === inTime)
+      result = this.#applyOutcomes(ticket, operation, result);
+    if (result < ticketFailed && this.#startNextStep(ticket, operation)) return;
+    if (result >= ticketFailed) result = this.#failSteps(ticket, operation, result);
     if (result === ticketMissing && this.#workload.isOwn(operation)) result = this.#ownMissing;
     if (result >= ticketFailed && this.#isRetried(ticket, operation, result)) return;
     const serviceUs = loop.nowUs - loop.startedUs[ticket]!;
@@ -244,6 +264,12 @@ export class TicketedLoop implements TicketedContext {
     }
     loop.startedUs[ticket] = Number.POSITIVE_INFINITY;
     loop.inFlight--;
+    this.#release(ticket);
+  }
+
+  /** Lets a worker whose operation has ended start its next one. */
+  #release(ticket: number): void {
+    const loop = this.#loop;
     this.#dispatch?.release(ticket, loop.nowUs);
     if (loop.isEnding) loop.finishWhenIdle();
     else if (this.#dispatch !== undefined) this.#begin();
@@ -253,6 +279,20 @@ export class TicketedLoop implements TicketedContext {
       this.#batched++;
       if (this.#idleCount >= this.#flushAt) this.#sendBatch();
     }
+  }
+
+  /** Ends a multi-step operation early. Its failure is definite only if no earlier step has run. */
+  #failSteps(ticket: number, operation: number, result: number): number {
+    const steps = this.#workload.steps[operation];
+    if (steps === undefined) return result;
+    const index = this.#step[ticket]!;
+    if (index < steps.length - 1 && this.#session!.abandon !== undefined) {
+      this.#session!.abandon(ticket);
+      this.#hasUnsentSteps = true;
+    }
+    const step = steps[index]!;
+    const isFirst = 'operation' in step && this.operations[step.operation]!.step!.isFirst;
+    return isFirst ? result : ticketFailed + this.#recorder.indefinite(result - ticketFailed);
   }
 
   /** The result that the user wants a reply to count as. */
@@ -288,7 +328,7 @@ export class TicketedLoop implements TicketedContext {
     const count = this.#idleCount;
     this.#idleCount = 0;
     for (let i = 0; i < count && !this.#loop.isEnding; i++) this.#start(this.#idle[i]!);
-    if (this.#unsentCount > 0 || this.#hasUnsentSteps) this.#send();
+    if (this.#unsentCount > 0 || (this.#hasUnsentSteps && !this.#loop.isEnded)) this.#send();
   }
 
   #send(): void {
@@ -411,13 +451,13 @@ export class TicketedLoop implements TicketedContext {
       this.#session!.submit(ticket, step.operation);
       return;
     }
-    this.#waiting[ticket] = 1;
-    setTimeout(() => {
-      this.#waiting[ticket] = 0;
+    const timer = setTimeout(() => {
+      this.#waits.delete(ticket);
       // A wait is never the last step.
       this.#startNextStep(ticket, this.#workload.operation[ticket]!);
       this.settled();
     }, step.waitMs);
+    this.#waits.set(ticket, timer);
   }
 
   #isRetried(ticket: number, operation: number, result: number): boolean {
@@ -431,8 +471,33 @@ export class TicketedLoop implements TicketedContext {
   }
 
   #expire(ticket: number): void {
-    if (this.#expired[ticket] === 1 || this.#waiting[ticket] === 1) return;
-    this.#expired[ticket] = 1;
-    this.#session!.expire(ticket);
+    const { nowUs, startedUs } = this.#loop;
+    if (this.#expiry[ticket] === cancelling) {
+      if (nowUs - startedUs[ticket]! > this.options.timeoutMs * 1000 + cancelUsMax) this.#giveUp(ticket);
+      return;
+    }
+    this.#expiry[ticket] = cancelling;
+    const wait = this.#waits.get(ticket);
+    if (wait === undefined) {
+      this.#session!.expire(ticket);
+      return;
+    }
+    clearTimeout(wait);
+    this.#waits.delete(ticket);
+    this.complete(ticket, this.#timedOut);
+    this.settled();
+  }
+
+  /** Counts the timeout of a request that the session has failed to cancel. */
+  #giveUp(ticket: number): void {
+    const loop = this.#loop;
+    const operation = this.#workload.operation[ticket]!;
+    if (this.#verifier !== undefined) this.#verify(ticket, operation, this.#timedOut);
+    const dueUs = this.#hasIntended ? this.#intendedUs[ticket]! : loop.startedUs[ticket]!;
+    this.#recording?.add(ticket, dueUs);
+    this.#recorder.failed(operation, this.#timedOut - ticketFailed, loop.nowUs - dueUs, loop.nowUs);
+    this.#expiry[ticket] = givenUp;
+    loop.giveUp(ticket);
+    loop.failed(false);
   }
 }

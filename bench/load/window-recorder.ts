@@ -84,6 +84,12 @@ export class WindowRecorder {
     return failuresMax - 1;
   }
 
+  /** Returns the index of the same failure with an unknown effect. */
+  indefinite(failure: number): number {
+    const { code, example } = this.#failures[failure]!;
+    return this.failure(code, false, example);
+  }
+
   codeOf(failure: number): string {
     return this.#failures[failure]!.code;
   }

@@ -108,13 +108,15 @@ export class Workload {
     const names = plan.operations.map(operationName);
     this.#mixed = names.length;
     const operations = plan.operations.map((one) => this.#ticketed(operationName(one), one, plan.outcomes));
-    this.steps = plan.operations.map(({ steps, outcomes }) =>
-      steps?.map((step) =>
-        'waitMs' in step
-          ? step
-          : { operation: operations.push(this.#stepOperation(step.operation, plan, outcomes)) - 1 },
-      ),
-    );
+    this.steps = plan.operations.map(({ steps, outcomes }) => {
+      const first = steps?.findIndex((step) => 'operation' in step);
+      return steps?.map((step, index) => {
+        if ('waitMs' in step) return step;
+        const position = { isFirst: index === first, isLast: index === steps.length - 1 };
+        const ticketed = { ...this.#stepOperation(step.operation, plan, outcomes), step: position };
+        return { operation: operations.push(ticketed) - 1 };
+      });
+    });
     this.operations = operations;
     this.#isOwn = Uint8Array.from(names, (name) => (name === 'get_own_puts' ? 1 : 0));
     this.remembersPuts = this.#isOwn.includes(1);
