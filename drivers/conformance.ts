@@ -11,6 +11,8 @@ import {
   ticketOk,
 } from '../bench/driver.js';
 
+export { driverLedger, type LedgerOptions, type StoreCounts } from './conformance/ledger.js';
+
 export interface ConformanceOptions {
   /** Host and port of the store; called once per test. Without it the driver gets no endpoint. */
   endpoints?: () => DriverOptions['endpoints'];
