@@ -46,8 +46,7 @@ function flood(socket: Socket, reply: string): void {
 test('redis names a server that answers without being asked', async () => {
   await withServer(
     (socket) => flood(socket, '+OK\r\n'),
-    (endpoints) =>
-      expect(openDriver(redisDriver, endpoints)).rejects.toThrow(/sends replies that nobody asked for/),
+    (endpoints) => expect(openDriver(redisDriver, endpoints)).rejects.toThrow(/sent an unsolicited reply/),
   );
 });
 
@@ -65,7 +64,7 @@ test('redis fails an operation when its server begins to do so', async () => {
       isFlooding = true;
       const outcomes = [await run('put', 2), await run('put', 3)];
       expect(outcomes).toContainEqual(
-        expect.objectContaining({ kind: 'failed', message: expect.stringContaining('nobody asked for') }),
+        expect.objectContaining({ kind: 'failed', message: expect.stringContaining('unsolicited') }),
       );
       await close();
     },
@@ -76,7 +75,7 @@ test('redis names a server of another protocol', async () => {
   await withServer(
     (socket) => socket.on('data', () => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')),
     (endpoints) =>
-      expect(openDriver(redisDriver, endpoints)).rejects.toThrow(/does not answer as a Redis server does/),
+      expect(openDriver(redisDriver, endpoints)).rejects.toThrow(/does not respond like a Redis server/),
   );
 });
 
@@ -89,7 +88,7 @@ test.each([
       (socket) => socket.end(answer),
       ([endpoint]) =>
         expect(openDriver(driver, [endpoint!])).rejects.toThrow(
-          `127.0.0.1:${endpoint!.port} does not answer as ${product} does`,
+          `127.0.0.1:${endpoint!.port} does not respond like ${product}`,
         ),
     );
 });
@@ -111,7 +110,7 @@ test('every driver names a server that says nothing, and does not ask to start i
       ]);
       for (const message of [secure, ...plain])
         expect(message).toMatch(/^127\.0\.0\.1:\d+ accepts the connection, but sends no (reply|greeting)/);
-      expect(secure).toContain('if it has no TLS, leave out --tls');
+      expect(secure).toContain('if it does not use TLS, remove --tls');
     },
   );
 });
@@ -123,9 +122,7 @@ test.each([
   await withServer(
     (socket) => socket.once('data', () => socket.end(answer)),
     (endpoints) =>
-      expect(openDriver(dynamodbDriver, endpoints)).rejects.toThrow(
-        /does not answer as DynamoDB does: status/,
-      ),
+      expect(openDriver(dynamodbDriver, endpoints)).rejects.toThrow(/does not respond like DynamoDB: status/),
   );
 });
 
@@ -197,7 +194,7 @@ test('memcached ends a connection on which nobody’s replies arrive', async () 
       const { run, close } = await openDriver(memcachedDriver, endpoints);
       const outcomes = [await run('put', 1), await run('put', 2)];
       expect(outcomes).toContainEqual(
-        expect.objectContaining({ kind: 'failed', message: expect.stringContaining('nobody asked for') }),
+        expect.objectContaining({ kind: 'failed', message: expect.stringContaining('unsolicited') }),
       );
       await close();
     },

@@ -16,7 +16,7 @@ afterEach(async () => {
 
 describe('a driver that logs in', () => {
   for (const [driver, refusal] of [
-    [redisDriver, 'refuses the connection: NOAUTH Authentication required. Set RKV_PASSWORD'],
+    [redisDriver, 'rejected the connection: NOAUTH Authentication required. Set RKV_PASSWORD'],
     [rkvDriver, 'NOAUTH Authentication required.'],
   ] as const) {
     describe(driver.name, () => {

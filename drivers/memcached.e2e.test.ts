@@ -130,7 +130,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
     ];
     for (const settings of wrong)
       await expect(openDriver(memcachedDriver, endpoints(), settings)).rejects.toThrow(
-        /refuses the connection: .*Auth failure\. Set another --user, or another password/,
+        /rejected the connection: .*Auth failure\. Set another --user, or another password/,
       );
   });
 

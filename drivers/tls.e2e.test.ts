@@ -45,7 +45,7 @@ describe.skipIf(opensslMissing)('on a server that serves TLS', () => {
     onTestFinished(() => strict.stop());
     const open = (tls: object) =>
       openDriver(redisDriver, [{ host: '127.0.0.1', port: strict.clientPort }], { tls });
-    await expect(open({ ca })).rejects.toThrow(/^[^\n]*name a client certificate[^\n]*$/);
+    await expect(open({ ca })).rejects.toThrow(/^[^\n]*pass a client certificate[^\n]*$/);
     await expect(open({ ca, cert: client.cert, key: own.key })).rejects.toThrow(
       'name the key of that certificate',
     );

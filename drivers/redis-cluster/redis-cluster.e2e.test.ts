@@ -219,7 +219,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     for (let key = 1; key <= 30; key++)
       expect(await run('put', key, Buffer.from('v'))).toEqual({ kind: 'ok' });
     await close();
-    await expect(openDriver(redisDriver, to)).rejects.toThrow('refuses the connection: NOAUTH');
+    await expect(openDriver(redisDriver, to)).rejects.toThrow('rejected the connection: NOAUTH');
   });
 }
 

@@ -4,8 +4,8 @@ import { unreachableMessage } from './connect-errors.js';
 test.each([
   "server does not support 'tls'",
   'write EPROTO C0D6:error:0A00010B:SSL routines:ssl3_get_record:wrong version number:ssl3_record.c:350:\n',
-])('a server without TLS is not said to be down: %s', (reason) => {
-  expect(unreachableMessage({ host: 'a', port: 1 }, reason)).toMatch(/^a:1 .*TLS.*; leave out --tls[^\n]*$/);
+])('a server without TLS is not reported as down: %s', (reason) => {
+  expect(unreachableMessage({ host: 'a', port: 1 }, reason)).toMatch(/^a:1 .*TLS.*; remove --tls[^\n]*$/);
 });
 
 const alert = (text: string): string =>
@@ -22,9 +22,9 @@ test.each([
   ],
   ['certificate has expired', 'renew it'],
   ['self-signed certificate', '--tls-ca'],
-])('a failed handshake is one line with its own mend: %s', (reason, mend) => {
+])('a failed handshake is one line with specific advice: %s', (reason, advice) => {
   const message = unreachableMessage({ host: 'a', port: 1 }, reason);
-  expect(message).toContain(mend);
+  expect(message).toContain(advice);
   expect(message).not.toMatch(/\n|openssl|start the store/);
-  expect(message.includes('--tls-ca')).toBe(mend === '--tls-ca');
+  expect(message.includes('--tls-ca')).toBe(advice === '--tls-ca');
 });

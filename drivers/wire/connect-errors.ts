@@ -1,69 +1,98 @@
-// Why a server cannot be used, in the same words for every driver: the place, the reason, and what to do.
+// Connection error messages shared by all drivers. Each gives the endpoint, the reason and what to do.
 import { machineLimitMessage } from '../../platform/machine-limits.js';
 import { openSslCause } from '../../platform/tls-failure.js';
 
 interface Endpoint {
-  /** Or the path of a unix socket. */
+  /** A host name, an IP address or the path of a Unix socket. */
   readonly host: string;
   readonly port: number;
 }
 
-/** An endpoint as `--endpoint` takes it. */
+/** Formats an endpoint in the syntax of `--endpoint`. */
 export function placeOf({ host, port }: Endpoint): string {
   if (host.startsWith('/')) return host;
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** No connection came about; `reason` is that of the socket or of TLS. */
+/** Describes a failed connection attempt. `reason` is the socket or TLS error message. */
 export function unreachableMessage(endpoint: Endpoint, reason: string): string {
   const place = placeOf(endpoint);
-  const hint = 'start the store, or name another one with --endpoint HOST:PORT';
   return (
     tlsMessage(endpoint, reason) ??
     machineLimitMessage(place, reason) ??
-    `cannot connect to ${place} (${reason}); ${hint}`
+    `cannot connect to ${place} (${reason}); start the store, or pass its address with --endpoint HOST:PORT`
   );
 }
 
 export const clientCertificateHint =
-  'name a client certificate that it trusts with --tls-cert FILE and --tls-key FILE';
+  'pass a client certificate that it trusts with --tls-cert FILE and --tls-key FILE';
 
-/** Undefined when `reason` is not about TLS. */
-export function tlsMessage(endpoint: Endpoint, reason: string): string | undefined {
-  const place = placeOf(endpoint);
-  const ofOpenSsl = openSslCause(reason);
-  const cause = ofOpenSsl ?? reason;
-  const leaveOut = 'leave out --tls, or what asks for it in the URL or in a variable';
-  if (/does not support '?(SSL|secure connection|TLS)/i.test(cause))
-    return `${place} has no TLS (${cause}); ${leaveOut}`;
-  if (/wrong version number|packet length too long/.test(cause))
-    return `${place} does not answer in TLS; ${leaveOut}`;
-  // An alert comes from the server, so it is about the certificate of the client.
-  if (/alert .*(certificate|unknown ca)/.test(cause))
-    return `${place} refuses the client (${cause}); ${clientCertificateHint}`;
-  if (/does not match certificate/.test(cause))
-    return `the certificate of ${place} is not trusted (${cause}); connect by a name that it has, or give that with --tls-server-name`;
-  if (/certificate (has expired|is not yet valid)/.test(cause))
-    return `the certificate of ${place} is not trusted (${cause}); renew it, or check the clock of this machine`;
-  if (/certificate/i.test(cause))
-    return `the certificate of ${place} is not trusted (${cause}); name its authority with --tls-ca FILE`;
-  if (ofOpenSsl === undefined) return undefined;
-  return `the TLS handshake with ${place} fails (${cause}); check that it has TLS 1.2 or later, or ${clientCertificateHint}`;
+interface TlsProblem {
+  /** Matches the Node.js error code. */
+  readonly code: RegExp;
+  /** Matches the message, for client libraries that do not pass the code on. */
+  readonly text: RegExp;
+  describe(place: string, cause: string): string;
 }
 
-/** Something listens there, so nobody has to start it. `does` is `sends no reply within 5 s` or the like. */
+const untrusted = (advice: string) => (place: string, cause: string) =>
+  `the certificate of ${place} is not trusted (${cause}); ${advice}`;
+
+const tlsProblems: readonly TlsProblem[] = [
+  {
+    code: /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/,
+    text: /does not support '?(SSL|secure connection|TLS)|wrong version number|packet length too long/i,
+    describe: (place) =>
+      `${place} does not use TLS; remove --tls, or the URL or environment setting that turns TLS on`,
+  },
+  {
+    // An alert comes from the server, so it is about the client's certificate.
+    code: /^ERR_SSL_.*ALERT_.*(CERTIFICATE|UNKNOWN_CA)/,
+    text: /alert .*(certificate|unknown ca)/,
+    describe: (place, cause) => `${place} rejected the client (${cause}); ${clientCertificateHint}`,
+  },
+  {
+    code: /^ERR_TLS_CERT_ALTNAME_INVALID$/,
+    text: /does not match certificate/,
+    describe: untrusted('connect with a name from the certificate, or pass one with --tls-server-name'),
+  },
+  {
+    code: /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/,
+    text: /certificate (has expired|is not yet valid)/,
+    describe: untrusted("renew it, or check this machine's clock"),
+  },
+  {
+    code: /^CERT_|SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/,
+    text: /certificate/i,
+    describe: untrusted('pass its CA certificate with --tls-ca FILE'),
+  },
+];
+
+/** Describes a TLS error. Returns undefined if the error is not about TLS. */
+export function tlsMessage(endpoint: Endpoint, reason: string, code = ''): string | undefined {
+  const place = placeOf(endpoint);
+  const sslCause = openSslCause(reason);
+  const cause = sslCause ?? reason;
+  const problem =
+    tlsProblems.find((known) => known.code.test(code)) ?? tlsProblems.find(({ text }) => text.test(cause));
+  if (problem !== undefined) return problem.describe(place, cause);
+  if (sslCause === undefined) return undefined;
+  return `the TLS handshake with ${place} failed (${cause}); check that it supports TLS 1.2 or later, or ${clientCertificateHint}`;
+}
+
+/** Describes a server that is listening but unusable. `behavior` is a phrase such as `sends no reply within 5 s`. */
 export function silenceMessage(
   endpoint: Endpoint,
-  does: string,
+  behavior: string,
   server: string,
   hints: readonly string[] = [],
 ): string {
-  const check = `check that it is ${server} and works, or name another store with --endpoint HOST:PORT`;
-  return [`${placeOf(endpoint)} accepts the connection, but ${does}`, ...hints, check].join('; ');
+  const check = `check that it is ${server} and is healthy, or pass another address with --endpoint HOST:PORT`;
+  return [`${placeOf(endpoint)} accepts the connection, but ${behavior}`, ...hints, check].join('; ');
 }
 
-/** What answers there speaks another protocol. */
+/** Describes a server that speaks another protocol. */
 export function foreignMessage(endpoint: Endpoint, server: string, reason?: string): string {
-  const why = reason === undefined ? '' : `: ${reason}`;
-  return `${placeOf(endpoint)} does not answer as ${server} does${why}; name the store with --endpoint HOST:PORT`;
+  const detail = reason === undefined ? '' : `: ${reason}`;
+  return `${placeOf(endpoint)} does not respond like ${server}${detail}; pass the store's address with --endpoint HOST:PORT`;
 }

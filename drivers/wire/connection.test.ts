@@ -1,4 +1,4 @@
-// A connection to a server that has frozen: the kernel still accepts connections, and nobody replies on them.
+// How a connection behaves when its server freezes or drops it.
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -6,13 +6,18 @@ import type { TicketedContext } from '../../bench/driver.js';
 import { ByteWriter } from './byte-writer.js';
 import { WireConnection } from './connection.js';
 
-/** An open connection, whose server replies to a greeting on the connections with these numbers only. */
-async function openTo(greeted: readonly number[]) {
+/** Opens a connection to a server that replies only on the sockets with these numbers, and drops the request `drop`. */
+async function openTo(greeted: readonly number[], closed?: () => boolean) {
+  const requests: string[] = [];
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     const number = sockets.push(socket);
     socket.on('error', () => {});
-    socket.on('data', () => greeted.includes(number) && socket.write('hello'));
+    socket.on('data', (request) => {
+      requests.push(String(request));
+      if (String(request) === 'drop') socket.end();
+      else if (greeted.includes(number)) socket.write('hello');
+    });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const ended: number[] = [];
@@ -31,7 +36,8 @@ async function openTo(greeted: readonly number[]) {
     protocol: (own) => ({
       server: 'a test server',
       begin: () => own.writer.raw(Buffer.from('hello')),
-      read: () => own.opened(),
+      read: () => (own.ready ? void own.takeTicket() : own.opened()),
+      ...(closed && { closed }),
     }),
   });
   onTestFinished(async () => {
@@ -40,12 +46,17 @@ async function openTo(greeted: readonly number[]) {
     server.close();
   });
   await connection.open();
-  return { connection, sockets, ended };
+  const send = (ticket: number, request: string): void => {
+    connection.writer.raw(Buffer.from(request));
+    connection.expect(ticket);
+    connection.flush();
+  };
+  return { connection, sockets, ended, requests, send };
 }
 
 const deadline = { timeout: 60_000 };
 
-test('an operation that times out between two attempts to connect ends without waiting for the next', async () => {
+test('an operation that times out during the backoff fails at once', async () => {
   const { connection, sockets, ended } = await openTo([1]);
   // The pause before the next attempt lasts for the whole test.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
@@ -59,9 +70,30 @@ test('an operation that times out between two attempts to connect ends without w
   expect(ended).toEqual([1]);
 });
 
-test('an attempt to connect again that gets no reply is given up, though no operation waits for it', async () => {
+test('a reconnection attempt times out even if no operation is waiting', async () => {
   const { connection, sockets } = await openTo([1, 3]);
   sockets[0]!.destroy();
   await vi.waitUntil(() => sockets.length === 3 && connection.ready, deadline);
   expect(sockets[1]!.readableEnded || sockets[1]!.destroyed).toBe(true);
+});
+
+test('an unanswered request fails and is not resent, even if the protocol allows the close', async () => {
+  const { connection, ended, requests, send } = await openTo([1, 2], () => true);
+  connection.writeWaiting = (ticket) => send(ticket, 'again');
+  send(1, 'drop');
+  await vi.waitUntil(() => ended.length > 0 || requests.includes('again'), deadline);
+  expect({ ended, requests }).toEqual({ ended: [1], requests: ['hello', 'drop'] });
+});
+
+test('a connection that was serving requests is reopened without a pause', async () => {
+  const { connection, sockets, send } = await openTo([1, 2]);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const turn = () => new Promise((resolve) => setImmediate(resolve));
+  send(0, 'get');
+  while (connection.nextTicket === 0) await turn();
+  const { generation } = connection;
+  send(1, 'drop');
+  while (sockets.length < 2 || !connection.ready) await turn();
+  expect(connection.generation).toBe(generation + 1);
 });

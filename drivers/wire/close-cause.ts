@@ -1,0 +1,104 @@
+// Why a wire connection closed, and the error that tells the user about it.
+import { withMachineLimit } from '../../platform/machine-limits.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  tlsMessage,
+  unreachableMessage,
+} from './connect-errors.js';
+import type { SocketAddress } from './open-socket.js';
+
+export interface CloseCause {
+  /**
+   * - `ended`: the server closed the connection cleanly.
+   * - `socket`: the socket or TLS reported an error.
+   * - `timeout`: the connection attempt took too long.
+   * - `refused`: the server rejected the handshake, for example the credentials.
+   * - `foreign`: the server sent bytes that are invalid in this protocol.
+   * - `abandoned`: the driver gave up on the connection.
+   */
+  readonly kind: 'ended' | 'socket' | 'timeout' | 'refused' | 'foreign' | 'abandoned';
+  readonly message: string;
+  /** The Node.js error code of a `socket` error. */
+  readonly code?: string | undefined;
+  /** How far the connection had come. */
+  readonly phase: ConnectionState;
+}
+
+/**
+ * - `idle`: there is no socket, and the next operation opens one.
+ * - `connecting`, `securing`, `handshaking`: the TCP, TLS or protocol handshake is in progress.
+ * - `ready`: requests can be written.
+ * - `closing`: the socket is unusable, but its requests have not been failed yet.
+ * - `backoff`: there is no socket, and the next attempt waits for a timer.
+ * - `closed`: `close` was called. This state is final.
+ */
+export type ConnectionState =
+  | 'idle'
+  | 'connecting'
+  | 'securing'
+  | 'handshaking'
+  | 'ready'
+  | 'closing'
+  | 'backoff'
+  | 'closed';
+
+/** The protocol-specific parts of error messages. */
+export interface ProtocolWording {
+  /** What to call the server, such as `a Redis server`. */
+  readonly server: string;
+  /** Another possible cause when the server does not reply to the handshake. */
+  readonly silenceHint?: string;
+  /** Returns advice to append to the server's reason for rejecting the handshake. */
+  hintFor?(refusal: string): string;
+}
+
+/** The server is unreachable now, but may be reachable later. Other errors of `open` need the user to change something. */
+export class UnreachableError extends Error {
+  override readonly name = 'UnreachableError';
+}
+
+/** Returns the error for a first connection attempt that failed. */
+export function openError(cause: CloseCause, address: SocketAddress, wording: ProtocolWording): Error {
+  const { kind, message, code, phase } = cause;
+  if (kind === 'refused')
+    return new Error(
+      `${placeOf(address)} rejected the connection: ${message}${wording.hintFor?.(message) ?? ''}`,
+    );
+  if (kind === 'foreign') return new Error(foreignMessage(address, wording.server, message));
+  const isDropped = kind === 'ended' || code === 'ECONNRESET' || code === 'EPIPE';
+  if (phase !== 'connecting' && (kind === 'timeout' || isDropped))
+    return silenceError(cause, address, wording);
+  const tlsProblem = address.secure && tlsMessage(address, message, code);
+  return tlsProblem ? new Error(tlsProblem) : new UnreachableError(unreachableMessage(address, message));
+}
+
+/** The server accepted the socket, then closed it or sent nothing. It may be starting or stopping. */
+function silenceError(cause: CloseCause, address: SocketAddress, wording: ProtocolWording): Error {
+  const isSilent = cause.kind === 'timeout';
+  const hints = isSilent && wording.silenceHint !== undefined ? [wording.silenceHint] : [];
+  if (cause.phase === 'securing') hints.unshift('if it does not use TLS, remove --tls');
+  else if (!isSilent && address.secure === undefined) hints.unshift('if it requires TLS, add --tls');
+  else if (!isSilent) hints.unshift(`if it requires mutual TLS, ${clientCertificateHint}`);
+  const behavior = isSilent ? `sends ${cause.message}` : 'closes it without a reply';
+  return new UnreachableError(silenceMessage(address, behavior, wording.server, hints));
+}
+
+/** Returns the message for the operations that fail when a connection is lost during a run. */
+export function lossMessage({ kind, message }: CloseCause, address: SocketAddress, server: string): string {
+  return kind === 'foreign'
+    ? `${placeOf(address)} does not respond like ${server}: ${message}`
+    : `${placeOf(address)}: ${withMachineLimit(message)}`;
+}
+
+/** Recognizes other kinds of server from the first bytes of a reply. */
+export function recognizeServer(bytes: Buffer): string | undefined {
+  if (bytes.toString('latin1', 0, 5) === 'HTTP/') return 'an HTTP server';
+  // An HTTP/2 server starts with a SETTINGS frame on stream 0.
+  if (bytes[0] === 0 && bytes.toString('hex', 3, 9) === '040000000000')
+    return 'a server that speaks only HTTP/2';
+  // A TLS server answers plaintext with an alert record.
+  return bytes[0] === 0x15 && bytes[1] === 3 ? 'a server that requires TLS (--tls)' : undefined;
+}
