@@ -93,7 +93,6 @@ const order = [
   'server/ring',
   'server',
   'results',
-  // The loader of users' modules, for drivers, engines and configurations.
   'bin/user-modules',
   'platform',
 ];

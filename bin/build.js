@@ -1,173 +1,105 @@
-// Compiles the sources into dist/. It is plain JavaScript, because it runs before anything is compiled.
+// Compiles the sources into dist/ and bundles the browser code. This file is plain JavaScript because it runs first.
 //
 //   node bin/build.js               always builds (npm run build)
-//   node bin/build.js --if-changed  builds only if a source has changed since the last build (npm's `prepare`)
+//   node bin/build.js --if-changed  builds only if a source file has changed (npm's `prepare`, which npx also runs)
 //
-// A build is made in a folder of its own, .build-ID, and replaces the last one only when it is complete: an interrupted
-// or failed build changes nothing. `.build-current` is a link to the newest. rkv.js starts from there, so a program that
-// runs during a build still loads the rest of its code from the build that it began with. dist/ is a copy for npm, which
-// packs no links.
+// The output goes to a staging folder and replaces dist/ when it is complete, so a failed build changes nothing.
 import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { bundleAll, pageFolder } from './bundle.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const dist = join(root, 'dist');
-const current = join(root, '.build-current');
+const require = createRequire(import.meta.url);
 const sourceFolders = ['server', 'bench', 'drivers', 'charts', 'results', 'bin', 'platform'];
+const page = 'charts/page';
+const staging = '.build-staging';
+/** Lists the inputs of the build in dist/, with their modification times. */
+const stamp = '.sources';
 
-const ifChanged = process.argv.includes('--if-changed');
-const compiler = findCompiler();
-if (compiler === undefined || !existsSync(join(root, 'tsconfig.json'))) {
-  // So that `npm install --omit=dev` works in an unpacked package, which has no compiler and needs none.
-  if (ifChanged) process.exit(0);
-  console.error('rkv: TypeScript is not installed. Run "npm ci" first, then "npm run build".');
-  process.exit(2);
+process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+process.exitCode = main(process.argv.includes('--if-changed'));
+
+function main(ifChanged) {
+  const compiler = findCompiler();
+  if (compiler === undefined || !fs.existsSync('tsconfig.json')) {
+    // An unpacked package is already built, and `npm install --omit=dev` must work there.
+    if (ifChanged) return 0;
+    console.error('rkv: TypeScript is not installed. Run "npm ci", then "npm run build".');
+    return 2;
+  }
+  // The sources are listed first, so that a file edited during this build triggers the next one.
+  const sources = listSources();
+  const built = join('dist', stamp);
+  if (ifChanged && fs.existsSync(built) && fs.readFileSync(built, 'utf8') === sources) return 0;
+
+  fs.rmSync(staging, { recursive: true, force: true });
+  fs.mkdirSync(staging);
+  try {
+    if (!compile(compiler)) return 2;
+    bundlePage();
+    fs.writeFileSync(join(staging, stamp), sources);
+    fs.rmSync('dist', { recursive: true, force: true });
+    fs.renameSync(staging, 'dist');
+    return 0;
+  } finally {
+    fs.rmSync(staging, { recursive: true, force: true });
+  }
 }
-// Listed before the compiler reads them: a source that changes during the build counts as changed after it.
-const sources = listSources();
-if (!ifChanged || hasChanged(sources)) process.exitCode = await build(compiler, sources);
 
 function findCompiler() {
   try {
-    const manifest = createRequire(import.meta.url).resolve('typescript/package.json');
-    return join(dirname(manifest), 'bin', 'tsc');
+    return join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
   } catch {
     return undefined;
   }
 }
 
-/** A line for each file that a build depends on, with the time of its last change. */
 function listSources() {
   const compiled = sourceFolders.flatMap((folder) =>
-    // Runs leave their files in folders of results/.
-    readdirSync(join(root, folder), { recursive: folder !== 'results' })
+    // The subfolders of results/ hold the output of runs.
+    fs
+      .readdirSync(folder, { recursive: folder !== 'results' })
       .filter((file) => /\.(ts|css|html)$/.test(file) && !file.endsWith('.test.ts'))
       .map((file) => join(folder, file)),
   );
-  return [
-    ...compiled,
-    'tsconfig.json',
-    'package-lock.json',
-    join('bin', 'build.js'),
-    join('bin', 'bundle.js'),
-  ]
-    .map((file) => `${file} ${statSync(join(root, file), { throwIfNoEntry: false })?.mtimeMs}\n`)
+  return [...compiled, 'tsconfig.json', 'package-lock.json', 'bin/build.js']
+    .map((file) => `${file} ${fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs}\n`)
     .join('');
 }
 
-function hasChanged(sources) {
-  try {
-    return readFileSync(join(current, 'sources.txt'), 'utf8') !== sources || !existsSync(dist);
-  } catch {
-    return true;
-  }
-}
-
-/** Returns the exit code. */
-async function build(compiler, sources) {
-  if (ifChanged) announce('rkv: The sources have changed since the last build. Building ...');
-  const folder = join(root, `.build-${randomBytes(3).toString('hex')}`);
-  mkdirSync(folder);
-  try {
-    // Tells other builds that this folder is in use, as rkv.js does.
-    writeFileSync(join(folder, `running-${process.pid}`), '');
-    const { status } = compile(compiler, folder);
-    if (status !== 0) return status ?? 2;
-    await bundleAll(folder);
-    writeFileSync(join(folder, 'sources.txt'), sources);
-    publish(folder);
-    return 0;
-  } catch (error) {
-    console.error(`rkv: The build failed: ${error.message}`);
-    console.error('If a package is missing, run "npm ci" first.');
-    return 2;
-  } finally {
-    rmSync(join(folder, `running-${process.pid}`));
-    removeUnusedBuilds();
-  }
-}
-
-/** npm hides the output of `prepare`, so the line goes to the terminal itself where there is one. */
-function announce(line) {
-  try {
-    writeFileSync('/dev/tty', `${line}\n`);
-  } catch {
-    console.error(line);
-  }
-}
-
-/** Tests stay out; `npm run lint` checks their types. */
-function compile(compiler, folder) {
-  const config = join(folder, 'tsconfig.json');
+/** Compiles everything except tests, whose types `npm run lint` checks. Returns whether it succeeded. */
+function compile(compiler) {
+  const config = join(staging, 'tsconfig.json');
   const settings = {
     extends: '../tsconfig.json',
     compilerOptions: { noEmit: false, allowImportingTsExtensions: false, rootDir: '..', outDir: '.' },
     include: sourceFolders.map((name) => `../${name}/${name === 'results' ? '' : '**/'}*.ts`),
-    // Modules of the page that others import are compiled all the same.
-    exclude: ['../**/*.test.ts', `../${pageFolder}/*.ts`],
+    // Page modules that Node.js code imports are still compiled.
+    exclude: ['../**/*.test.ts', `../${page}/*.ts`],
   };
-  writeFileSync(config, JSON.stringify(settings));
-  const result = spawnSync(process.execPath, [compiler, '-p', config], { stdio: 'inherit' });
-  rmSync(config);
-  return result;
+  fs.writeFileSync(config, JSON.stringify(settings));
+  const { status } = spawnSync(process.execPath, [compiler, '-p', config], { stdio: 'inherit' });
+  fs.rmSync(config);
+  return status === 0;
 }
 
-/** Makes the complete build in that folder the one that is used. */
-function publish(folder) {
-  const copy = `${folder}-dist`;
-  const isCode = (file) => !/^(running-\d+|sources\.txt)$/.test(basename(file));
-  cpSync(folder, copy, { recursive: true, filter: isCode });
-  for (let attempt = 0; ; attempt++) {
-    if (existsSync(dist)) renameSync(dist, `${folder}-old${attempt}`);
-    try {
-      renameSync(copy, dist);
-      break;
-    } catch (error) {
-      // Another build has put its own there since.
-      if (error.code !== 'ENOTEMPTY' || attempt === 10) throw error;
-    }
-  }
-  const link = `${folder}-link`;
-  symlinkSync(basename(folder), link, 'junction');
-  renameSync(link, current);
-}
-
-/** Removes what builds have left behind, except for the newest and those from which a program still runs. */
-function removeUnusedBuilds() {
-  const buildOf = (name) => name.slice(0, '.build-XXXXXX'.length);
-  const newest = existsSync(current) ? basename(realpathSync(current)) : undefined;
-  for (const name of readdirSync(root).filter((entry) => entry.startsWith('.build-'))) {
-    if (name === basename(current) || name === newest || isRunning(join(root, buildOf(name)))) continue;
-    rmSync(join(root, name), { recursive: true, force: true });
-  }
-}
-
-function isRunning(folder) {
-  if (!existsSync(folder)) return false;
-  return readdirSync(folder).some((name) => {
-    const [, pid] = /^running-(\d+)$/.exec(name) ?? [];
-    if (pid === undefined) return false;
-    try {
-      return process.kill(Number(pid), 0);
-    } catch (error) {
-      return error.code === 'EPERM';
-    }
+/** Bundles the scripts and styles of the live page and the report. uPlot is the only package they include. */
+function bundlePage() {
+  const outdir = join(staging, page);
+  require('esbuild').buildSync({
+    entryPoints: ['page.ts', 'page.css', 'report-page.ts', 'report.css'].map((name) => join(page, name)),
+    absWorkingDir: process.cwd(),
+    outdir,
+    bundle: true,
+    minify: true,
+    format: 'iife',
+    target: 'es2022',
+    legalComments: 'none',
   });
+  fs.copyFileSync(join(page, 'index.html'), join(outdir, 'index.html'));
+  fs.copyFileSync(
+    join(dirname(require.resolve('uplot/package.json')), 'LICENSE'),
+    join(outdir, 'uplot.LICENSE'),
+  );
 }

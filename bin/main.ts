@@ -1,26 +1,23 @@
-// The command line of rkv: loads the commands, runs the one that was given, and prints each mistake as a short message.
-// What a command does stands in its own folder.
-//
-// Exit codes: 0 success, 1 errors with --shutdown-on-error, 2 crash or unwritten files, 3 wrong input or configuration,
-// 4 failed threshold, 5 verdict other than VALID with --strict, 130 interrupted.
+// The rkv command line. It loads and runs the requested command, and prints expected errors without a stack trace.
+// Each command is implemented in its feature's folder.
 import { createRequire } from 'node:module';
-import { setFlagsFromString } from 'node:v8';
 import yargs, { type CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { withoutPasswordsOf } from '../bench/config/store-url.js';
 import { coloursFor } from '../bench/formats.js';
 import { splitToolWords } from '../bench/from/tool-words.js';
+import { ExitCode } from '../platform/exit-codes.js';
+import { RkvError } from '../platform/rkv-error.js';
+import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
 import { serverVerbs } from '../server/cli/index.js';
 import { describeUnknown } from './unknown-arguments.js';
 
 const pc = coloursFor(process.stderr);
-const usageExitCode = 3;
-const crashExitCode = 2;
+/** How long a user's module may keep the process alive after the results are printed. */
 const lingerMs = 1000;
 
-class UsageError extends Error {
-  readonly exitCode = usageExitCode;
-  /** Help text of the command that was given; the parser knows that command only until it has failed. */
+class UsageError extends RkvError {
+  /** The help text of the failed command. It is captured here because the parser forgets the command afterwards. */
   readonly help: Promise<string>;
 
   constructor(message: string, help: Promise<string>) {
@@ -29,33 +26,46 @@ class UsageError extends Error {
   }
 }
 
-// Each command has arguments of its own, which no common type can name.
-const commands = {
+type CommandLoaders = Readonly<Record<string, () => Promise<CommandModule>>>;
+
+// The commands have different argument types, so they need a cast to a common type.
+const benchVerbs = {
   bench: async () => (await import('../bench/cli/bench-command.js')).benchCommand,
-  agent: async () => (await import('../bench/cli/agent-command.js')).agentCommand,
-  new: async () => (await import('./new-command.js')).newCommand,
-  test: async () => (await import('./test-command.js')).testCommand,
   charts: async () => (await import('../bench/cli/charts-command.js')).chartsCommand,
   ui: async () => (await import('../bench/cli/ui-command.js')).uiCommand,
-  ...serverVerbs,
-} as unknown as Readonly<Record<string, () => Promise<CommandModule>>>;
+  agent: async () => (await import('../bench/cli/agent-command.js')).agentCommand,
+} as unknown as CommandLoaders;
+const extensionVerbs = {
+  new: async () => (await import('./new-command.js')).newCommand,
+  test: async () => (await import('./test-command.js')).testCommand,
+} as unknown as CommandLoaders;
 
-// A program that reads the output may end early (`| head`); that is no error.
+const commandGroups: Readonly<Record<string, CommandLoaders>> = {
+  'Benchmark commands': benchVerbs,
+  'Server commands': serverVerbs,
+  'Extension commands': extensionVerbs,
+};
+
+const verb = process.argv[2] ?? '';
+if (verb === 'bench' || verb === 'agent') postponeMemoryReducer();
+const commands = await withSmallYoungGeneration(loadCommands);
+
+// The reader of a pipe may exit early (`| head`), which is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(0);
+  if (error.code === 'EPIPE') process.exit(ExitCode.success);
   throw error;
 });
 
 const words = splitToolWords(hideBin(process.argv)).own;
-// yargs shows hidden flags only in a help text that was requested.
+// yargs shows hidden flags only when help is requested explicitly.
 const parser = yargs(words.includes('--help-all') ? ['--help', ...words] : words)
   .scriptName('rkv')
   .usage('$0 <command>\n\nBenchmark a key-value store, or run the bundled cluster server.')
-  .command(await loadCommands(process.argv[2]))
+  .command(commands)
   .demandCommand(1, 'No command given.')
   .strict()
   .recommendCommands()
-  // Names with dashes stay beside those in camel case: yargs checks the choices of a flag under the former alone.
+  // Dashed names must stay next to their camel-case forms, because yargs checks `choices` only under the dashed name.
   .parserConfiguration({ 'strip-aliased': true })
   .updateStrings({
     'Did you mean %s?': 'Unknown command; did you mean %s?',
@@ -72,46 +82,55 @@ const parser = yargs(words.includes('--help-all') ? ['--help', ...words] : words
   .wrap(Math.min(110, process.stdout.columns ?? 110))
   .exitProcess(false)
   .fail((message, error: Error | undefined) => {
-    // yargs throws errors of its own for wrong arguments, too.
+    // yargs reports some invalid arguments by throwing a YError.
     if (error === undefined || error.name === 'YError') {
-      // The help text names the flags for suggestions, and hidden ones are among them.
+      // Suggestions for misspelled flags come from the help text, so it must include hidden flags.
       if (parser.parsed) parser.parsed.argv['help-all'] = true;
       throw new UsageError(message ?? error?.message, parser.getHelp());
     }
     throw error;
   });
 
-// V8's default, which rkv.js lowers while modules are loaded.
-setFlagsFromString('--semi-space-growth-factor=2');
-
 try {
-  await parser.parseAsync();
+  if (words.length === 1 && ['--help', '--help-all', '-h', 'help'].includes(verb))
+    console.log(withGroupHeadings(await parser.getHelp()));
+  else await parser.parseAsync();
 } catch (error) {
   if (error instanceof UsageError)
     error.message = describeUnknown(error.message, process.argv.slice(2), await error.help);
   process.exitCode = report(error);
 }
-if (process.argv[2] === 'bench') await exitWhenPrinted();
+if (verb === 'bench') await exitWhenPrinted();
 
 /**
- * The command of that name, or all of them for any other word. To load all takes a second, and the server's code would
- * add 15 MB to the memory of a load generator.
+ * Loads only the requested command: loading all of them takes a second, and the server's code would add 15 MB to a load
+ * generator. Without a known command, it loads all of them for the overview in `rkv --help`.
  */
-function loadCommands(name = ''): Promise<CommandModule[]> {
-  if (name === '--version') return Promise.resolve([]);
-  const loaders = Object.hasOwn(commands, name) ? [commands[name]!] : Object.values(commands);
+async function loadCommands(): Promise<CommandModule[]> {
+  if (verb === '--version') return [];
+  const all: CommandLoaders = Object.assign({}, ...Object.values(commandGroups));
+  const loaders = Object.hasOwn(all, verb) ? [all[verb]!] : Object.values(all);
   return Promise.all(loaders.map((load) => load()));
 }
 
+/** yargs cannot group commands, so this inserts a heading above the first command of each group. */
+function withGroupHeadings(help: string): string {
+  return Object.entries(commandGroups).reduce(
+    (text, [title, loaders]) =>
+      text.replace(new RegExp(`^  rkv ${Object.keys(loaders)[0]} `, 'm'), `\n${title}:\n$&`),
+    help.replace('\nCommands:\n', ''),
+  );
+}
+
 function ownVersion(): string {
-  // A package may import itself by its name, from the sources as well as from dist/.
+  // A self-reference by package name works from both the sources and dist/.
   const { version } = createRequire(import.meta.url)('rkv/package.json') as { version: string };
   return version;
 }
 
 /**
- * Ends the process, whatever keeps it alive: a driver or a configuration may have opened a client or a timer when it was
- * imported. Their own work at the end has a moment to finish.
+ * Exits once the output is flushed, even if a user's driver or configuration left a client or timer open when it was
+ * imported. Their own cleanup gets `lingerMs` to finish.
  */
 async function exitWhenPrinted(): Promise<void> {
   for (const stream of [process.stdout, process.stderr])
@@ -129,8 +148,8 @@ function report(error: unknown): number {
       console.error('Set RKV_PASSWORD to the password, and RKV_USER unless the user is "default".');
     return error.exitCode;
   }
-  // Any other error is a bug in rkv, and its stack trace helps to find it.
+  // Any other error is a bug in rkv, so the stack trace is useful.
   console.error('rkv: This is a bug in rkv. Please report it with the lines below.');
   console.error(error);
-  return crashExitCode;
+  return ExitCode.incomplete;
 }

@@ -4,14 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { builtinModules } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type * as fonts from '../charts/font.js';
-import { latencyChart } from '../charts/operation-chart.js';
-import * as paint from '../charts/paint.js';
-import * as render from '../charts/render.js';
-import { summaryChart } from '../charts/summary-chart.js';
-import { operationTable, sampleResults, sampleRun } from '../charts/testing/samples.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -39,7 +33,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the npm package', () => {
   test('holds the product, and neither tests nor what only tests use', () => {
-    const unwanted = /\.test\.|\/testing\/.*(?<!\.md)$|\/golden\/|\/secrets\//;
+    const unwanted = /\.test\.|\/testing\/.*(?<!\.md)$|\/golden\/|\/secrets\/|node_modules/;
     expect([...files].filter((file) => unwanted.test(file))).toEqual([]);
     expect([...files]).toEqual(
       expect.arrayContaining([
@@ -47,14 +41,15 @@ describe('the npm package', () => {
         'dist/bench/index.d.ts',
         'dist/drivers/conformance.js',
         'dist/server/storage/conformance.js',
-        'dist/node_modules/dejavu-fonts-ttf/LICENSE',
+        'dist/charts/page/uplot.LICENSE',
+        'platform/user-modules/tsconfig.rkv-paths.json',
       ]),
     );
   });
 
   test('holds every file and folder that its documents link to', () => {
     const documents = [...files].filter((file) => file.endsWith('.md'));
-    expect(documents).toContain('server/ARCHITECTURE.md');
+    expect(documents).toEqual(expect.arrayContaining(['README.md', 'docs/performance.md']));
     const dead = documents.flatMap((document) =>
       [...textOf(document).matchAll(/\]\((?!\w+:)([^)#\s]+)/g)]
         .map(([, link]) => posix.join(posix.dirname(document), link!))
@@ -68,7 +63,7 @@ describe('the npm package', () => {
     // The conformance suites run in the test runner of whoever writes a driver or a storage engine.
     const own = ['rkv', 'vitest', 'fast-check'];
     const installed = [...own, ...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })];
-    const modules = [...files].filter((file) => /^dist\/(?!node_modules\/).*\.(js|d\.ts)$/.test(file));
+    const modules = [...files].filter((file) => /^dist\/.*\.(js|d\.ts)$/.test(file));
     expect(modules.length).toBeGreaterThan(500);
     const missing = modules.flatMap((file) =>
       importsOf(textOf(file))
@@ -76,8 +71,7 @@ describe('the npm package', () => {
           if (name.startsWith('.')) return !files.has(posix.join(posix.dirname(file), name));
           const [scope, rest] = name.split('/');
           const owner = scope!.startsWith('@') ? `${scope}/${rest}` : scope!;
-          const isCopied = files.has(`dist/node_modules/${owner}/package.json`);
-          return !isCopied && !installed.includes(owner) && !isBuiltIn(name);
+          return !installed.includes(owner) && !isBuiltIn(name);
         })
         .map((name) => `${file} imports ${name}`),
     );
@@ -94,33 +88,6 @@ describe('the npm package', () => {
     expect(maps.length).toBeGreaterThan(200);
     expect(missing).toEqual([]);
   });
-});
-
-test('the package draws the same charts as the sources, with its own part of vega', async () => {
-  const rows = operationTable('get', 1).rows;
-  const specs = [
-    latencyChart({ operation: 'get', rows, results: sampleResults() }),
-    summaryChart(sampleRun()),
-  ];
-  const packed = (await import(pathToFileURL(join(root, 'dist/charts/render.js')).href)) as typeof render;
-  for (const spec of specs) expect(await packed.toPng(spec)).toEqual(await render.toPng(spec));
-});
-
-test('the package paints with a subset of the font where that is enough, and the pixels are the same', async () => {
-  const font = (await import(pathToFileURL(join(root, 'dist/charts/font.js')).href)) as typeof fonts;
-  const packed = (await import(pathToFileURL(join(root, 'dist/charts/paint.js')).href)) as typeof paint;
-  const svgOf = (text: string): string => {
-    const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
-    const lines = [400, 700].map(
-      (weight) => `<text y="${weight / 20}" font-weight="${weight}">${escaped}</text>`,
-    );
-    return `<svg xmlns="http://www.w3.org/2000/svg" width="2400" height="40">${lines.join('')}</svg>`;
-  };
-  const latin = svgOf(`${font.subsetCharacters} office AV To`);
-  const greek = svgOf('put λάθος');
-  expect(font.fontFilesFor(latin)).toEqual(Object.values(font.fontFiles).map(font.subsetFileOf));
-  expect(font.fontFilesFor(greek)).toEqual(Object.values(font.fontFiles));
-  for (const svg of [latin, greek]) expect(await packed.svgToPng(svg)).toEqual(await paint.svgToPng(svg));
 });
 
 test('rkv --version prints the version of rkv in a project of another version', () => {

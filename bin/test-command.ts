@@ -11,8 +11,8 @@ interface TestArguments {
   paths: string[];
 }
 
-const runner = fileURLToPath(new URL('./user-modules/run-tests.js', import.meta.url));
-const reporters = ['spec', new URL('./user-modules/end-of-tests.js', import.meta.url).href];
+const runner = fileURLToPath(new URL('./test-runner/run-tests.js', import.meta.url));
+const reporters = ['spec', new URL('./test-runner/end-of-tests.js', import.meta.url).href];
 
 export const testCommand: CommandModule<object, TestArguments> = {
   command: 'test [paths..]',

@@ -1,6 +1,6 @@
 // The one typeface of the charts, bundled so that a machine without fonts draws the same picture: its files, the width of a
 // text in it, and texts from outside made fit for their place.
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const require = createRequire(import.meta.url);
@@ -12,30 +12,6 @@ export const fontFiles = {
 } as const;
 
 export type FontFace = keyof typeof fontFiles;
-
-/** The characters of the font's subset: printable Latin-1, and the dashes, quotes and signs that charts use. */
-export const subsetCharacters = `${characterRange(0x20, 0x7e)}${characterRange(0xa0, 0xff)}–—‘’“”…−≤≥`;
-
-/** The build writes the subset of each face beside it (bin/bundle.js). */
-export function subsetFileOf(fontFile: string): string {
-  return fontFile.replace(/\.ttf$/, '-subset.ttf');
-}
-
-/**
- * The smallest files that can draw the SVG. resvg reads a whole font file again for each text and each glyph, which with
- * the full font takes longer than the painting.
- */
-export function fontFilesFor(svg: string): string[] {
-  const full = Object.values(fontFiles);
-  const subsets = full.map(subsetFileOf);
-  const isCovered = (character: string): boolean => subsetCharacters.includes(character);
-  const others = svg.match(/[^\n -~]/gu) ?? [];
-  return others.every(isCovered) && subsets.every((file) => existsSync(file)) ? subsets : full;
-}
-
-function characterRange(first: number, last: number): string {
-  return String.fromCodePoint(...Array.from({ length: last - first + 1 }, (_, i) => first + i));
-}
 
 interface TextStyle {
   sizePx: number;

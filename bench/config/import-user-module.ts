@@ -1,8 +1,8 @@
 // Loads a driver, a configuration or another module of a user; one that cannot be loaded is a mistake in the configuration.
-import { loadUserModule } from '../../bin/user-modules/load-user-module.js';
+import { loadUserModule } from '../../platform/user-modules/load-user-module.js';
 import { ConfigurationError } from '../configuration-error.js';
 
-export { moduleExtensions } from '../../bin/user-modules/load-user-module.js';
+export { moduleExtensions } from '../../platform/user-modules/load-user-module.js';
 
 /**
  * The default export of the module at the absolute `path`, or the one of that name; undefined when it has none.

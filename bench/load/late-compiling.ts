@@ -1,23 +1,17 @@
-// Lets V8's optimising compiler wait while operations start at a low rate. It works on threads of its own, for milliseconds at
-// a time, and a load thread that has to wake meanwhile may wait for its processor. At such a rate, faster code saves less
-// processor time than the compiler takes.
-import { setFlagsFromString } from 'node:v8';
+// Delays V8's optimizing compiler during a low-rate load. The compiler runs on background threads for milliseconds at
+// a time, so a load thread that wakes up meanwhile may have to wait for a core. At low rates, optimized code saves less
+// CPU time than compiling it costs.
+import { scaleOptimizationThreshold } from '../../platform/v8-flags.js';
 import { endRate, startRate } from '../schedule/index.js';
 import type { LoadPlan } from './load-plan.js';
 
-/** Operations per second, up to which the load threads are mostly asleep. */
+/** Up to this many operations per second, the load threads are mostly asleep. */
 const slowRateMax = 2000;
 
-/** What code must have done before it is optimised, by default: bytes executed (V8 11.3, Node.js 20), or calls. */
-const threshold =
-  Number.parseFloat(process.versions.v8) < 11.5
-    ? { flag: '--interrupt-budget', usual: 66 * 1024 }
-    : { flag: '--invocation-count-for-turbofan', usual: 3000 };
+/** At this factor, code that runs continuously is still optimized within a second. */
+const thresholdFactor = 20;
 
-/** Code that works without a pause is still optimised within a second. */
-const patience = 20;
-
-/** Whether no part of the load is faster than `slowRateMax`. */
+/** Returns true if the target rate never exceeds `slowRateMax`. */
 export function isSlowLoad({ mode }: Pick<LoadPlan, 'mode'>): boolean {
   if (mode.kind !== 'rate') return false;
   const { lead, spans } = mode.schedule.profile;
@@ -28,12 +22,12 @@ export function isSlowLoad({ mode }: Pick<LoadPlan, 'mode'>): boolean {
   });
 }
 
-let loads = 0;
+let holders = 0;
 
-/** Holds until the function that it returns has been called; V8 has one setting for all threads of a process. */
+/** Delays optimization until the returned function is called. Calls may overlap, and the last release restores V8. */
 export function compileLate(): () => void {
-  if (loads++ === 0) setFlagsFromString(`${threshold.flag}=${threshold.usual * patience}`);
+  if (holders++ === 0) scaleOptimizationThreshold(thresholdFactor);
   return () => {
-    if (--loads === 0) setFlagsFromString(`${threshold.flag}=${threshold.usual}`);
+    if (--holders === 0) scaleOptimizationThreshold(1);
   };
 }

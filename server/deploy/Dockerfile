@@ -16,6 +16,7 @@ WORKDIR /rkv
 COPY --from=build /rkv/package.json /rkv/LICENSE ./
 COPY --from=build /rkv/node_modules ./node_modules
 COPY --from=build /rkv/bin/rkv.js ./bin/rkv.js
+COPY --from=build /rkv/platform/user-modules/*.json ./platform/user-modules/
 COPY --from=build /rkv/dist ./dist
 # A new volume gets its owner from here. `node` is user 1000 of the base image.
 RUN ln -s /rkv/bin/rkv.js /usr/local/bin/rkv && mkdir /data && chown node:node /data

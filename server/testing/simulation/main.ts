@@ -7,9 +7,9 @@ import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
+import { limitInlining } from '../../../platform/v8-flags.js';
 import { DefinedStorage, storageUid } from '../../extensions/defined-storage.js';
 import { loadStorage } from '../../extensions/load-extension.js';
-import { prepareEngine } from './cluster/scheduler.js';
 import { explainFailure, explanationLines, parseReplay, withoutMargin } from './runs/replay.js';
 import { Report } from './runs/report.js';
 import { failuresOf, type RunResult } from './runs/run-result.js';
@@ -52,7 +52,7 @@ const given = await yargs(hideBin(process.argv))
   .fail((message, error) => fail(message ?? error.message))
   .parseAsync();
 
-prepareEngine();
+limitInlining();
 const startMs = performance.now();
 const report = new Report();
 const say = given.json ? () => {} : (line: string) => console.log(line);

@@ -1,12 +1,12 @@
 // What `npm run perf -- simulation` runs: five nodes on disks, twenty clients with about five requests a second each,
 // and faults, for some minutes of simulated time. Prints how they compare with the time of the processor, as JSON.
-import { prepareEngine } from './cluster/scheduler.js';
+import { limitInlining } from '../../../platform/v8-flags.js';
 import { networkTimesDefault } from './cluster/simulated-network.js';
 import { failuresOf } from './runs/run-result.js';
 import { drawSettings } from './runs/settings.js';
 import { simulate } from './runs/simulated-run.js';
 
-prepareEngine();
+limitInlining();
 const minutes = Number(process.argv[2] ?? 10);
 const drawn = drawSettings({ seed: 1, durationMs: minutes * 60_000, nodes: 5 });
 const settings = {

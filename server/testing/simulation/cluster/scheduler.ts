@@ -2,7 +2,6 @@
  * Simulated time: a binary heap of events, ordered by time and then by when they were added. Time between events costs
  * nothing.
  */
-import { setFlagsFromString } from 'node:v8';
 import { hashText } from './random-stream.js';
 
 export class Scheduler {
@@ -144,13 +143,4 @@ class TraceHash {
   toString(): string {
     return [this.#high, this.#low].map((word) => (word >>> 0).toString(16).padStart(8, '0')).join('');
   }
-}
-
-/**
- * Sets how V8 compiles simulations; call it before the first run, since compiled code stays as it is. A cluster in one
- * process keeps far more code warm than a node does, and no part of it is hot: less inlining makes a run no slower, and
- * saves a third of the time that compilers use beside it.
- */
-export function prepareEngine(): void {
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=300');
 }

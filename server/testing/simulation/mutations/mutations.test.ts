@@ -1,6 +1,6 @@
 /** Each mutation is found: the invariant that it breaks fails within a few seeds, or in its story. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { prepareEngine } from '../cluster/scheduler.js';
+import { limitInlining } from '../../../../platform/v8-flags.js';
 import { failuresOf, type RunResult } from '../runs/run-result.js';
 import { drawSettings } from '../runs/settings.js';
 import { simulate } from '../runs/simulated-run.js';
@@ -9,7 +9,7 @@ import type { SeedMutation, StoryMutation } from './mutation.js';
 import { seedMutations } from './seed-mutations.js';
 import { storyMutations } from './story-mutations.js';
 
-prepareEngine();
+limitInlining();
 const durationMs = 10_000;
 let restore = () => {};
 afterEach(() => restore());

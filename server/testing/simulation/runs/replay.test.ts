@@ -1,6 +1,6 @@
 /** A run that fails is made small, and can be repeated from what was printed of it. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { prepareEngine } from '../cluster/scheduler.js';
+import { limitInlining } from '../../../../platform/v8-flags.js';
 import { seedMutations } from '../mutations/seed-mutations.js';
 import { explainFailure, explanationLines, parseReplay, replayText, shrink } from './replay.js';
 import { Report } from './report.js';
@@ -8,7 +8,7 @@ import { failuresOf } from './run-result.js';
 import { drawSettings } from './settings.js';
 import { simulate } from './simulated-run.js';
 
-prepareEngine();
+limitInlining();
 let restore = () => {};
 afterEach(() => restore());
 

@@ -1,7 +1,7 @@
 /** Seeds that CI runs: the same ones each time, and a few new ones; and that a seed gives the same run again. */
 import { randomInt } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { prepareEngine } from '../cluster/scheduler.js';
+import { limitInlining } from '../../../../platform/v8-flags.js';
 import type { ProbeName } from './probing.js';
 import { explainFailure, explanationLines } from './replay.js';
 import { Report } from './report.js';
@@ -9,7 +9,7 @@ import { failuresOf } from './run-result.js';
 import { drawSettings } from './settings.js';
 import { simulate } from './simulated-run.js';
 
-prepareEngine();
+limitInlining();
 const durationMs = 10_000;
 const fixedSeeds = 20;
 /**

@@ -1,6 +1,14 @@
 // What users write in the modules that they give to rkv, loaded by the compiled code in a process of its own.
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -145,6 +153,43 @@ describe.each(Object.entries(cases))(
   },
 );
 
+test.each(['module', 'commonjs'])('baseUrl and parameter decorators work in a %s project', async (type) => {
+  write(`${type}/package.json`, JSON.stringify({ type }));
+  write(`${type}/tsconfig.json`, '{ "compilerOptions": { "baseUrl": ".", "experimentalDecorators": true } }');
+  write(`${type}/src/size.ts`, 'export const size: number = 3;');
+  const path = write(
+    `${type}/pool.ts`,
+    `import { size } from 'src/size';
+const positions: number[] = [];
+const Inject = (_target: unknown, _key: unknown, position: number) => void positions.push(position);
+class Pool { constructor(public name: string, @Inject public size: number) {} }
+export default [new Pool('', size).size, positions];`,
+  );
+  // The working directory has a different tsconfig.json, and the module's own must win.
+  expect(await load('modern', path)).toEqual([[3, [1]]]);
+});
+
+test('modules from two projects each resolve their own aliases', async () => {
+  write('second/tsconfig.json', '{ "compilerOptions": { "paths": { "~/*": ["./lib/*"] } } }');
+  write('second/lib/two.ts', 'export default 2;');
+  const first = write('modern/first.ts', `import { part } from '@/index'; export default part;`);
+  const second = write('second/second.ts', `import two from '~/two'; export default two;`);
+  expect(await load('old', first, second)).toEqual([7, 2]);
+});
+
+test('a tsconfig.json that extends a missing package is ignored', async () => {
+  write('orphan/tsconfig.json', '{ "extends": "@tsconfig/not-installed" }');
+  expect(await load('old', write('orphan/one.ts', 'export default 1 as number;'))).toEqual([1]);
+});
+
+test('CommonJS and ES modules share one copy of rkv', async () => {
+  const text = `import { defineBench } from 'rkv';
+globalThis.seen ??= defineBench;
+export default globalThis.seen === defineBench;`;
+  const paths = ['modern/copy.ts', 'old/copy.ts'].map((file) => write(file, text));
+  expect(await load('modern', ...paths)).toEqual([true, true]);
+});
+
 test('a load thread loads TypeScript, too', async () => {
   const path = write('modern/thread.ts', `import { store } from './store'; export default store;`);
   expect(await load('modern', '--thread', path)).toEqual(['store']);
@@ -154,9 +199,20 @@ test.each(['module', 'commonjs'])('rkv is found where it is not installed, by a 
   const apart = mkdtempSync(join(tmpdir(), 'rkv-apart-'));
   try {
     writeFileSync(join(apart, 'package.json'), JSON.stringify({ type }));
+    writeFileSync(join(apart, 'tsconfig.json'), '{ "compilerOptions": { "experimentalDecorators": true } }');
     const path = join(apart, 'mine.ts');
-    writeFileSync(path, `import { defineBench } from 'rkv'; export default typeof defineBench;`);
-    expect(await load('modern', path)).toEqual(['function']);
+    const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+    writeFileSync(
+      path,
+      `import { defineBench } from 'rkv';
+${Object.keys(exports)
+  .map((subpath) => `import 'rkv${subpath.slice(1)}';`)
+  .join(' ')}
+class Pool { constructor(@((() => {}) as any) size: number) {} }
+export default () => { throw new Error(typeof defineBench + typeof Pool); };`,
+    );
+    const [stack] = await load('modern', path);
+    expect(stack).toMatch(/^Error: functionfunction\n.*mine\.ts:4:/);
   } finally {
     rmSync(apart, { recursive: true });
   }
@@ -205,7 +261,7 @@ function write(file: string, text: string): string {
 /** The default exports of the modules; of a function the stack of what it throws, of a module that fails the message. */
 async function load(project: string, ...words: string[]): Promise<unknown[]> {
   const program = `import { Worker, isMainThread, parentPort, workerData } from 'node:worker_threads';
-import { loadUserModule } from ${JSON.stringify(join(root, 'dist/bin/user-modules/load-user-module.js'))};
+import { loadUserModule } from ${JSON.stringify(join(root, 'dist/platform/user-modules/load-user-module.js'))};
 async function loadAll(paths) {
   const results = [];
   for (const path of paths) {

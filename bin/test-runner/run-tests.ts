@@ -1,7 +1,7 @@
 // Loads the test files that are its arguments. Node.js runs the tests that they define, and prints the results.
 import { resolve } from 'node:path';
+import { loadUserModule } from '../../platform/user-modules/load-user-module.js';
 import { endAfterTests } from './end-of-tests.js';
-import { loadUserModule } from './load-user-module.js';
 
 for (const file of process.argv.slice(2)) {
   try {

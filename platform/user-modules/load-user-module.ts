@@ -1,0 +1,38 @@
+// Loads a user's TypeScript or JavaScript module without a build step: drivers and configurations for the load
+// generator, storage engines and commands for the server.
+import { pathToFileURL } from 'node:url';
+import { reasonOf } from '../rkv-error.js';
+import { enableTypeScript } from './enable-typescript.js';
+
+export const moduleExtensions: readonly string[] = ['.ts', '.mts', '.js', '.mjs', '.cjs'];
+
+/**
+ * Imports the module at the absolute `path` and returns the export `name`, or undefined if there is no such export.
+ * Rejects with an error that says why the module cannot be loaded.
+ */
+export async function loadUserModule(path: string, name = 'default'): Promise<unknown> {
+  let loaded: Record<string, unknown>;
+  try {
+    if (/\.[cm]?ts$/.test(path)) await enableTypeScript(path);
+    loaded = await import(pathToFileURL(path).href);
+  } catch (error) {
+    throw new Error(`${path} cannot be loaded: ${describeFailure(error)}`, { cause: error });
+  }
+  // A CommonJS module compiled from `export default` nests its exports one level down.
+  const exported = loaded.default;
+  if (name !== 'default') return loaded[name] ?? (exported as Record<string, unknown> | undefined)?.[name];
+  if (typeof exported === 'object' && exported !== null && 'default' in exported) return exported.default;
+  return exported;
+}
+
+/** Shortens a compiler error to one line with the file, line and column. Other errors keep their message. */
+function describeFailure(error: unknown): string {
+  const reason = reasonOf(error);
+  const [, file, line, column, problem] = /^(.+):(\d+):(\d+): ERROR: (.*)$/m.exec(reason) ?? [];
+  if (problem === undefined) return reason;
+  const text = problem.startsWith('Top-level await')
+    ? 'top-level await needs an ES module; rename the file to .mts, or add "type": "module" to package.json'
+    : problem;
+  // esbuild counts columns from 0, and editors from 1.
+  return `${text} (${file}:${line}:${Number(column) + 1})`;
+}

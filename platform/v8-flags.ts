@@ -1,0 +1,45 @@
+// Every V8 flag that rkv sets, and why. Flags are process-wide, so they apply to all threads.
+import { setFlagsFromString } from 'node:v8';
+
+/**
+ * Command-line flags for a server process. V8 treats a process that allocates little as idle and shrinks its heap with
+ * three full garbage collections, which show up as latency spikes.
+ */
+export const serverV8Flags: readonly string[] = ['--no-memory-reducer'];
+
+/** Postpones those collections indefinitely. A running process can change the delay, but cannot disable them. */
+export function postponeMemoryReducer(): void {
+  setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${2 ** 30}`);
+}
+
+/**
+ * Keeps the young generation at its initial size while `load` runs. Loading modules would grow it to 25 MB, and a run
+ * that allocates little would never shrink it again.
+ */
+export async function withSmallYoungGeneration<T>(load: () => Promise<T>): Promise<T> {
+  setFlagsFromString('--semi-space-growth-factor=1');
+  try {
+    return await load();
+  } finally {
+    setFlagsFromString('--semi-space-growth-factor=2');
+  }
+}
+
+/** V8 optimizes a function after it has executed this many bytes (up to V8 11.3, Node.js 20) or calls. */
+const optimizationThreshold =
+  Number.parseFloat(process.versions.v8) < 11.5
+    ? { flag: '--interrupt-budget', standard: 66 * 1024 }
+    : { flag: '--invocation-count-for-turbofan', standard: 3000 };
+
+/** Makes functions run `factor` times longer before V8 optimizes them. A factor of 1 restores the default. */
+export function scaleOptimizationThreshold(factor: number): void {
+  setFlagsFromString(`${optimizationThreshold.flag}=${optimizationThreshold.standard * factor}`);
+}
+
+/**
+ * Reduces inlining for simulations. Call it before the first run, because compiled code is not affected. A whole cluster
+ * in one process has a lot of warm code and no hot spot, so this saves a third of the compiler's CPU time at no cost.
+ */
+export function limitInlining(): void {
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=300');
+}
