@@ -1,71 +1,156 @@
-// A text in SQL as its user wrote it, cut into statements and these into code and quoted texts. Only in code can a parameter
-// stand. Reads what the dialects share: where one of them quotes otherwise, the server says that a statement has too few
-// parameters. Pure.
+// Lexes the user's SQL by the rules of its server: splits it into statements, and each statement into code, quoted text and
+// comments. Invariant: the pieces of a statement join to exactly what was written, and only code can hold a placeholder.
+// https://www.postgresql.org/docs/current/sql-syntax-lexical.html
+// https://dev.mysql.com/doc/refman/8.4/en/comments.html
+
+/** `sql` follows PostgreSQL, which is close to the standard. `mysql` follows MySQL and MariaDB in their default SQL mode. */
+export type SqlDialect = 'sql' | 'mysql';
+
+export function isSqlDialect(syntax: unknown): syntax is SqlDialect {
+  return syntax === 'sql' || syntax === 'mysql';
+}
 
 export interface SqlPiece {
-  /** Without it, a comment or something in quotes, which stays as it is. */
+  /** False for comments and quoted text. */
   readonly isCode: boolean;
   readonly text: string;
 }
 
-/**
- * Comments; texts in quotes with E'\'' and without, names in "..." and `...`, and $tag$ texts $tag$; and the end of a
- * statement. Each loop is unrolled, so that a text without an end costs no more than its length.
- */
-const tokens =
-  /--[^\n]*|\/\*[\s\S]*?\*\/|(?<!\w)[eE]'[^'\\]*(?:(?:''|\\[\s\S])[^'\\]*)*'|'[^']*(?:''[^']*)*'|"[^"]*(?:""[^"]*)*"|`[^`]*`|(?<!\w)(\$(?:[a-zA-Z_]\w*)?\$)[\s\S]*?\1|;/g;
+/** MySQL runs the content of a comment that starts like this. */
+const executableComment = /^\/\*M?!\d*/;
 
-/** The statements of a text, without those that are empty. Throws an Error with one sentence where a quote has no end. */
-export function sqlStatements(text: string): SqlPiece[][] {
+export function isComment({ isCode, text }: SqlPiece, dialect: SqlDialect): boolean {
+  return !isCode && /^(--|#|\/\*)/.test(text) && !(dialect === 'mysql' && executableComment.test(text));
+}
+
+/** Matches a semicolon, a whole line comment, or the opening of a block comment or of quoted text. */
+const openings: Readonly<Record<SqlDialect, RegExp>> = {
+  sql: /[;'"`]|--[^\r\n]*|\/\*|(?<![\w$\P{ASCII}])(?:[eE]'|\$(?:[a-zA-Z_\P{ASCII}][\w\P{ASCII}]*)?\$)/gu,
+  // `--` needs whitespace after it, so `1--1` is arithmetic. Dollar quotes only enclose the body of a routine.
+  mysql: /[;'"`]|(?:#|--(?![!-~\P{ASCII}]))[^\n]*|\/\*|\$\w*\$(?<=\b[aA][sS]\s+\$\w*\$)/gu,
+};
+
+/** Splits `text` into its non-empty statements. Throws if a quote or comment is not closed. */
+export function sqlStatements(text: string, dialect: SqlDialect = 'sql'): SqlPiece[][] {
   const statements: SqlPiece[][] = [[]];
-  let end = 0;
-  const addCode = (to: number): void => {
-    const code = text.slice(end, to);
-    const quote = /['"`]/.exec(code)?.[0];
-    if (quote !== undefined)
-      throw new Error(`a quote ${quote} is not closed; inside of a text, write a quote twice: 'it''s'`);
-    if (code !== '') statements.at(-1)!.push({ isCode: true, text: code });
-  };
-  for (const match of text.matchAll(tokens)) {
-    addCode(match.index);
-    end = match.index + match[0].length;
-    if (match[0] === ';') statements.push([]);
-    else statements.at(-1)!.push({ isCode: false, text: match[0] });
+  const pattern = new RegExp(openings[dialect]);
+  for (let at = 0; at < text.length; ) {
+    pattern.lastIndex = at;
+    const match = pattern.exec(text);
+    const start = match?.index ?? text.length;
+    if (start > at) statements.at(-1)!.push({ isCode: true, text: text.slice(at, start) });
+    if (match === null) break;
+    if (match[0] === ';') {
+      statements.push([]);
+      at = start + 1;
+    } else {
+      at = endOfPiece(text, match[0], pattern.lastIndex, dialect);
+      statements.at(-1)!.push({ isCode: false, text: text.slice(start, at) });
+    }
   }
-  addCode(text.length);
-  return statements.filter((pieces) => pieces.some((piece) => !isBlank(piece)));
+  return statements.filter((pieces) =>
+    pieces.some((one) => !isComment(one, dialect) && one.text.trim() !== ''),
+  );
 }
 
-function isBlank({ isCode, text }: SqlPiece): boolean {
-  return isCode ? text.trim() === '' : /^(--|\/\*)/.test(text);
+/** Returns the index after the comment or quoted text whose `opening` ends at `from`. */
+function endOfPiece(text: string, opening: string, from: number, dialect: SqlDialect): number {
+  if (/^(--|#)/.test(opening)) return from;
+  if (opening === '/*') return endOfComment(text, from, dialect);
+  if (opening.startsWith('$')) return endOfDollarQuote(text, from, opening);
+  return endOfQuote(text, from, opening, dialect);
 }
 
-const named = ['key', 'value', 'worker', 'now'];
+/** Block comments nest in PostgreSQL, but not in MySQL. */
+function endOfComment(text: string, from: number, dialect: SqlDialect): number {
+  const marks = dialect === 'sql' ? /\/\*|\*\//g : /\*\//g;
+  marks.lastIndex = from;
+  for (let depth = 1; depth > 0; ) {
+    const mark = marks.exec(text);
+    if (mark === null) throw new Error('a /* comment is not closed; end it with */');
+    depth += mark[0] === '/*' ? 1 : -1;
+  }
+  return marks.lastIndex;
+}
 
-/** pgbench's `:key` as `{key}`, where it is no type cast, no slice and no assignment. Throws where it stands for nothing here. */
+function endOfDollarQuote(text: string, from: number, tag: string): number {
+  const at = text.indexOf(tag, from);
+  if (at < 0) throw new Error(`a ${tag} quote is not closed; end it with ${tag}`);
+  return at + tag.length;
+}
+
+/** PostgreSQL joins strings that a line break separates, and the escapes of E'...' apply to the continuation too. */
+const continuation = /[ \t\f]*(?:--[^\r\n]*)?[\r\n](?:\s|--[^\r\n]*[\r\n])*'/y;
+
+function endOfQuote(text: string, from: number, opening: string, dialect: SqlDialect): number {
+  const quote = opening.at(-1)!;
+  const isEscapeString = opening.length === 2;
+  const hasEscapes = isEscapeString || (dialect === 'mysql' && quote !== '`');
+  for (let at = from; at < text.length; at++) {
+    if (text[at] === quote) {
+      continuation.lastIndex = at + 1;
+      if (text[at + 1] === quote) at++;
+      else if (isEscapeString && continuation.test(text)) at = continuation.lastIndex - 1;
+      else return at + 1;
+    } else if (hasEscapes && text[at] === '\\') at++;
+  }
+  throw new Error(`a quote ${quote} is not closed; to put a quote inside a string, double it: 'it''s'`);
+}
+
+const pgbenchNames = ['key', 'value', 'worker', 'now'];
+
+/** Rewrites pgbench's `:key` as `{key}`, except in casts, slices and assignments. Throws on a variable with no value. */
 export function withPlaceholders(code: string): string {
   const place = /(?<![\w$])\$\d+/.exec(code)?.[0];
   if (place !== undefined)
-    throw new Error(
-      `${place} has no value here; write what it stands for in its place, such as {key} or {int:1:100}`,
-    );
+    throw new Error(`${place} has no value here; replace it with a placeholder such as {key} or {int:1:100}`);
   return code.replace(/(?<![:\w\])]):([a-zA-Z_]\w*)/g, (variable, name: string) => {
-    if (named.includes(name)) return `{${name}}`;
+    if (pgbenchNames.includes(name)) return `{${name}}`;
     throw new Error(
-      `${variable} is a variable of a pgbench script; write what it stands for, such as {${name}=int:1:100000}, and {${name}} behind it`,
+      `${variable} is a pgbench variable; write {${name}=int:1:100000} or similar for its first use, and {${name}} after that`,
     );
   });
 }
 
-const changes = /\b(insert|replace|merge)\s+into\b|\bdelete\s+from\b|\bupdate\s+\S+\s+set\b/i;
-
-/** Whether a statement only asks for rows. One that changes rows is none, also with RETURNING. */
-export function isSqlQuery(statement: string): boolean {
-  const plain = withoutComments(statement);
-  const [word = ''] = /[a-z]+/i.exec(plain) ?? [];
-  return /^(select|table|values|show)$/i.test(word) || (/^with$/i.test(word) && !changes.test(plain));
+/** The statement's code in upper case with single spaces. Comments are removed, and quoted text becomes `''`. */
+export function sqlKeywords(statement: string, dialect: SqlDialect): string {
+  const codeOf = (piece: SqlPiece): string => {
+    const { isCode, text } = piece;
+    if (isCode) return text;
+    if (isComment(piece, dialect)) return ' ';
+    return text.startsWith('/*') ? ` ${text.replace(executableComment, '').slice(0, -2)} ` : " '' ";
+  };
+  const parts = sqlStatements(statement, dialect).map((pieces) => pieces.map(codeOf).join(''));
+  return parts.join(';').replace(/\s+/g, ' ').trim().toUpperCase();
 }
 
-export function withoutComments(statement: string): string {
-  return statement.replace(/--[^\n]*|\/\*[\s\S]*?\*\//g, ' ');
+/** `INTO` also covers INSERT, MERGE, and a SELECT that creates a table or a file. `INTO @name` only sets a variable. */
+const writes = /\bINTO\b(?! ?@)|\bDELETE\b|(?<!\b(?:FOR|KEY) )\bUPDATE\b/;
+
+/** Whether a statement only reads rows. One that changes rows does not, even with RETURNING. */
+export function isSqlQuery(statement: string, dialect: SqlDialect = 'sql'): boolean {
+  const keywords = sqlKeywords(statement, dialect);
+  return /^[( ]*(?:SELECT|TABLE|VALUES|SHOW|WITH)\b/.test(keywords) && !writes.test(keywords);
+}
+
+/** Whether a statement, given as its `sqlKeywords`, begins or ends a transaction. */
+export function transactionBoundary(keywords: string): 'begin' | 'end' | undefined {
+  // MariaDB's BEGIN NOT ATOMIC ... END is a block of statements, not a transaction.
+  if (/^(?:BEGIN\b(?! NOT ATOMIC)|START TRANSACTION\b|XA (?:START|BEGIN)\b)/.test(keywords)) return 'begin';
+  const ends = /^(?:(?:XA )?(?:COMMIT|ROLLBACK)|END|ABORT|PREPARE TRANSACTION)\b(?! (?:\w+ )?TO\b)/;
+  return ends.test(keywords) ? 'end' : undefined;
+}
+
+const sessionChanges = [
+  /^SET (?!LOCAL |TRANSACTION |CONSTRAINTS |GLOBAL |PERSIST|@@GLOBAL\.|@@PERSIST|PASSWORD |DEFAULT ROLE |STATEMENT )/,
+  /^(?:USE|LISTEN|LOAD '')(?: |$)/,
+  /^PREPARE (?!TRANSACTION )/,
+  /^CREATE (?:OR REPLACE |GLOBAL |LOCAL )?TEMP(?:ORARY)? (?!.*\bON COMMIT DROP\b)/,
+  /\bPG_(?:TRY_)?ADVISORY_LOCK(?:_SHARED)? ?\(/,
+  /\bSET_CONFIG ?\([^()]*, ?FALSE ?\)/,
+];
+
+/** Whether a statement, given as its `sqlKeywords`, leaves state in its session that outlives the transaction. */
+export function changesSession(keywords: string): boolean {
+  return sessionChanges.some((pattern) => pattern.test(keywords));
 }

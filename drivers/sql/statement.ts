@@ -1,6 +1,6 @@
 // The statements of a run's operations, each prepared once per connection: what is drawn becomes parameters, never a part of
 // the text. How a parameter is sent is left to the protocol.
-import { isSqlQuery, withoutComments } from '../../bench/commands/sql-text.js';
+import { isSqlQuery, sqlKeywords } from '../../bench/commands/sql-text.js';
 import type { ByteSlots, TicketedContext } from '../../bench/driver.js';
 import { ViewedSource } from '../wire/byte-writer.js';
 
@@ -71,7 +71,7 @@ export function statementsOf(context: TicketedContext, options: StatementOptions
     !words.some((text) => ends.test(text))
   )
     throw new Error('a transaction begins and never ends; write BEGIN; STATEMENT; COMMIT as one command');
-  const change = statements.findIndex(({ text }) => schemaChange.test(withoutComments(text)));
+  const change = statements.findIndex(({ text }) => schemaChange.test(sqlKeywords(text, 'sql')));
   const prepared = statements.map((one, index) => ({ ...one, isLate: change >= 0 && index > change }));
   return { statements: prepared, operations };
 }
@@ -103,7 +103,7 @@ const begins = /^(BEGIN|START\s+TRANSACTION)\b/;
 const ends = /^(COMMIT|END|ROLLBACK|ABORT)\b(?!\s+(?:\w+\s+)?TO\b)/;
 
 function wordsOf(text: string): string {
-  return withoutComments(text).trim().toUpperCase();
+  return sqlKeywords(text, 'sql').trim().toUpperCase();
 }
 
 /** Whether the texts are one transaction; throws where one begins and never ends. */

@@ -1,0 +1,53 @@
+// `setup` and `teardown` on a SQL store. Each command is an operation of its own, on a connection that the load never uses.
+import { changesSession, type SqlDialect, sqlKeywords, transactionBoundary } from './sql-text.js';
+
+/** The keywords of each statement. Text that cannot be lexed has none here, because parsing the command reports it. */
+function statementsIn(command: unknown, dialect: SqlDialect): string[] {
+  try {
+    return [command].flat(2).flatMap((text) => sqlKeywords(String(text), dialect).split(/ ?; ?/));
+  } catch {
+    return [];
+  }
+}
+
+/** Merges the commands from a BEGIN to its COMMIT into one, because an operation must not leave a transaction open. */
+export function joinTransactions<Command>(
+  commands: readonly (string | Command)[],
+  dialect: SqlDialect,
+): (string | Command)[] {
+  const joined: (string | Command)[] = [];
+  let isOpen = false;
+  for (const command of commands) {
+    const last = joined.at(-1);
+    // The line break ends a trailing comment.
+    if (isOpen && typeof last === 'string' && typeof command === 'string')
+      joined[joined.length - 1] = `${last}\n; ${command}`;
+    else joined.push(command);
+    const boundary = statementsIn(command, dialect).map(transactionBoundary).findLast(Boolean);
+    if (boundary !== undefined) isOpen = boundary === 'begin';
+  }
+  return joined;
+}
+
+const sessionParameters: Readonly<Record<SqlDialect, string>> = {
+  sql: '?options=-cNAME=VALUE',
+  mysql: '?sessionVariables=NAME=VALUE',
+};
+
+/**
+ * Warns that session state made by `setup` does not reach the load, or returns undefined if it makes none. `isUseless` is
+ * true if the setup does nothing else, so the user can only have meant it for the load.
+ */
+export function setupSessionWarning(
+  commands: readonly unknown[],
+  dialect: SqlDialect,
+): { message: string; isUseless: boolean } | undefined {
+  const statements = commands.flatMap((command) => statementsIn(command, dialect));
+  const first = statements.find(changesSession);
+  if (first === undefined) return undefined;
+  const [verb] = first.split(' ');
+  return {
+    message: `${verb} in the setup changes only the setup's own session, not those of the load; to change a setting for the load, add ${sessionParameters[dialect]} to the URL`,
+    isUseless: statements.every(changesSession),
+  };
+}
