@@ -96,10 +96,10 @@ describe('a command', () => {
     ['SELECT "{int:1:9}"', /^\{int:1:9\} stands inside of quotes/],
     [
       'SELECT * FROM t WHERE aid = :aid',
-      /^:aid is a variable of a pgbench script; write .* \{aid=int:1:100000\}, and \{aid\} behind it/,
+      /^:aid is a pgbench variable; write \{aid=int:1:100000\} .*, and \{aid\} after that/,
     ],
     ['SELECT * FROM t WHERE aid = $1', /^\$1 has no value here/],
-    [`SELECT 'it\\'s {key}'`, /not closed; inside of a text, write a quote twice: 'it''s'/],
+    [`SELECT 'it\\'s {key}'`, /not closed; to put a quote inside a string, double it: 'it''s'/],
     [' ; -- nothing', /^the command is empty; write for example SELECT/],
     ['SELECT {ky}', /did you mean \{key\}/],
   ])('refuses %j as a statement, and says what to write', (text, message) => {

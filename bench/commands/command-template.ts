@@ -2,7 +2,14 @@
 // what is drawn anew for each operation. Drivers send it in the form of their protocol. Pure.
 import { nearestName } from '../../platform/nearest-name.js';
 import { type GeneratorSpec, parseSpec } from '../generators/index.js';
-import { isSqlQuery, type SqlPiece, sqlStatements, withPlaceholders } from './sql-text.js';
+import {
+  isSqlDialect,
+  isSqlQuery,
+  type SqlDialect,
+  type SqlPiece,
+  sqlStatements,
+  withPlaceholders,
+} from './sql-text.js';
 
 /** A text as it is, or the number of a slot: the key, the value, or a further field. */
 export type CommandPart = string | number;
@@ -37,7 +44,7 @@ const separator = ';';
 const wordsMax = 10_000;
 
 /** How a store reads a command: as words, as one text, or as statements in SQL, where placeholders stand for parameters. */
-export type CommandSyntax = 'words' | 'text' | 'sql';
+export type CommandSyntax = 'words' | 'text' | SqlDialect;
 
 /**
  * A text, its words, or a list of commands that are sent together; a text that is not read as words is one word, and a list
@@ -45,11 +52,13 @@ export type CommandSyntax = 'words' | 'text' | 'sql';
  */
 export function parseCommand(given: WrittenCommand, syntax: CommandSyntax = 'words'): CommandTemplate {
   const fields: CommandField[] = [];
-  const commands = syntax === 'sql' ? statementsOf(given, fields) : storeCommandsOf(given, syntax, fields);
+  const commands = isSqlDialect(syntax)
+    ? statementsOf(given, syntax, fields)
+    : storeCommandsOf(given, syntax, fields);
   if (commands.length === 0 || commands.some((command) => command.length === 0))
     throw new Error(`the command is empty; write for example ${examples[syntax]}`);
   if (commands.flat().length > wordsMax) throw new Error(`a command has at most ${wordsMax} words`);
-  const isQuery = syntax === 'sql' && commands.every(([parts]) => isSqlQuery(parts!.join('')));
+  const isQuery = isSqlDialect(syntax) && commands.every(([parts]) => isSqlQuery(parts!.join(''), syntax));
   return isQuery ? { commands, fields, isQuery } : { commands, fields };
 }
 
@@ -57,6 +66,7 @@ const examples: Readonly<Record<CommandSyntax, string>> = {
   words: 'HSET user:{key} seen {value}',
   text: 'HSET user:{key} seen {value}',
   sql: 'SELECT name FROM users WHERE id = {key}',
+  mysql: 'SELECT name FROM users WHERE id = {key}',
 };
 
 type WrittenCommand = string | readonly string[] | readonly (readonly string[])[];
@@ -79,13 +89,15 @@ function storeCommandsOf(
 }
 
 /** Each statement is one word. A text is cut into its statements; in a list, each text is one, as the body of a procedure. */
-function statementsOf(given: WrittenCommand, fields: CommandField[]): StoreCommand[] {
+function statementsOf(given: WrittenCommand, dialect: SqlDialect, fields: CommandField[]): StoreCommand[] {
   const statements =
     typeof given === 'string'
-      ? sqlStatements(given)
+      ? sqlStatements(given, dialect)
       : given
           .flat()
-          .map((text) => sqlStatements(text).flatMap((pieces, at) => (at === 0 ? pieces : [end, ...pieces])));
+          .map((text) =>
+            sqlStatements(text, dialect).flatMap((pieces, at) => (at === 0 ? pieces : [end, ...pieces])),
+          );
   return statements.map((pieces) =>
     pieces.length === 0 ? [] : [joined(pieces.flatMap((piece) => partsOfPiece(piece, fields)))],
   );
@@ -97,8 +109,7 @@ function partsOfPiece({ isCode, text }: SqlPiece, fields: CommandField[]): Comma
   if (isCode) return partsOf(withPlaceholders(text), fields);
   for (const [written, name] of text.matchAll(placeholder)) {
     // Other braces are the text's own, as in '{"a": 1}' and '{admin}'.
-    if (name === undefined || text.startsWith('--') || text.startsWith('/*') || !isField(name, fields))
-      continue;
+    if (name === undefined || /^(--|#|\/\*)/.test(text) || !isField(name, fields)) continue;
     const hint = `write WHERE name = ${written}, or 'user:' || ${written} (in MySQL CONCAT('user:', ${written}))`;
     throw new Error(`${written} stands inside of quotes, where it would be a part of the text; ${hint}`);
   }
