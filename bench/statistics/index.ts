@@ -25,7 +25,6 @@ export {
   withThresholds,
 } from './metric.js';
 export {
-  type BootstrapOptions,
   differenceInterval,
   holm,
   type Interval,

@@ -21,6 +21,18 @@ export function earlierValueId(writer: number, sequence: number): number {
   return -2 - valueId(writer, sequence);
 }
 
+/** The id of a value without rkv's header, identified by its CRC-32. It counts as a value from before the run. */
+export function foreignValueId(checksum: number): number {
+  return earlierValueId(foreignWriter, checksum);
+}
+
+/** No worker has this number. */
+const foreignWriter = 0xffff;
+
+export function isForeignValue(id: number): boolean {
+  return id <= foreignValueId(0) && !isNothing(id);
+}
+
 /** Whether an id is that of a value from before the run. */
 export function isEarlierValue(id: number): boolean {
   return id < sawNothing && !isNothing(id);
@@ -115,6 +127,14 @@ export class History {
     this.value[at] = operation.value;
     this.callUs[at] = operation.callUs;
     this.returnUs[at] = operation.returnUs;
+  }
+
+  /** Moves the origin of all recorded times forward by `us`. */
+  shiftOrigin(us: number): void {
+    for (let at = 0; at < this.count; at++) {
+      this.callUs[at]! -= us;
+      this.returnUs[at]! -= us;
+    }
   }
 
   /** Keeps the keys whose hash has one more zero bit. */

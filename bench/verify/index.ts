@@ -2,6 +2,7 @@
 export { type CheckOptions, checkHistory } from './check-history.js';
 export {
   earlierValueId,
+  foreignValueId,
   History,
   type HistoryOperation,
   isEarlierValue,
