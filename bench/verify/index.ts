@@ -23,6 +23,7 @@ export {
   runNumber,
   ValueCodec,
   type ValueMistake,
+  type ValueScope,
 } from './value-codec.js';
 export {
   brokenExpectations,

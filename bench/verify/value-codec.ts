@@ -35,6 +35,13 @@ export function runNumber(startEpochMs: number): number {
   return Math.floor(startEpochMs * 1000) % 2 ** 48;
 }
 
+/** Lets several loads write values of one run, such as a preload and the measured load, without reusing an id. */
+export interface ValueScope {
+  run: number;
+  /** Each worker numbers its writes from the number after this one. */
+  firstSequence: number;
+}
+
 export class ValueCodec {
   /** The header of the last decoded value. */
   writer = 0;
@@ -73,8 +80,9 @@ export class ValueCodec {
 
   /** Reads the header of `source[start..end)` into the fields. Returns the first mistake in it. */
   decode(source: Buffer, start: number, end: number, keyHash: number): ValueMistake | undefined {
-    if (end - start < headerBytes || source.readUInt32BE(start) !== magic || source[start + 4] !== format)
+    if (end - start < 5 || source.readUInt32BE(start) !== magic || source[start + 4] !== format)
       return 'foreign';
+    if (end - start < headerBytes) return 'of another length';
     if (this.#checksum(source.subarray(start, start + checkedBytes)) !== source.readUInt32BE(start + 28))
       return 'torn';
     this.writer = source.readUInt16BE(start + 6);
