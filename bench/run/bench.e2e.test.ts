@@ -1,87 +1,18 @@
 // The load generator as its users meet it: the compiled command line, real sockets, real files.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { resultsSchema } from '../../results/schema.js';
+import { readRunFiles, rows } from '../testing/run-files.js';
 import { isAlive, runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis } from '../testing/stores.js';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const summaryHeader = 'elapsed, window, total, successful, failed';
-const latencyHeader = 'elapsed, window, n, min, mean, median, 95th, 99th, 99_9th, max, errors';
-
-async function readRun(folder: string) {
-  const current = join(folder, 'current');
-  const files = (await readdir(current)).sort();
-  const text = (name: string) => readFile(join(current, name), 'utf8');
-  const results = resultsSchema.parse(JSON.parse(await text('results.json')));
-  return { files, text, results, current };
-}
-
-function rows(csv: string): number[][] {
-  return csv
-    .trimEnd()
-    .split('\n')
-    .slice(1)
-    .map((line) => line.split(', ').map(Number));
-}
 
 describe('rkv bench run', () => {
-  test('leaves the tutorial’s files of a run on the bundled cluster', async () => {
-    await withFolder(async (folder) => {
-      const load = ['--duration', '3s', '--think-time', '5ms'];
-      const { code, stdout, stderr } = await runRkv(['bench', 'run', ...load, '--results', folder]);
-      expect(stderr).not.toMatch(/error/i);
-      expect(code).toBe(0);
-      expect(stdout).toMatch(/^Benchmark finished\nNo Errors\n/m);
-      expect(stdout).toMatch(/[\d,]+ ops\/s {3}p99 [\d.]+ (µs|ms)/);
-      const { files, text, results } = await readRun(folder);
-      const labels = ['get', 'get-own-puts', 'put'];
-      expect(files).toEqual(
-        [
-          'errors.csv',
-          'histograms.hlog',
-          'measurements.csv',
-          'percentiles.csv',
-          'report.html',
-          'results.json',
-          'summary.csv',
-          'summary.png',
-          ...labels.flatMap((label) => [
-            `${label}_latencies.csv`,
-            `heatmap_${label}.png`,
-            `latency_${label}.png`,
-            `percentiles_${label}.png`,
-            `throughput_${label}.png`,
-          ]),
-        ].sort(),
-      );
-      const summary = await text('summary.csv');
-      expect(summary.split('\n')[0]).toBe(summaryHeader);
-      expect(rows(summary)).toHaveLength(3);
-      let elapsed = 0;
-      for (const [at = 0, window = 0, total = 0, successful = 0, failed = 0] of rows(summary)) {
-        expect(at - window).toBeCloseTo(elapsed, 3);
-        expect(total).toBe(successful + failed);
-        elapsed = at;
-      }
-      expect(rows(summary).reduce((sum, row) => sum + row[3]!, 0)).toBe(results.total.ok);
-      for (const label of labels) {
-        const latencies = await text(`${label}_latencies.csv`);
-        expect(latencies.split('\n')[0]).toBe(latencyHeader);
-        expect(rows(latencies)).toHaveLength(3);
-      }
-      expect(await text('errors.csv')).toBe('"error","count"\n');
-      expect(results.operations.put!.ok).toBeGreaterThan(results.operations.get!.ok);
-      expect(results.operations.get_own_puts!.missing).toBe(0);
-      expect(results.target.endpoints).toHaveLength(3);
-      expect(await readlink(join(folder, 'current'))).toBe(results.run.id);
-    });
-  });
-
   test('writes a row per successful operation with --raw', async () => {
     await withFolder(async (folder) => {
       const flags = [
@@ -89,13 +20,15 @@ describe('rkv bench run', () => {
         'memory',
         '--duration',
         '300ms',
+        '--rate',
+        '2000',
         '--no-charts',
         '--raw',
         '--results',
         folder,
       ];
       expect((await runRkv(['bench', 'run', ...flags])).code).toBe(0);
-      const { text, results } = await readRun(folder);
+      const { text, results } = await readRunFiles(folder);
       const single = await text('get-own-puts_single.csv');
       expect(single.split('\n')[0]).toBe('timestamp, unit, microseconds');
       expect(rows(single)).toHaveLength(results.operations.get_own_puts!.ok);
@@ -143,7 +76,7 @@ describe('rkv bench run', () => {
       expect(code).toBe(0);
       expect(stdout).toMatch(/Total Errors:\n[\s\S]*throws crash: [\d,]+ [\s\S]*on purpose/);
       expect(stdout).toMatch(/nonsense driver_bug: [\d,]+ [\s\S]*"done", which is not an outcome/);
-      const { results, text } = await readRun(join(folder, 'out'));
+      const { results, text } = await readRunFiles(join(folder, 'out'));
       expect(results.operations.fine!.units).toBe(2 * results.operations.fine!.ok);
       expect(results.operations.throws!.ok).toBe(0);
       expect(results.operations.throws!.failed).toBeGreaterThan(0);
@@ -199,7 +132,7 @@ describe('rkv bench run', () => {
       expect(code).toBe(130);
       expect(stdout).toMatch(/interrupted/);
       expect(servers.filter(isAlive)).toEqual([]);
-      const { results, text } = await readRun(folder);
+      const { results, text } = await readRunFiles(folder);
       expect(results.run.end).toBe('interrupted');
       expect(results.verdict.kind).toBe('INVALID');
       expect(rows(await text('summary.csv')).reduce((sum, row) => sum + row[3]!, 0)).toBe(results.total.ok);
@@ -245,7 +178,7 @@ describe('rkv bench run', () => {
       process.kill(servers[1]!, 'SIGKILL');
       const { code } = await run.ended;
       expect(code).toBe(0);
-      const { results, text } = await readRun(folder);
+      const { results, text } = await readRunFiles(folder);
       const summary = rows(await text('summary.csv'));
       expect(summary).toHaveLength(5);
       expect(summary.at(-1)![3]).toBeGreaterThan(0);
@@ -278,7 +211,7 @@ describe('rkv bench run on Redis', () => {
             const { code, stdout } = await runRkv(['bench', 'run', ...flags]);
             expect(code).toBe(0);
             expect(stdout).toMatch(/^Benchmark finished\nNo Errors\n/m);
-            const { results } = await readRun(folder);
+            const { results } = await readRunFiles(folder);
             expect(results.total.ok).toBeGreaterThan(100);
             expect(results.operations.get_own_puts!.missing).toBe(0);
           }

@@ -2,7 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type Results, resultsSchema } from '../../results/schema.js';
+import type { Results } from '../../results/schema.js';
+import { readRunFiles, rows } from '../testing/run-files.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 import { freePort, redisMissing, startRedis } from '../testing/stores.js';
 
@@ -13,18 +14,7 @@ async function bench(
   const base = ['bench', 'run', '--quiet', '--no-charts', '--results', join(folder, 'out')];
   const { code, stderr, stdout } = await runRkv([...base, ...flags], folder);
   expect(stderr).not.toMatch(/^\s+at /m);
-  return { code, results: await resultsOf(folder), stdout };
-}
-
-async function resultsOf(folder: string): Promise<Results> {
-  return resultsSchema.parse(
-    JSON.parse(await readFile(join(folder, 'out', 'current', 'results.json'), 'utf8')),
-  );
-}
-
-function rows(csv: string): number[][] {
-  const lines = csv.trimEnd().split('\n').slice(1);
-  return lines.map((line) => line.split(',').map(Number));
+  return { code, results: (await readRunFiles(join(folder, 'out'))).results, stdout };
 }
 
 /** A driver of one operation that takes `ms`, or does what `body` says. */
@@ -39,23 +29,19 @@ async function writeDriver(folder: string, body: string): Promise<string> {
 }
 
 describe('an open loop', () => {
-  test('keeps the rate that the ancestors lost: 5 workers x 100/s with operations of 5 ms', async () => {
+  test('keeps its rate when each operation takes half of the interval between two starts', async () => {
     await withFolder(async (folder) => {
       const driver = await writeDriver(
         folder,
-        "return { run: async () => (await sleep(5), { kind: 'ok' }) };",
+        "return { run: async () => (await sleep(100), { kind: 'ok' }) };",
       );
-      const load = ['--driver', driver, '--workers', '5', '--rate-per-worker', '100', '--duration', '4s'];
-      // Who takes turns loses a part in every run; a machine without time for the generator does now and then.
-      for (let attempt = 1; ; attempt++) {
-        const { results } = await bench(folder, ...load);
-        expect(results.schedule).toMatchObject({ offered: 2000, dropped: 0 });
-        expect(results.total.opsPerSecond).toBeLessThan(505);
-        if (results.total.opsPerSecond <= 495 && attempt < 5) continue;
-        expect(results.total.opsPerSecond).toBeGreaterThan(495);
-        expect(results.total.ok).toBe(2000);
-        break;
-      }
+      const load = ['--driver', driver, '--workers', '5', '--rate-per-worker', '5', '--duration', '4s'];
+      const { schedule, total } = (await bench(folder, ...load)).results;
+      expect(schedule).toMatchObject({ offered: 100, dropped: 0 });
+      expect(total.ok + schedule!.backlog).toBe(100);
+      // Workers that paused for the interval after each reply would start at most 70 operations. A busy machine can only
+      // leave the last few in the backlog.
+      expect(total.ok).toBeGreaterThan(70);
     });
   });
 

@@ -1,97 +1,35 @@
-// A store that stands still, in the percentiles of an open loop. vitest.config.ts lets this file run alone, since what
-// others do meanwhile would be in the latencies.
-import { readFile } from 'node:fs/promises';
+// Coordinated omission: a stall of the store must appear in the response times of an open loop.
+//
+// Other work on the machine only adds latency, so this test asserts lower bounds, which hold on any machine.
+// `npm run perf -- standstill` checks that the percentiles are not too high either.
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
-import { type Results, resultsSchema } from '../../results/schema.js';
+import { expect, onTestFinished, test } from 'vitest';
+import { resultsSchema } from '../../results/schema.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
-describe('a store that stands still for a tenth of the run', () => {
-  // The truth of 200/s over 10 s: those due in the stall wait for the rest of it, evenly from 1 s down to 0, so a
-  // twentieth of all waits for more than 0.5 s and a hundredth for more than 0.9 s. `npm run perf` has it with 20 s.
-  // The rate is low, since the time to send the backlog adds to that: at 1000/s, 20 to 35 ms on a slow machine.
-  const attemptsMax = 2;
+test.skipIf(redisMissing)('a stall counts against every operation that was due during it', async () => {
+  const redis = await startRedis();
+  onTestFinished(() => redis.stop());
+  await withFolder(async (folder) => {
+    const load = ['--endpoint', `redis://127.0.0.1:${redis.port}`, '--rate', '200', '--workers', '10'];
+    // The cool-down lets the last measured operations finish on a busy machine.
+    const phases = ['--duration', '5s', '--cool-down', '1s', '--report-interval', '250ms'];
+    const run = startRkv(['bench', 'run', ...load, ...phases, '--no-charts', '--quiet', '--results', folder]);
+    const summary = join(folder, 'current', 'summary.csv');
+    await until('the first row', () => existsSync(summary) && /\n\d/.test(readFileSync(summary, 'utf8')));
+    redis.freeze(1000);
+    expect((await run.ended).code).toBe(0);
 
-  test.skipIf(redisMissing !== undefined)(
-    `shows in the percentiles as long as it was${redisMissing === undefined ? '' : ` (skipped: ${redisMissing})`}`,
-    async (context) => {
-      // A machine that does other work only adds to latencies. So they are never below the truth; and that they are not
-      // above it can be seen where the generator was on time and the store answered at once.
-      let disturbed = '';
-      for (let attempt = 1; attempt <= attemptsMax; attempt++) {
-        const { generator, total } = await freeze();
-        const { p50, p95, p99 } = total.responseTimeMs!;
-        const seen = `p50 ${p50}, p95 ${p95}, p99 ${p99}`;
-        expect(total.ok).toBe(2000);
-        expect(p95, seen).toBeGreaterThan(475);
-        expect(p99, seen).toBeGreaterThan(873);
-        expect(total.serviceTimeMs!.p95).toBeLessThan(250);
-        const lagMs = generator.scheduleLagMs!.p99;
-        const serviceMs = total.serviceTimeMs!.p95;
-        if (lagMs <= 1 && serviceMs <= 1) {
-          expect(p50, seen).toBeLessThan(2);
-          expect(p95, seen).toBeLessThan(525);
-          expect(p99, seen).toBeLessThan(927);
-          return;
-        }
-        disturbed = `schedule lag p99 ${lagMs} ms, service time p95 ${serviceMs} ms; ${seen}`;
-      }
-      context.skip(`the machine was too busy to see the upper bounds (${disturbed})`);
-    },
-    120_000,
-  );
-
-  /** Runs the load, and stops the store at 4 s for 1 s. */
-  async function freeze(): Promise<Results> {
-    const redis = await startRedis();
-    try {
-      return await withFolder(async (folder) => {
-        const load = [
-          '--driver',
-          'redis',
-          '--endpoint',
-          `127.0.0.1:${redis.port}`,
-          '--rate',
-          '200',
-          '--workers',
-          '10',
-        ];
-        const flags = [
-          ...load,
-          '--warm-up',
-          '2s',
-          '--duration',
-          '10s',
-          '--no-charts',
-          '--quiet',
-          '--results',
-          join(folder, 'out'),
-        ];
-        const run = startRkv(['bench', 'run', ...flags], folder);
-        const written = join(folder, 'out', 'current', 'summary.csv');
-        await untilRows(written, 4);
-        redis.freeze(1000);
-        const { code } = await run.ended;
-        expect(code).toBe(0);
-        const text = await readFile(join(folder, 'out', 'current', 'results.json'), 'utf8');
-        return resultsSchema.parse(JSON.parse(text));
-      });
-    } finally {
-      await redis.stop();
-    }
-  }
-});
-
-async function untilRows(path: string, count: number): Promise<void> {
-  let text = '';
-  await until(`${count} rows`, () => {
-    readFile(path, 'utf8').then(
-      (read) => {
-        text = read;
-      },
-      () => {},
-    );
-    return text.split('\n').length > count + 1;
+    const text = readFileSync(join(folder, 'current', 'results.json'), 'utf8');
+    const { ok, responseTimeMs, serviceTimeMs } = resultsSchema.parse(JSON.parse(text)).total;
+    expect(ok).toBe(1000);
+    // 200 operations are due during the stall, and their waits fall evenly from 1 s to 0. So the slowest 50 wait at
+    // least 750 ms and the slowest 10 at least 950 ms. The 3% margin covers timer and histogram resolution.
+    expect(responseTimeMs!.p95).toBeGreaterThan(0.97 * 750);
+    expect(responseTimeMs!.p99).toBeGreaterThan(0.97 * 950);
+    // Only the 10 operations in flight met the stall at the store, so service times alone would hide it.
+    expect(serviceTimeMs!.p95).toBeLessThan(responseTimeMs!.p95 / 2);
   });
-}
+});

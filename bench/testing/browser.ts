@@ -1,12 +1,13 @@
 // A real browser for tests of pages: the Chromium of this machine, without a window.
 import { spawnSync } from 'node:child_process';
 import { type Browser, chromium, type Page } from 'playwright-core';
+import { missingUnless } from './stores.js';
 
 const program = ['chromium', 'chromium-browser', 'google-chrome'].find(
   (name) => spawnSync(name, ['--version'], { stdio: 'ignore' }).status === 0,
 );
 
-export const hasBrowser = program !== undefined;
+export const hasBrowser = missingUnless(program !== undefined, 'chromium') === undefined;
 
 /** Ends the browser, however `use` ends. Fails if a script of the page has failed. */
 export async function withBrowser(use: (browser: Browser) => Promise<void>): Promise<void> {

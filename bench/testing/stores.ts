@@ -21,9 +21,22 @@ interface StoreProcess extends TestStore {
   signal(name: NodeJS.Signals): void;
 }
 
-/** Why tests that need this program are skipped here, or undefined when they are not. */
+/**
+ * Returns undefined if `what` is installed, and otherwise the reason to skip its tests. With RKV_REQUIRE_STORES=1, which
+ * .ci/run sets, it throws instead, so that CI cannot pass by skipping.
+ */
+export function missingUnless(isInstalled: boolean, what: string): string | undefined {
+  if (isInstalled) return undefined;
+  if (process.env.RKV_REQUIRE_STORES === '1')
+    throw new Error(
+      `${what} is not installed, and RKV_REQUIRE_STORES forbids skipping. Install it in .ci/run.`,
+    );
+  return `${what} is not installed`;
+}
+
+/** Looks for a program by running it with its version flag. See `missingUnless`. */
 export function missingProgram(program: string, versionFlag: string): string | undefined {
-  return spawnSync(program, [versionFlag]).status === 0 ? undefined : `${program} is not installed`;
+  return missingUnless(spawnSync(program, [versionFlag]).status === 0, program);
 }
 
 /** Starts a program and waits until something listens on the port. */
@@ -108,8 +121,7 @@ export async function startRedis(): Promise<TestRedis> {
 const programs = findPrograms();
 
 /** Why tests that need PostgreSQL are skipped here, or undefined when they are not. */
-export const postgresMissing: string | undefined =
-  programs === undefined ? 'postgresql is not installed' : undefined;
+export const postgresMissing: string | undefined = missingUnless(programs !== undefined, 'postgresql');
 
 export async function startPostgres(): Promise<TestStore> {
   const port = await freePort();
@@ -159,11 +171,10 @@ function findPrograms(): string | undefined {
 export const mariadbMissing: string | undefined = missingProgram('mariadbd', '--version');
 
 /** The same for MySQL itself; MariaDB installs a program of that name, too. */
-export const mysqlMissing: string | undefined = /^(?!.*MariaDB).* Ver /.test(
-  spawnSync('mysqld', ['--version'], { encoding: 'utf8' }).stdout ?? '',
-)
-  ? undefined
-  : 'MySQL is not installed';
+export const mysqlMissing: string | undefined = missingUnless(
+  /^(?!.*MariaDB).* Ver /.test(spawnSync('mysqld', ['--version'], { encoding: 'utf8' }).stdout ?? ''),
+  'MySQL',
+);
 
 interface MysqlPrograms {
   /** The program that makes a data directory, and its flags. */
@@ -219,11 +230,10 @@ async function startMysqlServer(programs: MysqlPrograms): Promise<TestStore & { 
 }
 
 /** Why tests that need SQLite are skipped here, or undefined when they are not. */
-export const sqliteMissing: string | undefined = existsSync(
-  new URL('../../node_modules/better-sqlite3/build/Release/better_sqlite3.node', import.meta.url),
-)
-  ? undefined
-  : 'better-sqlite3 is not installed';
+export const sqliteMissing: string | undefined = missingUnless(
+  existsSync(new URL('../../node_modules/better-sqlite3/build/Release/better_sqlite3.node', import.meta.url)),
+  'better-sqlite3',
+);
 
 interface EtcdOptions {
   /** Files in PEM, for clients alone. */

@@ -1,9 +1,7 @@
-/** Seeds that CI runs: the same ones each time, and a few new ones; and that a seed gives the same run again. */
-import { randomInt } from 'node:crypto';
+/** The fixed seeds that CI runs, and a check that a seed is reproducible. `npm run sim` tries fresh seeds. */
 import { describe, expect, it } from 'vitest';
 import { limitInlining } from '../../../../platform/v8-flags.js';
 import type { ProbeName } from './probing.js';
-import { explainFailure, explanationLines } from './replay.js';
 import { Report } from './report.js';
 import { failuresOf } from './run-result.js';
 import { drawSettings } from './settings.js';
@@ -12,13 +10,6 @@ import { simulate } from './simulated-run.js';
 limitInlining();
 const durationMs = 10_000;
 const fixedSeeds = 20;
-/**
- * Others each time, that nobody has tried: few, since one in some hundreds still finds a fault that is older than the
- * change under test. `npm run sim -- --soak` is for many.
- */
-const newSeeds = 3;
-const newSeedsFrom = 2 ** 32;
-const shrinkMs = 60_000;
 const slowTestMs = 300_000;
 
 /** Situations that the seeds of every day get into; the rarer ones are for longer runs. */
@@ -71,27 +62,6 @@ describe('a simulated run', () => {
       expect(report.operations.acknowledgedWrites).toBeGreaterThan(4000);
       expect([...report.faults.keys()].length).toBeGreaterThan(15);
       expect(everyDay.filter((name) => !report.probes.counts.has(name))).toEqual([]);
-    },
-    slowTestMs,
-  );
-
-  it(
-    'keeps every promise in seeds that nobody has tried',
-    () => {
-      const first = randomInt(newSeedsFrom, 2 ** 47);
-      console.log(`new seeds: ${first}..${first + newSeeds - 1}, ${durationMs / 60_000} minutes each`);
-      for (let seed = first; seed < first + newSeeds; seed++) {
-        const result = run(seed);
-        if (failuresOf(result).length === 0) continue;
-        const overMs = performance.now() + shrinkMs;
-        const isOver = () => performance.now() > overMs;
-        const lines = explanationLines(
-          explainFailure(result, { triesMax: Number.POSITIVE_INFINITY, isOver }),
-        );
-        expect.fail(
-          `A new seed has found a fault. It may be older than this change, and is one all the same:\n${lines.join('\n')}`,
-        );
-      }
     },
     slowTestMs,
   );

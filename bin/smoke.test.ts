@@ -1,0 +1,71 @@
+// The main job through the compiled CLI. It needs no external store, so it is part of `npm test`.
+import { readFile, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { readRunFiles, rows } from '../bench/testing/run-files.js';
+import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
+
+const summaryHeader = 'elapsed, window, total, successful, failed';
+const latencyHeader = 'elapsed, window, n, min, mean, median, 95th, 99th, 99_9th, max, errors';
+
+test('rkv bench run measures the bundled cluster and writes tables, charts and a report', async () => {
+  await withFolder(async (folder) => {
+    const load = ['--duration', '3s', '--think-time', '5ms'];
+    const { code, stdout, stderr } = await runRkv(['bench', 'run', ...load, '--results', folder]);
+    expect(stderr).not.toMatch(/error/i);
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/^Benchmark finished\nNo Errors\n/m);
+    expect(stdout).toMatch(/[\d,]+ ops\/s {3}p99 [\d.]+ (µs|ms)/);
+    const { files, text, results, current } = await readRunFiles(folder);
+    const labels = ['get', 'get-own-puts', 'put'];
+    expect(files).toEqual(
+      [
+        'errors.csv',
+        'histograms.hlog',
+        'measurements.csv',
+        'percentiles.csv',
+        'report.html',
+        'results.json',
+        'summary.csv',
+        'summary.png',
+        ...labels.flatMap((label) => [
+          `${label}_latencies.csv`,
+          `heatmap_${label}.png`,
+          `latency_${label}.png`,
+          `percentiles_${label}.png`,
+          `throughput_${label}.png`,
+        ]),
+      ].sort(),
+    );
+    for (const chart of files.filter((name) => name.endsWith('.png')))
+      expect((await readFile(join(current, chart))).toString('latin1', 1, 4), chart).toBe('PNG');
+    const summary = await text('summary.csv');
+    expect(summary.split('\n')[0]).toBe(summaryHeader);
+    expect(rows(summary)).toHaveLength(3);
+    let elapsed = 0;
+    for (const [at = 0, window = 0, total = 0, successful = 0, failed = 0] of rows(summary)) {
+      expect(at - window).toBeCloseTo(elapsed, 3);
+      expect(total).toBe(successful + failed);
+      elapsed = at;
+    }
+    expect(rows(summary).reduce((sum, row) => sum + row[3]!, 0)).toBe(results.total.ok);
+    for (const label of labels) {
+      const latencies = await text(`${label}_latencies.csv`);
+      expect(latencies.split('\n')[0]).toBe(latencyHeader);
+      expect(rows(latencies)).toHaveLength(3);
+    }
+    expect(await text('errors.csv')).toBe('"error","count"\n');
+    expect(results.operations.put!.ok).toBeGreaterThan(results.operations.get!.ok);
+    expect(results.operations.get_own_puts!.missing).toBe(0);
+    expect(results.target.endpoints).toHaveLength(3);
+    expect(await readlink(join(folder, 'current'))).toBe(results.run.id);
+  });
+});
+
+test('rkv --help lists benchmark commands before server commands', async () => {
+  const { code, stdout } = await runRkv(['--help']);
+  expect(code).toBe(0);
+  expect(stdout).toMatch(
+    /\nBenchmark commands:\n {2}rkv bench .*\n\nServer commands:\n {2}rkv server .*Options:/s,
+  );
+});
