@@ -24,7 +24,7 @@ export interface CsvFormat {
 }
 
 /** A comma may stand within numbers, so the others come first. */
-const delimiters = ['\t', ';', ','];
+const delimiters = ['\t', ';', ',', '|'];
 
 /** Calls `onRow` for each row that is not empty. Throws CsvError where a quote does not end. */
 export function readCsv(text: string, onRow: (row: CsvRow, format: CsvFormat) => void): void {

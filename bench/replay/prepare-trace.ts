@@ -1,27 +1,18 @@
 // Makes a plan that repeats a trace file: its operations on its keys, with values of its sizes, at its times.
 // Everything else (driver, workers, timeout) is as for every run.
-import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import { decodeMarked, decodeText, TextEncodingError } from '../../platform/decode-text.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import { type BenchPlan, driverNameOf } from '../config/bench-plan.js';
+import { readFlags } from '../config/config-layer.js';
 import { type BenchFlags, modeFlags } from '../config/flags.js';
 import { loadConfig } from '../config/load-config.js';
 import { askedOf, type PlannedStep } from '../config/plan-operations.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
+import { formatCount } from '../formats.js';
 import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import type { OpenSchedule } from '../schedule/index.js';
 import type { BenchConfigInput } from '../schema.js';
-import {
-  isRecording,
-  isRedisMonitor,
-  parseRecording,
-  parseRedisMonitor,
-  parseTraceCsv,
-  type RecordedOperation,
-  type Trace,
-  TraceError,
-} from '../trace/index.js';
+import { preloadOf, type Trace, withExpiryCommands } from '../trace/index.js';
 import { headerBytes } from '../verify/index.js';
+import { readTrace, traceFormats } from './read-trace.js';
 
 interface TraceFlags extends BenchFlags {
   /** For what a trace does not have: the driver and its options, the cluster, thresholds. */
@@ -64,12 +55,20 @@ interface RecordedRun {
 /** Rejects with a ConfigurationError that names every problem. */
 export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): Promise<PreparedRun> {
   const speed = readSpeed(given, recorded !== undefined);
-  const { operations, entries, sha256, notes } = await readTrace(given);
+  const { trace: file, speed: _, format: __, config, ...flags } = given;
+  const own = await readConfig(config);
+  const layers = [recorded?.settings, own.config, readFlags(flags).config];
+  const settings: BenchConfigInput = Object.assign({}, ...layers);
+  const driver = driverNameOf(...layers);
+  // Neither a recording nor the verifier can represent store commands.
+  const plainBecause = (settings.verify && '--verify') || (settings.record && '--record') || undefined;
+  const read = await readTrace(given, { asCaptured: driver === 'redis' && plainBecause === undefined });
+  const { operations, sha256 } = read;
+  const { entries, notes: ttlNotes } = withTtls(read.entries, driver, plainBecause);
   const counts = new Float64Array(operations.length);
   for (const operation of entries.operation) counts[operation]!++;
-  const { trace: file, speed: _, format: __, config, ...flags } = given;
   const recordedWorkers = recorded?.settings.concurrentWorkers ?? 0;
-  const own = await readConfig(config);
+  const preloadsTraceKeys = settings.preload === true;
   const spans = {
     durationMs: (recorded?.durationMs ?? Number.POSITIVE_INFINITY) / speed,
     warmUpMs: (recorded?.warmUpMs ?? 0) / speed,
@@ -94,16 +93,39 @@ export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): P
     concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
   });
   const { verify } = prepared.plan;
+  const preload = preloadsTraceKeys ? preloadOf(read.asOperations(), read.entries) : undefined;
   const plan: BenchPlan = {
     ...prepared.plan,
     ...spans,
+    ...(preloadsTraceKeys && { preload: undefined }),
     mode: { kind: 'rate', schedule: scheduleOf(entries, speed) },
     operationsMax: Number.POSITIVE_INFINITY,
-    trace: { file, sha256, speed, entries },
-    // The keys of a trace are bytes, whatever the generators draw.
+    trace: { file, sha256, speed, entries, preload },
+    // The keys of a trace are bytes, regardless of the key generator.
     verify: verify && { ...verify, keysAreBytes: true },
   };
-  return { ...prepared, plan, notes: [...own.notes, ...prepared.notes, ...notes, ...lengthenedNotes(plan)] };
+  const notes = [...own.notes, ...prepared.notes, ...read.notes, ...ttlNotes, ...lengthenedNotes(plan)];
+  if (preloadsTraceKeys && preload === undefined)
+    notes.push('--preload has nothing to load: the trace reads no plain value before writing it.');
+  return { ...prepared, plan, notes };
+}
+
+/** Makes puts expire if the driver can do that, and warns if it cannot. */
+function withTtls(
+  entries: Trace,
+  driver: string,
+  plainBecause: string | undefined,
+): { entries: Trace; notes: string[] } {
+  if (entries.ttlMs === undefined) return { entries, notes: [] };
+  const protocol = driver === 'rkv' ? 'redis' : driver;
+  if (plainBecause === undefined && (protocol === 'redis' || protocol === 'memcached'))
+    return { entries: withExpiryCommands(entries, protocol), notes: [] };
+  const count = entries.ttlMs.reduce((sum, ttlMs) => sum + (ttlMs > 0 ? 1 : 0), 0);
+  const reason = plainBecause ?? `driver "${driver}"`;
+  return {
+    entries,
+    notes: [`${reason} does not support TTLs, so ${formatCount(count)} puts of the trace never expire.`],
+  };
 }
 
 /** The configuration; the trace overrides its operations and their times. */
@@ -167,70 +189,6 @@ function scheduleOf({ count, offsetUs }: Trace, speed: number): OpenSchedule {
 
 function dashed(flag: string): string {
   return flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-}
-
-/** Recorded by rkv, printed by Redis' MONITOR, or CSV. */
-const traceFormats = ['recorded', 'monitor', 'csv'] as const;
-
-interface ReadTrace {
-  operations: readonly RecordedOperation[];
-  entries: Trace;
-  sha256: string;
-  notes: string[];
-}
-
-/** Reads a trace file; without `format`, detects it. Rejects with ConfigurationError. */
-export async function readTrace({
-  trace: path,
-  format,
-}: {
-  trace: string;
-  format?: string | undefined;
-}): Promise<ReadTrace> {
-  let bytes: Buffer;
-  try {
-    bytes = await readFile(path);
-  } catch (error) {
-    throw refused(`"${path}" cannot be read: ${(error as Error).message}`);
-  }
-  const sha256 = createHash('sha256').update(bytes).digest('hex');
-  const named = (entries: Trace, notes: string[] = []): ReadTrace => ({
-    operations: entries.operations.map((name) => ({ name })),
-    entries,
-    sha256,
-    notes,
-  });
-  try {
-    if (format === 'recorded' || (format === undefined && isRecording(bytes))) {
-      const { operations, trace } = parseRecording(bytes);
-      return { operations, entries: trace, sha256, notes: [] };
-    }
-    // A capture has its keys as bytes.
-    const capture = decodeMarked(bytes);
-    const isMonitor =
-      format === undefined ? isRedisMonitor(capture.toString('latin1', 0, 4096)) : format === 'monitor';
-    if (!isMonitor) return named(parseTraceCsv(decodeText(bytes)));
-    const { trace, skipped } = parseRedisMonitor(capture.toString('latin1'));
-    return named(trace, skippedNotes(skipped));
-  } catch (error) {
-    if (error instanceof TraceError) throw refused(`${path}: ${error.message}`);
-    if (error instanceof TextEncodingError) throw refused(`${path} ${error.message}`);
-    // The file is longer than the longest string.
-    if (error instanceof Error && 'code' in error && error.code === 'ERR_STRING_TOO_LONG')
-      throw refused(`${path} is too large; split it`);
-    throw error;
-  }
-}
-
-function skippedNotes(skipped: Readonly<Record<string, number>>): string[] {
-  const names = Object.entries(skipped).sort(([, a], [, b]) => b - a);
-  if (names.length === 0) return [];
-  const counts = names.map(([name, count]) => `${count} ${name}`).join(', ');
-  return [`Skipped commands that do not read, write or delete single keys: ${counts}`];
-}
-
-function refused(message: string): ConfigurationError {
-  return new ConfigurationError([{ path: '--trace', message }]);
 }
 
 /** Steps of a plan in the form of a configuration. */

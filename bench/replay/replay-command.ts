@@ -123,6 +123,10 @@ function spansOf({ run, config }: Results): { durationMs: number; warmUpMs: numb
 /** The run's own plan, with another results folder and perhaps another driver. Rejects with ConfigurationError. */
 export async function prepareReplay(results: Results, given: RunArguments): Promise<PreparedRun> {
   const { config } = results;
+  if (config.trace !== undefined)
+    throw new ConfigurationError(
+      `this run replayed a trace, so its operations cannot be generated from the seed; use --trace ${config.trace.file}`,
+    );
   const prepared = await prepareRun(undefined, given, configOf(results, given));
   const plan: BenchPlan = {
     ...prepared.plan,

@@ -1,9 +1,10 @@
 // `rkv bench replay --trace`: what a capture lists is done, on the keys and with the sizes that it names.
-import { readFile, writeFile } from 'node:fs/promises';
+import { execFileSync, spawn } from 'node:child_process';
+import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
-import { runRkv, withFolder } from '../testing/run-rkv.js';
+import { runRkv, until, withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
 /** Notes each operation with the moment at which it was asked for. */
@@ -53,7 +54,7 @@ test('a capture of MONITOR is done again: operations, keys, sizes and moments', 
     const args = ['bench', 'replay', '--trace', 'capture.txt', ...flags, '--workers', '3'];
     const { code, stdout, stderr } = await runRkv(args, folder);
     expect(code, stderr).toBe(0);
-    expect(stderr).toContain('Skipped commands that do not read, write or delete single keys: 1 config');
+    expect(stderr).toContain('Skipped commands that are not a get, put or delete: 1 config');
     const asked = await askedOf(folder);
     const words = asked.map((one) => one.words);
     expect(words.toSorted()).toEqual(['delete a 0', 'get a 0', 'get b\0 0', 'get c 0', 'put a 5'].toSorted());
@@ -156,11 +157,14 @@ export default {
 test('says what is wrong, with the line where it is one', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'bad.csv'), 'offset_ms,operation,key\n1,get,a\nx,get,b\n');
-    await writeFile(join(folder, 'scan.csv'), 'offset_ms,operation,key\n1,frobnicate,a\n');
+    await writeFile(join(folder, 'long.csv'), Buffer.alloc(40_000_010, 'x\n'));
+    await writeFile(join(folder, 'huge.csv'), '');
+    await truncate(join(folder, 'huge.csv'), 2 ** 30);
     const replay = (...args: string[]) => runRkv(['bench', 'replay', ...args, '--driver', 'null'], folder);
     const cases: [string[], string][] = [
       [['--trace', 'bad.csv'], 'line 3: "x" is not an offset'],
-      [['--trace', 'scan.csv'], 'frobnicate'],
+      [['--trace', 'huge.csv'], 'larger than 512 MiB'],
+      [['--trace', 'long.csv'], 'more than 20,000,000 entries'],
       [['--trace', 'nowhere.csv'], '"nowhere.csv" cannot be read'],
       [['--trace', 'bad.csv', '--speed', '0', '--rate', '5', '--format', 'pcap'], '"0" is not a factor'],
       [[], 'name either a run or a trace'],
@@ -174,3 +178,57 @@ test('says what is wrong, with the line where it is one', async () => {
     await Promise.all(checks);
   });
 }, 120_000);
+
+async function redisForTest() {
+  const redis = await startRedis();
+  onTestFinished(() => redis.stop());
+  const port = ['-p', String(redis.port)];
+  const cli = (input: string): string =>
+    execFileSync('redis-cli', port, { input, encoding: 'latin1' }).trim();
+  const store = ['--driver', 'redis', '--endpoint', `127.0.0.1:${redis.port}`, '--no-charts', '--json'];
+  return { port, cli, store };
+}
+
+test.skipIf(redisMissing)('replaying a real capture on Redis rebuilds the same data, with TTLs', async () => {
+  const { port, cli, store } = await redisForTest();
+  const monitor = spawn('redis-cli', [...port, 'monitor']);
+  onTestFinished(() => void monitor.kill());
+  let captured = '';
+  monitor.stdout.on('data', (chunk: Buffer) => {
+    captured += chunk.toString('latin1');
+  });
+  const shows = (text: string) => until(text, () => (captured.includes(text) ? true : undefined));
+  await shows('OK');
+  const deadline = Math.floor(Date.now() / 1000) + 5000;
+  cli(`FLUSHALL\nSET n 5\nINCR n\nHSET h a "\\xff\\x00" b 2\nHSET h c 3\nMSET x 1 y 2\nSET t v EX 5000\nEXPIREAT x ${deadline}
+    MULTI\nRPUSH l a b\nEXEC\nEVAL "return redis.call('rpush', 'l', 'c')" 0\nECHO done\n`);
+  await shows('done');
+  const state = (prefix: string) =>
+    cli(`GET ${prefix}n\nHGETALL ${prefix}h\nMGET ${prefix}x ${prefix}y\nLRANGE ${prefix}l 0 -1\n`);
+  await withFolder(async (folder) => {
+    await writeFile(join(folder, 'capture.txt'), captured, 'latin1');
+    const args = ['bench', 'replay', '--trace', 'capture.txt', '--key-prefix', 'p:', '--threads', '1'];
+    const { code, stdout, stderr } = await runRkv([...args, ...store], folder);
+    expect(code, stderr).toBe(0);
+    expect(stderr).toMatch(/^Skipped administrative.* 1 flushall/m);
+    expect((JSON.parse(stdout) as Results).total).toMatchObject({ ok: 9, failed: 0 });
+  });
+  expect(state('p:')).toBe(state(''));
+  expect(cli('DBSIZE\nGET n\n')).toBe('12\n6');
+  for (const key of ['p:t', 'p:x']) expect(Number(cli(`TTL ${key}\n`))).toBeGreaterThan(4800);
+});
+
+test.skipIf(redisMissing)('--preload writes the keys that a trace reads, and its puts expire', async () => {
+  const { cli, store } = await redisForTest();
+  await withFolder(async (folder) => {
+    await writeFile(join(folder, 'cache'), '0,a,1,20,1,get,0\n0,b,1,30,1,set,5000\n0,c,1,40,1,set,0\n');
+    const { code, stdout, stderr } = await runRkv(
+      ['bench', 'replay', '--trace', 'cache', '--preload', ...store],
+      folder,
+    );
+    expect(code, stderr).toBe(0);
+    expect((JSON.parse(stdout) as Results).total).toMatchObject({ ok: 3, missing: 0 });
+  });
+  expect(cli('DBSIZE\nSTRLEN a\nSTRLEN b\nTTL c\n')).toBe('3\n20\n30\n-1');
+  expect(Number(cli('TTL b\n'))).toBeGreaterThan(4800);
+});

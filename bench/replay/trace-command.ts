@@ -6,8 +6,8 @@ import { pipeline } from 'node:stream/promises';
 import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../configuration-error.js';
 import { traceFileName } from '../output/index.js';
-import { type Trace, traceCsvLines, traceHeading } from '../trace/index.js';
-import { readTrace } from './prepare-trace.js';
+import { type Trace, traceCsvHeader, traceCsvLines } from '../trace/index.js';
+import { readTrace } from './read-trace.js';
 
 interface TraceArguments {
   path: string;
@@ -27,7 +27,8 @@ export const traceCommand: CommandModule<object, TraceArguments> = {
       })
       .example('$0 bench trace results/current | head', 'the first operations of the last run'),
   handler: async ({ path }) => {
-    const { operations, entries } = await readTrace({ trace: fileOf(path) });
+    const { operations, entries, notes } = await readTrace({ trace: fileOf(path) });
+    for (const note of notes) console.error(note);
     // Other tools know the driver's operations, not the labels of this run.
     const names = operations.map(({ name, operation = name }) => operation);
     await pipeline(Readable.from(linesOf({ ...entries, operations: names })), process.stdout, { end: false });
@@ -43,7 +44,7 @@ function fileOf(path: string): string {
 }
 
 function* linesOf(trace: Trace): Generator<string> {
-  yield `${traceHeading}\n`;
+  yield traceCsvHeader(trace);
   for (let from = 0; from < trace.count; from += linesAtOnce)
     yield traceCsvLines(trace, from, Math.min(trace.count, from + linesAtOnce));
 }

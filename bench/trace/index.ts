@@ -1,4 +1,3 @@
-/** Traces of operations, recorded by rkv or captured elsewhere, to be replayed. */
 export {
   integerKeyMax,
   isRecording,
@@ -8,6 +7,10 @@ export {
   RecordingWriter,
   recordingHead,
 } from './recording.js';
-export { isRedisMonitor, type MonitorTrace, parseRedisMonitor } from './redis-monitor.js';
-export { keyStart, type Trace, TraceBuilder, type TraceEntry, TraceError, traceEntriesMax } from './trace.js';
-export { parseTraceCsv, traceCsvLine, traceCsvLines, traceHeading } from './trace-csv.js';
+export { isRedisMonitor, parseRedisMonitor } from './redis-monitor.js';
+export { checkEntryCount, keyStart, type Trace, TraceError, traceEntriesMax } from './trace.js';
+export { TraceCommandSlots } from './trace-commands.js';
+export { parseTraceCsv, traceCsvHeader, traceCsvLines } from './trace-csv.js';
+export { withExpiryCommands } from './trace-expiry.js';
+export { preloadOf } from './trace-preload.js';
+export { isTwitterTrace, parseTwitterTrace } from './twitter-trace.js';

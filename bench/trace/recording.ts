@@ -8,7 +8,7 @@
 // 2. twice the operation's number, plus one if the value's size differs from that operation's last entry
 // 3. twice the key if it is a number; otherwise twice its length plus one, and its bytes
 // 4. the new size, if it differs
-import { type Trace, TraceBuilder, TraceError } from './trace.js';
+import { checkEntryCount, type Trace, TraceBuilder, TraceError } from './trace.js';
 
 /**
  * An operation of the recorded run: its name in reports, and the driver's operation or its steps where those differ.
@@ -142,7 +142,9 @@ export function parseRecording(bytes: Buffer): Recording {
     bytes.toString('utf8', formatMark.length, Math.max(formatMark.length, headEnd)),
   );
   const chunks = chunksOf(bytes, headEnd + 1);
-  const entries = new Entries(chunks.reduce((sum, { count }) => sum + count, 0));
+  const total = chunks.reduce((sum, { count }) => sum + count, 0);
+  checkEntryCount(total);
+  const entries = new Entries(total);
   const cursor = new Cursor(bytes);
   for (const chunk of chunks) readChunk(cursor, chunk, entries, operations.length);
   const names = operations.map(({ name }) => name);

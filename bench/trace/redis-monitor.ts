@@ -1,105 +1,141 @@
-// Reads the output of `redis-cli MONITOR` as a trace: `1339518083.107412 [0 127.0.0.1:60866] "get" "key"`. Commands
-// that read, write or delete keys become get, put and delete; a command with several keys becomes one operation per
-// key, at the same time. Other commands are skipped and counted. Empty lines, and what a terminal shows around the
-// output, do not count.
-import { type Trace, TraceBuilder, TraceError } from './trace.js';
+// Reads the output of `redis-cli MONITOR` as a trace: `1339518083.107412 [0 127.0.0.1:60866] "get" "key"`. For a Redis server,
+// data commands are kept as captured. For any other store, string commands become get, put and delete, one operation per
+// key. All other commands are skipped and counted.
+import { dataCommandOf, textOf, ttlMsOf, withRelativeExpiry } from './redis-data-commands.js';
+import { forEachLine, type Trace, TraceBuilder, TraceError } from './trace.js';
+import { TraceCommandsBuilder } from './trace-commands.js';
 
-/** The client may be an IPv6 address, `[0 [::1]:60866]`. */
-const line = /^(\d+\.\d+) \[\d+ .*?\] ("(?:\\[\s\S]|[^"\\])*"(?: "(?:\\[\s\S]|[^"\\])*")*)\s*$/;
+/** The client may be an IPv6 address: `[0 [::1]:60866]`. */
+const lineStart = /^(\d+\.\d+) \[(\d+) (.*?)\] (?=")/;
 
-/** The positions of a command's keys and value. */
-interface CommandShape {
-  operation: 'get' | 'put' | 'delete';
-  keys(words: readonly Buffer[]): Buffer[];
-  valueAt?: number;
-}
-
-const first = (words: readonly Buffer[]): Buffer[] => words.slice(1, 2);
-const all = (words: readonly Buffer[]): Buffer[] => words.slice(1);
-const commands: Readonly<Record<string, CommandShape>> = {
-  get: { operation: 'get', keys: first },
-  getex: { operation: 'get', keys: first },
-  mget: { operation: 'get', keys: all },
-  exists: { operation: 'get', keys: all },
-  set: { operation: 'put', keys: first, valueAt: 2 },
-  setnx: { operation: 'put', keys: first, valueAt: 2 },
-  getset: { operation: 'put', keys: first, valueAt: 2 },
-  setex: { operation: 'put', keys: first, valueAt: 3 },
-  psetex: { operation: 'put', keys: first, valueAt: 3 },
-  del: { operation: 'delete', keys: all },
-  unlink: { operation: 'delete', keys: all },
-};
-
-/** Within a command, MONITOR writes both characters as escapes. */
-const lineEnd = /\r\n?|\n/;
-
-/** Lines of the terminal: the prompt with the command, its reply, and the message at its end. */
+/** Matches what a terminal shows around the output: the prompt, the reply to MONITOR, and the final message. */
 const terminalLine = /^\s*(?:\S+> ?monitor|OK|\^C|Error: .*)?\s*$/i;
 
 export function isRedisMonitor(text: string): boolean {
-  const first = text.split(lineEnd).find((one) => !terminalLine.test(one)) ?? '';
-  return /^\d+\.\d+ \[\d+ .*?\] "/.test(first);
+  return lineStart.test(text.split(/\r\n?|\n/).find((line) => !terminalLine.test(line)) ?? '');
 }
 
-export interface MonitorTrace {
+interface MonitorTrace {
   trace: Trace;
-  /** Number of skipped commands, by name. */
-  skipped: Readonly<Record<string, number>>;
+  /** The number of skipped commands by name. */
+  skipped: ReadonlyMap<string, number>;
+  /** The database numbers that the replayed commands used. */
+  databases: ReadonlySet<number>;
+  /** The number of replayed commands that a script had called. */
+  fromScripts: number;
 }
 
-/** Throws TraceError when there is no operation, or a line has another form. */
-export function parseRedisMonitor(text: string): MonitorTrace {
+/** Parses a capture decoded as Latin-1. Throws a TraceError for a malformed line, or if nothing can be replayed. */
+export function parseRedisMonitor(text: string, { asCaptured = false } = {}): MonitorTrace {
   const builder = new TraceBuilder();
-  const skipped: Record<string, number> = {};
-  const lines = text.split(lineEnd);
-  // A server's wall clock may be set back; the order of the commands stays.
-  let latestUs = 0;
-  lines.forEach((written, index) => {
-    const match = line.exec(written);
-    if (match === null) {
-      if (terminalLine.test(written)) return;
+  let lines = 0;
+  if (asCaptured) forEachLine(text, () => lines++);
+  const commands = asCaptured ? new TraceCommandsBuilder(lines) : undefined;
+  const skipped = new Map<string, number>();
+  const databases = new Set<number>();
+  let fromScripts = 0;
+  let atUs = 0;
+  forEachLine(text, (line, number, isLast) => {
+    const [start = '', seconds, database, client] = lineStart.exec(line) ?? [];
+    const captured = seconds === undefined ? undefined : wordsOf(line.trimEnd(), start.length);
+    if (captured === undefined) {
       // An interrupted capture ends in the middle of a line.
-      if (index === lines.length - 1) return;
-      throw new TraceError(`line ${index + 1} is not MONITOR output: ${written.slice(0, 60)}`);
+      if (isLast || terminalLine.test(line)) return;
+      throw new TraceError(`line ${number} is not MONITOR output: ${line.slice(0, 60)}`);
     }
-    const words = [...match[2]!.matchAll(/"((?:\\[\s\S]|[^"\\])*)"/g)].map(([, word]) => unescaped(word!));
-    latestUs = Math.max(latestUs, Number(match[1]) * 1e6);
-    addCommand(latestUs, words);
+    // The server's clock may be set back during a capture, but the commands keep their order.
+    atUs = Math.max(atUs, Number(seconds) * 1e6);
+    const words = withRelativeExpiry(captured, Number(seconds) * 1000);
+    const name = textOf(words[0]!);
+    const isAdded = commands === undefined ? addOperations(name, words) : addCommand(name, words, commands);
+    if (!isAdded) {
+      skipped.set(name, (skipped.get(name) ?? 0) + 1);
+      return;
+    }
+    databases.add(Number(database));
+    if (client === 'lua') fromScripts++;
   });
-  return { trace: builder.build(), skipped };
+  if (builder.count === 0 && skipped.size > 0)
+    throw new TraceError(
+      `it has no operations that this driver can replay, only ${[...skipped.keys()].join(', ')}`,
+    );
+  const trace = { ...builder.build(), ...(commands && { commands: commands.build() }) };
+  return { trace, skipped, databases, fromScripts };
 
-  function addCommand(atUs: number, words: readonly Buffer[]): void {
-    const name = words[0]!.toString('latin1').toLowerCase();
-    if (name === 'mset') {
-      for (let i = 1; i + 1 < words.length; i += 2) {
-        builder.add({ atUs, operation: 'put', key: words[i]!, valueBytes: words[i + 1]!.length });
-      }
-      return;
+  function addCommand(name: string, words: readonly Buffer[], target: TraceCommandsBuilder): boolean {
+    const command = dataCommandOf(name, words);
+    if (command === undefined) return false;
+    const operation = name.replace('.', '_');
+    target.add(
+      builder.count,
+      { operation: builder.indexOf(operation), words: command.words },
+      command.values,
+    );
+    builder.add({ atUs, operation, key: command.key, valueBytes: 0 });
+    return true;
+  }
+
+  function addOperations(name: string, words: readonly Buffer[]): boolean {
+    const mapping = stringCommands.get(name);
+    if (mapping === undefined) return false;
+    const { operation, step = words.length, valueOffset } = mapping;
+    const ttlMs = operation === 'put' ? ttlMsOf(words) : 0;
+    for (let at = 1; at < words.length; at += step) {
+      const valueBytes = valueOffset === undefined ? 0 : (words[at + valueOffset]?.length ?? 0);
+      builder.add({ atUs, operation, key: words[at]!, valueBytes, ttlMs });
     }
-    const shape = Object.hasOwn(commands, name) ? commands[name] : undefined;
-    if (shape === undefined) {
-      skipped[name] = (skipped[name] ?? 0) + 1;
-      return;
-    }
-    const valueBytes = shape.valueAt === undefined ? 0 : (words[shape.valueAt]?.length ?? 0);
-    for (const key of shape.keys(words)) builder.add({ atUs, operation: shape.operation, key, valueBytes });
+    return true;
   }
 }
+
+interface StringCommand {
+  operation: 'get' | 'put' | 'delete';
+  /** The distance between keys, for a command that takes several. */
+  step?: number;
+  /** The distance from a key to its value. */
+  valueOffset?: number;
+}
+
+/** The commands that map to operations of every driver. */
+export const stringCommands: ReadonlyMap<string, StringCommand> = new Map<string, StringCommand>([
+  ['get', { operation: 'get' }],
+  ['getex', { operation: 'get' }],
+  ['mget', { operation: 'get', step: 1 }],
+  ['exists', { operation: 'get', step: 1 }],
+  ['set', { operation: 'put', valueOffset: 1 }],
+  ['setnx', { operation: 'put', valueOffset: 1 }],
+  ['getset', { operation: 'put', valueOffset: 1 }],
+  ['setex', { operation: 'put', valueOffset: 2 }],
+  ['psetex', { operation: 'put', valueOffset: 2 }],
+  ['mset', { operation: 'put', step: 2, valueOffset: 1 }],
+  ['del', { operation: 'delete', step: 1 }],
+  ['unlink', { operation: 'delete', step: 1 }],
+]);
 
 const escapes: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, a: 7, b: 8 };
 
-function unescaped(word: string): Buffer {
-  const bytes: number[] = [];
-  for (let i = 0; i < word.length; i++) {
-    if (word[i] !== '\\') {
-      bytes.push(word.charCodeAt(i) & 0xff);
-      continue;
+/**
+ * Reads the quoted words from `from` to the end of the line, or returns undefined if they are malformed. A regular expression
+ * would overflow the stack on a value of several megabytes.
+ */
+function wordsOf(line: string, from: number): Buffer[] | undefined {
+  const bytes = Buffer.allocUnsafe(line.length - from);
+  const words: Buffer[] = [];
+  let end = 0;
+  for (let at = from; line[at] === '"'; at += 2) {
+    const start = end;
+    for (at++; line[at] !== '"'; at++) {
+      if (at >= line.length) return undefined;
+      if (line[at] !== '\\') bytes[end++] = line.charCodeAt(at);
+      else if (line[++at] !== 'x') bytes[end++] = escapes[line[at]!] ?? line.charCodeAt(at);
+      else {
+        bytes[end++] = Number.parseInt(line.slice(at + 1, at + 3), 16);
+        at += 2;
+      }
     }
-    const written = word[++i]!;
-    if (written === 'x') {
-      bytes.push(Number.parseInt(word.slice(i + 1, i + 3), 16));
-      i += 2;
-    } else bytes.push(escapes[written] ?? written.charCodeAt(0));
+    words.push(bytes.subarray(start, end));
+    if (at + 1 === line.length) return words;
+    if (line[at + 1] !== ' ') return undefined;
   }
-  return Buffer.from(bytes);
+  return undefined;
 }

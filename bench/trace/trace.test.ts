@@ -2,8 +2,14 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { integerKeyMax, isRecording, parseRecording, RecordingWriter, recordingHead } from './recording.js';
 import { isRedisMonitor, parseRedisMonitor } from './redis-monitor.js';
-import { keyStart, type Trace, TraceBuilder } from './trace.js';
+import { keyOf, keyStart, type Trace, TraceBuilder, TraceError } from './trace.js';
+import { TraceCommandSlots } from './trace-commands.js';
 import { parseTraceCsv, traceCsvLines, traceHeading } from './trace-csv.js';
+import { preloadOf } from './trace-preload.js';
+import { isTwitterTrace, parseTwitterTrace } from './twitter-trace.js';
+
+const csvTrace = (text: string): Trace => parseTraceCsv(text).trace;
+const fuzz = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 200) };
 
 function entriesOf(trace: Trace) {
   return Array.from({ length: trace.count }, (_, k) => ({
@@ -31,17 +37,17 @@ describe('a trace as CSV', () => {
           builder.add({ ...one, atUs });
         }
         const trace = builder.build();
-        const again = parseTraceCsv(`${traceHeading}\n${traceCsvLines(trace)}`);
+        const again = csvTrace(`${traceHeading}\n${traceCsvLines(trace)}`);
         expect(entriesOf(again).map(({ atUs: at, ...rest }) => ({ ...rest, atUs: Math.round(at!) }))).toEqual(
           entriesOf(trace),
         );
       }),
-      { numRuns: 30 },
+      { seed: 1, numRuns: 30 },
     );
   });
 
   test('keeps the blanks of a key only within its quotes', () => {
-    const trace = parseTraceCsv('offset_ms,operation,key\n0," get"," a ""b"" "\n1, get, a \n');
+    const trace = csvTrace('offset_ms,operation,key\n0," get"," a ""b"" "\n1, get, a \n');
     expect(entriesOf(trace).map(({ operation, key }) => [operation, key])).toEqual([
       ['get', ' a "b" '],
       ['get', 'a'],
@@ -49,7 +55,7 @@ describe('a trace as CSV', () => {
   });
 
   test('has its columns found by their names', () => {
-    const trace = parseTraceCsv('key,offset_s,operation\r\na,5,get\r\nhex:00ff,6.5,put\r\n');
+    const trace = csvTrace('key,offset_s,operation\r\na,5,get\r\nhex:00ff,6.5,put\r\n');
     expect(entriesOf(trace)).toEqual([
       { atUs: 0, operation: 'get', key: 'a', valueBytes: 0 },
       { atUs: 1_500_000, operation: 'put', key: '\0\xff', valueBytes: 0 },
@@ -68,7 +74,7 @@ describe('a trace as CSV', () => {
     ],
   ])('is read with %s', (_, text) => {
     const put = { operation: 'put', valueBytes: 9 };
-    expect(entriesOf(parseTraceCsv(text))).toEqual([
+    expect(entriesOf(csvTrace(text))).toEqual([
       { ...put, atUs: 0, key: 'a,b' },
       { ...put, atUs: 1500, key: 'say "x"' },
     ]);
@@ -92,13 +98,13 @@ describe('a trace as CSV', () => {
     ['offset_ms,operation,key\n\n1,,k\n', /line 3: the operation is missing/],
     ['offset_ms,operation,key\n5,get,k\n3,get,k\n', /line 3: entry 2 is 2\.000 ms before/],
     ['offset_ms,operation,key,value_bytes\n5,put,k,-1\n', /"-1" is not a value size/],
-    ['offset_ms,operation,key\n5,get,hex:0\n', /not a key in hexadecimal/],
-    ['offset_ms,operation,key\n1,get,a\n2,get\n', /line 3: 2 cells stand there, and the first line names 3/],
-    ['offset_ms,operation,key,value_bytes\n1,get,a\n2,put,a\n', /line 3: 3 cells stand there/],
-    ['offset_ms,operation,key\n1,get,a,b\n', /line 2: 4 cells .* write a key with "," in quotes/],
+    ['offset_ms,operation,key\n5,get,hex:0\n', /not a valid hexadecimal key/],
+    ['offset_ms,operation,key\n1,get,a\n2,get\n', /line 3: expected 3 columns, found 2/],
+    ['offset_ms,operation,key,value_bytes\n1,get,a\n2,put,a\n', /line 3: expected 4 columns, found 3/],
+    ['offset_ms,operation,key\n1,get,a,b\n', /line 2: .* found 4; put a key that contains "," in quotes/],
     ['offset_ms,operation,key\n1,get,"a\n', /line 2: a quote does not end/],
   ])('%j is refused with the line', (text, message) => {
-    expect(() => parseTraceCsv(text)).toThrow(message);
+    expect(() => csvTrace(text)).toThrow(message);
   });
 });
 
@@ -127,7 +133,7 @@ describe('a capture of MONITOR', () => {
       { operation: 'delete', key: 'y', valueBytes: 0, atUs: 622_303 },
       { operation: 'put', key: 's', valueBytes: 3, atUs: 622_303 },
     ]);
-    expect(skipped).toEqual({ keys: 1 });
+    expect(skipped).toEqual(new Map([['keys', 1]]));
   });
 
   test('may have what a terminal shows around it, and clients of every kind', () => {
@@ -214,7 +220,7 @@ describe('a recorded run', () => {
           .toSorted((a, b) => a.atUs - b.atUs);
         expect(entriesOf(read.trace)).toEqual(expected);
       }),
-      { numRuns: 100 },
+      { seed: 1, numRuns: 100 },
     );
   });
 
@@ -240,4 +246,174 @@ describe('a recorded run', () => {
     expect(() => parseRecording(Buffer.from('rkv trace 1 {}\n'))).toThrow(/not a list of operations/);
     expect(() => parseRecording(recorded([[]]))).toThrow(/no operation/);
   });
+});
+
+describe('CSV columns', () => {
+  test.each([
+    'offset_ms,operation,key,value_size,ttl\n0,PUT,a,700,60\n1,Get,a\n',
+    'Offset (ms)|Op|Key|Value Size|TTL (s)\r0|put|a|700|60\r1|GET|a||\r',
+    'offsetMs\tcommand\tkey\tvalueBytes\tttlMs\r\n0\tput\ta\t700\t60000\r\n1\tget\ta\t0\t-1\r\n',
+  ])('are recognized in %j', (text) => {
+    const { trace, notes } = parseTraceCsv(text);
+    expect(entriesOf(trace)).toEqual([
+      { atUs: 0, operation: 'put', key: 'a', valueBytes: 700 },
+      { atUs: 1000, operation: 'get', key: 'a', valueBytes: 0 },
+    ]);
+    expect([[...trace.ttlMs!], notes]).toEqual([[60_000, 0], []]);
+  });
+
+  test('that are unknown or missing are named', () => {
+    expect(parseTraceCsv('offset_ms,operation,key,value_byts,shard\n0,set,a,7,1\n').notes).toEqual([
+      'The trace column "value_byts" is ignored; did you mean "value_bytes"?',
+      'The trace column "shard" is ignored.',
+      'The trace has no value_bytes column, so every put writes an empty value.',
+    ]);
+    expect(() => parseTraceCsv('offset_ms,operation,key,Key\n')).toThrow('the column key twice');
+  });
+});
+
+describe('captured commands', () => {
+  const captureOf = (...commands: string[]): string =>
+    commands.map((command) => `1000.000000 [0 a] ${command.replace(/\S+/g, '"$&"')}\n`).join('');
+
+  /** Returns the words that a driver would send for each entry. */
+  function sent(capture: string, prefix = ''): string[][] {
+    const { trace } = parseRedisMonitor(capture, { asCaptured: true });
+    const traced = new TraceCommandSlots(trace.commands!, 1, prefix);
+    return Array.from({ length: trace.count }, (_, entry) => {
+      const text = (part: string | number): string => {
+        if (typeof part === 'string') return part;
+        if (part === 0) return prefix + keyOf(trace, entry).toString('latin1');
+        const { buffers, start, end } = traced.slots[part - 2]!;
+        return buffers[0]!.toString('latin1', start[0], end[0]);
+      };
+      return traced.commands[traced.load(0, entry)]!.words.map((parts) => parts.map(text).join(''));
+    });
+  }
+
+  test.each([
+    ['HSET h f v', 'HSET p:h f v'],
+    ['MSET a 1 b 2', 'MSET p:a 1 p:b 2'],
+    ['SMOVE a b m', 'SMOVE p:a p:b m'],
+    ['BITOP AND d a', 'BITOP AND p:d p:a'],
+    ['ZUNIONSTORE d 2 a b WEIGHTS 1 2', 'ZUNIONSTORE p:d 2 p:a p:b WEIGHTS 1 2'],
+    ['LMPOP 2 a b LEFT', 'LMPOP 2 p:a p:b LEFT'],
+    ['XREAD COUNT 2 STREAMS a b 0 0', 'XREAD COUNT 2 STREAMS p:a p:b 0 0'],
+    ['XGROUP CREATE s g 0', 'XGROUP CREATE p:s g 0'],
+    ['EXPIREAT a 1060 NX', 'PEXPIRE p:a 60000 NX'],
+    ['PEXPIREAT a 5', 'PEXPIRE p:a 1'],
+    ['SET a exat NX EXAT 1002', 'SET p:a exat NX PX 2000'],
+  ])('%s is sent as %s with a key prefix', (command, expected) => {
+    expect(sent(captureOf(command), 'p:')).toEqual([expected.split(' ')]);
+  });
+
+  test('never include administrative, blocking or scripting commands', () => {
+    const unsafe = [
+      'FLUSHALL',
+      'CONFIG SET a b',
+      'EVAL x 0',
+      'BLPOP a 0',
+      'XREAD BLOCK 0 STREAMS a 0',
+      'MULTI',
+    ];
+    const capture = captureOf(...unsafe, 'SELECT 3', 'constructor a', 'GET a');
+    expect(sent(capture)).toEqual([['GET', 'a']]);
+    expect(parseRedisMonitor(capture, { asCaptured: true }).skipped.size).toBe(8);
+  });
+
+  test('keep every byte of their arguments', () => {
+    const escaped = (bytes: Uint8Array): string =>
+      [...bytes]
+        .map((byte) => {
+          const character = String.fromCharCode(byte);
+          if (byte < 32 || byte > 126) return `\\x${byte.toString(16).padStart(2, '0')}`;
+          return /["\\]/.test(character) ? `\\${character}` : character;
+        })
+        .join('');
+    const property = fc.property(fc.array(fc.uint8Array(), { minLength: 1 }), (words) => {
+      const line = `1.0 [0 a] "RPUSH" ${words.map((word) => `"${escaped(word)}"`).join(' ')}\n`;
+      expect(sent(line)).toEqual([['RPUSH', ...words.map((word) => Buffer.from(word).toString('latin1'))]]);
+    });
+    fc.assert(property, fuzz);
+  });
+
+  test('may have a value of many megabytes', () => {
+    const { trace } = parseRedisMonitor(captureOf(`SET a ${'x'.repeat(12_000_000)}`));
+    expect(trace.valueBytes[0]).toBe(12_000_000);
+  });
+
+  test('keep their TTLs when they become puts', () => {
+    const capture = captureOf(
+      'SET a ex',
+      'set a v ex 3',
+      'SET a v PXAT 1000500',
+      'SETEX a 2 v',
+      'PSETEX a 7 v',
+    );
+    expect([...parseRedisMonitor(capture).trace.ttlMs!]).toEqual([0, 3000, 500, 2000, 7]);
+  });
+
+  test('are preloaded only where they read a plain value before writing it', () => {
+    const capture = captureOf(
+      'GET a',
+      'SET a 123',
+      'SET b 1',
+      'MGET b c',
+      'GET n',
+      'INCR n',
+      'DEL d',
+      'GET d',
+    );
+    const [plain, captured] = [false, true].map(
+      (asCaptured) => parseRedisMonitor(capture, { asCaptured }).trace,
+    );
+    const puts = entriesOf(preloadOf(plain, captured)!);
+    expect(puts.map(({ key, valueBytes }) => `${key} ${valueBytes}`)).toEqual(['a 3', 'c 100']);
+  });
+});
+
+test('a Twitter cache trace keeps its keys, sizes and TTLs, and is spread over each second', () => {
+  const text = '7,n:a,3,0,1,get,0\n7,n:a,b,5,40,1,add,60\r\n7,c,1,1,2,incr,0\n9,n:a,3,0,2,delete,0\n9,n:';
+  expect([isTwitterTrace(text), isTwitterTrace(`${traceHeading}\n`)]).toEqual([true, false]);
+  const { trace, skipped } = parseTwitterTrace(text);
+  expect(entriesOf(trace)).toEqual([
+    { atUs: 0, operation: 'get', key: 'n:a', valueBytes: 0 },
+    { atUs: 500_000, operation: 'put', key: 'n:a,b', valueBytes: 40 },
+    { atUs: 2_000_000, operation: 'delete', key: 'n:a', valueBytes: 0 },
+  ]);
+  expect([[...trace.ttlMs!], [...skipped]]).toEqual([[0, 60_000, 0], [['incr', 1]]]);
+});
+
+test('malformed text is parsed or rejected with a TraceError', () => {
+  const pieces = [
+    '1.5 [0 a] ',
+    '"',
+    ' ',
+    '\\',
+    '\\x',
+    '\n',
+    ',',
+    '7',
+    '"set" ',
+    '"xread" ',
+    '"zunion" ',
+    '"k"',
+    '"exat" ',
+  ];
+  const starts = ['', `${traceHeading},ttl\n`, '1,k,1,1,1,set,1\n', '1.5 [0 a] '];
+  const parsers = [parseTraceCsv, parseTwitterTrace, parseRedisMonitor, sent];
+  function sent(text: string): unknown {
+    return parseRedisMonitor(text, { asCaptured: true });
+  }
+  const texts = fc.tuple(fc.constantFrom(...starts), fc.array(fc.constantFrom(...pieces), { maxLength: 12 }));
+  const property = fc.property(texts, ([start, rest]) => {
+    for (const parse of parsers) {
+      try {
+        parse(start + rest.join(''));
+      } catch (error) {
+        expect(error).toBeInstanceOf(TraceError);
+      }
+    }
+  });
+  fc.assert(property, fuzz);
 });

@@ -1,114 +1,126 @@
-// A trace: the operations of a store's clients and their times, one entry per operation in the order of time. Entries
-// are in typed arrays, as a trace may have millions, and in shared memory, so that load threads do not each need a
-// copy.
+// A trace lists the operations of a store's clients in time order. It may have millions of entries, so they are stored in
+// typed arrays, in shared memory that all load threads read.
 import { RkvError } from '../../platform/rkv-error.js';
+import type { TraceCommands } from './trace-commands.js';
 
 export interface Trace {
-  /** Names of the operations; an entry has an index into them. */
+  /** The operation names that `operation` indexes. */
   readonly operations: readonly string[];
   readonly count: number;
-  /** Microseconds since the first entry, or since the start of the recorded run; never decreasing. */
+  /** Microseconds since the first entry, or since the start of the recorded run. Never decreases. */
   readonly offsetUs: Float64Array;
   readonly operation: Uint8Array;
   /** Entry k's key is `keys` from keyEnd[k-1] (0 for the first) to keyEnd[k]. */
   readonly keys: Uint8Array;
   readonly keyEnd: Uint32Array;
-  /** Size of the value; 0 when none was written. */
+  /** The value size, or 0 if the entry has no value. */
   readonly valueBytes: Uint32Array;
+  /** The time to live of each put, or 0. Omitted when no entry has one. */
+  readonly ttlMs?: Float64Array;
+  /** Commands to send instead of the driver's own operations. */
+  readonly commands?: TraceCommands;
 }
 
-/** A trace as part of a plan. */
 export interface PlannedTrace {
   file: string;
-  /** Digest of the file, in hexadecimal. */
+  /** The digest of the file, in hexadecimal. */
   sha256: string;
-  /** 1 is the original speed; 2 takes half of the time. */
+  /** 1 is the original speed; 2 takes half the time. */
   speed: number;
   entries: Trace;
+  /** The puts that `--preload` runs before the replay. */
+  preload?: Trace | undefined;
 }
 
-export interface TraceEntry {
-  /** Microseconds from any fixed time. */
+interface TraceEntry {
+  /** Microseconds since any fixed point in time. */
   atUs: number;
   operation: string;
   key: Uint8Array;
   valueBytes: number;
+  ttlMs?: number;
 }
 
-/** A trace that cannot be read, or is too large; the message says where. */
+/** A trace is malformed or too large. */
 export class TraceError extends RkvError {
   override readonly name = 'TraceError';
 }
 
-/** Maximum number of entries; each takes about 20 bytes and its key. */
+/** Each entry takes about 20 bytes of memory plus its key. */
 export const traceEntriesMax = 20_000_000;
 
-/** Maximum size of all keys together. */
-const keyBytesMax = 1024 * 1024 * 1024;
+export const valueBytesMax = 512 * 1024 * 1024;
 
-/** Room of a new builder; it doubles. */
-const entriesFirst = 1024;
+const initialCapacity = 1024;
 
-/** Takes entries in the order of time. Throws TraceError for an entry out of order, or beyond the maximum. */
+/** Collects entries in time order. Throws a TraceError for an entry that is out of order or over the limit. */
 export class TraceBuilder {
   readonly #names: Map<string, number>;
   #count = 0;
-  /** The time from which offsets count; undefined means that of the first entry. */
+  /** Offsets count from this time, which defaults to the time of the first entry. */
   #fromUs: number | undefined;
-  #offsetUs = new Float64Array(entriesFirst);
-  #operation = new Uint8Array(entriesFirst);
-  #keyEnd = new Uint32Array(entriesFirst);
-  #valueBytes = new Uint32Array(entriesFirst);
-  #keys = Buffer.alloc(entriesFirst * 16);
+  #offsetUs = new Float64Array(initialCapacity);
+  #operation = new Uint8Array(initialCapacity);
+  #keyEnd = new Uint32Array(initialCapacity);
+  #valueBytes = new Uint32Array(initialCapacity);
+  #ttlMs: Float64Array | undefined;
+  readonly #keys = new SharedBytes('keys');
 
-  /** `operations` have the first indices, in this order; others follow in the order of their first entry. */
+  /** `operations` get the first indices. Other operations are numbered as they appear. */
   constructor({ operations = [], fromUs }: { operations?: readonly string[]; fromUs?: number } = {}) {
     this.#names = new Map(operations.map((name, index) => [name, index]));
     this.#fromUs = fromUs;
   }
 
-  add({ atUs, operation, key, valueBytes }: TraceEntry): void {
+  get count(): number {
+    return this.#count;
+  }
+
+  add({ atUs, operation, key, valueBytes, ttlMs = 0 }: TraceEntry): void {
     const at = this.#count;
     this.#fromUs ??= atUs;
     const offsetUs = atUs - this.#fromUs;
     const before = at === 0 ? 0 : this.#offsetUs[at - 1]!;
     if (offsetUs < before) {
       throw new TraceError(
-        `entry ${at + 1} is ${((before - offsetUs) / 1000).toFixed(3)} ms before the one above it`,
+        `entry ${at + 1} is ${((before - offsetUs) / 1000).toFixed(3)} ms before the previous one; sort the trace by time`,
       );
     }
-    if (at === traceEntriesMax) throw new TraceError(`a trace has at most ${traceEntriesMax} entries`);
+    checkEntryCount(at + 1);
     if (at === this.#offsetUs.length) this.#grow();
-    const keyStart = at === 0 ? 0 : this.#keyEnd[at - 1]!;
-    const keyEnd = keyStart + key.length;
-    if (keyEnd > keyBytesMax) throw new TraceError(`the keys of a trace have at most ${keyBytesMax} bytes`);
-    while (keyEnd > this.#keys.length) this.#keys = Buffer.concat([this.#keys], 2 * this.#keys.length);
-    this.#keys.set(key, keyStart);
+    this.#keys.append(key);
     this.#offsetUs[at] = offsetUs;
-    this.#operation[at] = this.#indexOf(operation);
-    this.#keyEnd[at] = keyEnd;
+    this.#operation[at] = this.indexOf(operation);
+    this.#keyEnd[at] = this.#keys.length;
     this.#valueBytes[at] = valueBytes;
+    if (ttlMs > 0) {
+      this.#ttlMs ??= new Float64Array(this.#offsetUs.length);
+      this.#ttlMs[at] = ttlMs;
+    }
     this.#count++;
   }
 
   build(): Trace {
-    if (this.#count === 0) throw new TraceError('it has no operations');
+    const count = this.#count;
+    if (count === 0) throw new TraceError('it has no operations');
     return {
       operations: [...this.#names.keys()],
-      count: this.#count,
-      offsetUs: shared(Float64Array, this.#offsetUs.subarray(0, this.#count)),
-      operation: shared(Uint8Array, this.#operation.subarray(0, this.#count)),
-      keys: shared(Uint8Array, this.#keys.subarray(0, this.#keyEnd[this.#count - 1])),
-      keyEnd: shared(Uint32Array, this.#keyEnd.subarray(0, this.#count)),
-      valueBytes: shared(Uint32Array, this.#valueBytes.subarray(0, this.#count)),
+      count,
+      offsetUs: sharedCopy(Float64Array, this.#offsetUs.subarray(0, count)),
+      operation: sharedCopy(Uint8Array, this.#operation.subarray(0, count)),
+      keys: this.#keys.build(),
+      keyEnd: sharedCopy(Uint32Array, this.#keyEnd.subarray(0, count)),
+      valueBytes: sharedCopy(Uint32Array, this.#valueBytes.subarray(0, count)),
+      ...(this.#ttlMs && { ttlMs: sharedCopy(Float64Array, this.#ttlMs.subarray(0, count)) }),
     };
   }
 
-  #indexOf(operation: string): number {
+  /** Returns the index of an operation, and registers it if it is new. */
+  indexOf(operation: string): number {
     let index = this.#names.get(operation);
     if (index === undefined) {
       index = this.#names.size;
-      if (index > 255) throw new TraceError('a trace has at most 256 different operations');
+      if (index > 255) throw new TraceError('it has more than 256 different operations');
       this.#names.set(operation, index);
     }
     return index;
@@ -120,25 +132,75 @@ export class TraceBuilder {
     this.#operation = grown(this.#operation, new Uint8Array(length));
     this.#keyEnd = grown(this.#keyEnd, new Uint32Array(length));
     this.#valueBytes = grown(this.#valueBytes, new Uint32Array(length));
+    this.#ttlMs &&= grown(this.#ttlMs, new Float64Array(length));
   }
 }
 
-/** A copy in memory that all threads share. */
-function shared<T extends Float64Array | Uint8Array | Uint32Array>(
-  Kind: new (buffer: SharedArrayBuffer) => T,
-  from: T,
-): T {
+export function checkEntryCount(count: number): void {
+  if (count > traceEntriesMax)
+    throw new TraceError(`it has more than ${traceEntriesMax.toLocaleString('en-US')} entries; split it`);
+}
+
+const sharedBytesMax = 2 ** 30;
+
+/** A growing byte buffer that ends up in shared memory. */
+export class SharedBytes {
+  length = 0;
+  #bytes = Buffer.alloc(16 * initialCapacity);
+  readonly #content: string;
+
+  /** `content` names the bytes in the error for exceeding the limit. */
+  constructor(content: string) {
+    this.#content = content;
+  }
+
+  append(bytes: Uint8Array): void {
+    const end = this.length + bytes.length;
+    if (end > sharedBytesMax) throw new TraceError(`its ${this.#content} take more than 1 GiB; split it`);
+    while (end > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * this.#bytes.length);
+    this.#bytes.set(bytes, this.length);
+    this.length = end;
+  }
+
+  build(): Uint8Array {
+    return sharedCopy(Uint8Array, this.#bytes.subarray(0, this.length));
+  }
+}
+
+type Column = Float64Array | Uint8Array | Uint16Array | Uint32Array;
+
+export function sharedCopy<T extends Column>(Kind: new (buffer: SharedArrayBuffer) => T, from: T): T {
   const copy = new Kind(new SharedArrayBuffer(from.byteLength));
   copy.set(from);
   return copy;
 }
 
-function grown<T extends Float64Array | Uint8Array | Uint32Array>(from: T, to: T): T {
+function grown<T extends Column>(from: T, to: T): T {
   to.set(from);
   return to;
 }
 
-/** The start of entry k's key in `keys`. */
+/** Returns the offset of entry k's key in `keys`. */
 export function keyStart({ keyEnd }: Trace, k: number): number {
   return k === 0 ? 0 : keyEnd[k - 1]!;
+}
+
+/** Returns a view of entry k's key. */
+export function keyOf(trace: Trace, k: number): Buffer {
+  const start = keyStart(trace, k);
+  return Buffer.from(trace.keys.buffer, trace.keys.byteOffset + start, trace.keyEnd[k]! - start);
+}
+
+/** Calls `onLine` for each line, numbered from 1, without building an array of all lines. */
+export function forEachLine(
+  text: string,
+  onLine: (line: string, number: number, isLast: boolean) => void,
+): void {
+  const lineEnd = /\r\n?|\n/g;
+  for (let start = 0, number = 1; ; number++) {
+    const found = lineEnd.exec(text);
+    onLine(text.slice(start, found?.index), number, found === null);
+    if (found === null) return;
+    start = lineEnd.lastIndex;
+  }
 }
