@@ -6,7 +6,7 @@ import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
 import type { LoadMode } from '../schedule/index.js';
 import type { RecordedChunk } from '../trace/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
-import type { ValueMistake } from '../verify/index.js';
+import type { ValueMistake, ValueScope } from '../verify/index.js';
 import type { DriverReference } from './find-driver.js';
 
 export interface LoadPlan {
@@ -57,7 +57,7 @@ export interface LoadPlan {
   /** Send a recording of the operations and their times, for replays. */
   record: boolean;
   /** Send the history of reads and writes, for the check after the run; undefined without verification. */
-  verify: { bodyShare: number; keysAreBytes: boolean; hasDeletes: boolean } | undefined;
+  verify: { bodyShare: number; keysAreBytes: boolean; hasDeletes: boolean; scope?: ValueScope } | undefined;
   /** Count operations in short slices of time, to measure the effect of faults. */
   countsSlices?: boolean;
   /** Operations of all threads come from this trace in place of generators. */

@@ -5,6 +5,7 @@ import { crc32 } from 'node:zlib';
 import { spreadInteger } from '../random/index.js';
 import {
   earlierValueId,
+  foreignValueId,
   hashKey,
   headerBytes,
   kindDelete,
@@ -83,7 +84,7 @@ export class OperationRecorder {
     );
     const isAudit = plan.audit !== undefined;
     this.#numbers = Uint16Array.from(plan.workerIds, (id) => (isAudit ? auditorNumber : id - 1));
-    this.#sequences = new Float64Array(workers);
+    this.#sequences = new Float64Array(workers).fill(plan.verify?.scope?.firstSequence ?? 0);
     this.#key = new Float64Array(workers);
     this.#written = new Float64Array(workers);
     this.#seen = new Float64Array(workers).fill(Number.NaN);
@@ -140,7 +141,7 @@ export class OperationRecorder {
     const mistake = codec.decode(source, start, end, keyHashOf(this.#key[worker]!));
     if (mistake === 'foreign') {
       // Probably from before the run; the check decides. The checksum identifies it.
-      this.#seen[worker] = earlierValueId(0, crc32(source.subarray(start, end)));
+      this.#seen[worker] = foreignValueId(crc32(source.subarray(start, end)));
       return;
     }
     const isEarlier = mistake !== 'torn' && codec.run !== this.#run;
@@ -215,9 +216,10 @@ export class OperationRecorder {
     this.#keyBytesEnd = needed;
   }
 
-  /** The audit reads the values of the run before it. */
+  /** The preload, the run and its final reads share one run number. */
   get #run(): number {
-    return runNumber(this.#options.plan.audit?.runStartMs ?? this.#options.clock.startEpochMs);
+    const { plan, clock } = this.#options;
+    return plan.verify?.scope?.run ?? runNumber(plan.audit?.runStartMs ?? clock.startEpochMs);
   }
 
   #note(worker: number, mistake: ValueMistake): void {

@@ -370,10 +370,9 @@ function generatorsOf(
  */
 function listOf({ keys: listed }: AuditPlan, prefixBytes: number): (keys: KeyGenerator) => KeyGenerator {
   const list: Iterator<number | Uint8Array> = listed.values();
-  const sizeBytesMax = Math.max(
-    0,
-    ...listed.map((key: number | Uint8Array) => (typeof key === 'number' ? 0 : key.length)),
-  );
+  // A loop, because spreading a million keys into Math.max overflows the stack.
+  let sizeBytesMax = 0;
+  for (const key of listed) if (typeof key !== 'number') sizeBytesMax = Math.max(sizeBytesMax, key.length);
   const keySpace = listed.length;
   const take = (): number | Uint8Array | undefined => list.next().value;
   return (keys) => {
