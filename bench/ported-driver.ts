@@ -1,6 +1,8 @@
 // Adapter for drivers that are ported from basho_bench or rcl_bench line by line: they keep their three functions, and
 // tuples become lists. `{ok, State}` is `['ok', state]`, `{{ok, Units}, State}` is `[['ok', units], state]`.
+
 import type { DrawKey, DrawValue, Driver, Outcome, WorkerOptions } from './driver.js';
+import { type PortedSettings, withPortedSettings } from './ported-settings.js';
 
 type OrPromise<T> = T | Promise<T>;
 
@@ -11,7 +13,9 @@ export type PortedResult<State> =
   | readonly ['error', unknown, State]
   | readonly ['stop' | 'abort', unknown];
 
-export interface PortedDriver<State> extends Omit<Driver, 'open' | 'openTicketed'> {
+export interface PortedDriver<State>
+  extends Omit<Driver, 'open' | 'openTicketed' | 'operations'>,
+    PortedSettings {
   new: (workerId: number, options: WorkerOptions) => OrPromise<readonly ['ok', State]>;
   run(
     operation: string,
@@ -24,9 +28,9 @@ export interface PortedDriver<State> extends Omit<Driver, 'open' | 'openTicketed
 }
 
 export function portedDriver<State>(ported: PortedDriver<State>): Driver {
-  const { new: start, run, terminate, ...driver } = ported;
+  const { new: start, run, terminate, ...rest } = ported;
   return {
-    ...driver,
+    ...withPortedSettings(rest),
     async open(workerId, options) {
       const begin = async (): Promise<State> => {
         const started: readonly unknown[] = await start(workerId, options);

@@ -269,7 +269,7 @@ const settings = {
     .union([
       z.boolean(),
       z.strictObject({
-        /** Operations to keep for the check (default 1,000,000), with 100 bytes each; beyond it, fewer keys are checked. */
+        /** Operations to keep for the check (default 10,000,000), at up to 100 bytes each. Beyond that, keys are sampled and a guarantee cannot pass. */
         operationsMax: count.min(1000).max(20_000_000).optional(),
         /** Share of the reads whose whole value is compared (default 1); of the others, the header is. */
         bodyShare: z.number().min(0).max(1).optional(),

@@ -7,7 +7,7 @@ export const outcomeSchema = z.enum(['passed', 'failed', 'inconclusive']);
 export type CheckOutcome = z.infer<typeof outcomeSchema>;
 
 export const checkSchema = z.object({
-  kind: z.enum(['run', 'verdict', 'guarantee', 'threshold', 'recovery', 'slo', 'comparison', 'history']),
+  kind: z.enum(['run', 'output', 'operations', 'verdict', 'guarantee', 'threshold', 'recovery', 'slo', 'comparison', 'history']),
   /** What was checked, such as `p99 < 5ms` or `no-lost-writes`. */
   name: z.string(),
   outcome: outcomeSchema,
@@ -29,14 +29,8 @@ export const conclusionSchema = z.object({
 });
 export type Conclusion = z.infer<typeof conclusionSchema>;
 
-/** When several checks do not pass, the first exit code in this list wins. */
-const exitCodeOrder: readonly number[] = [
-  ExitCode.interrupted,
-  ExitCode.checkFailed,
-  ExitCode.incomplete,
-  ExitCode.inconclusive,
-  ExitCode.failure,
-];
+/** These kinds say whether the command worked; the others say something about the store. */
+const routineKinds: readonly Check['kind'][] = ['run', 'output', 'operations'];
 
 /**
  * Combines checks into one outcome, exit code and headline.
@@ -46,11 +40,22 @@ const exitCodeOrder: readonly number[] = [
  */
 export function conclude(checks: readonly Check[], { allowInconclusive = false } = {}): Conclusion {
   const required = checks.filter((check) => check.required);
-  const unmet = required.filter(({ outcome }) => outcome !== 'passed');
+  const unmet = required.filter(({ outcome }) => outcome !== 'passed').sort((a, b) => rankOf(a) - rankOf(b));
   const codes = unmet.map((check) => exitCodeOf(check, allowInconclusive));
-  const exitCode = exitCodeOrder.find((code) => codes.includes(code)) ?? ExitCode.success;
+  const exitCode = codes.find((code) => code !== ExitCode.success) ?? ExitCode.success;
   const outcome = combineOutcomes(required.map((check) => check.outcome));
-  return { outcome, exitCode, headline: headlineOf(outcome, required), checks: [...checks] };
+  const first = unmet.find((check) => check.outcome === outcome);
+  const headline = first === undefined ? passedHeadline(checks) : unmetHeadline(first, unmet.length - 1);
+  return { outcome, exitCode, headline, checks: [...checks] };
+}
+
+/** The unmet check with the lowest rank decides the exit code. An early end explains everything after it. */
+function rankOf({ kind, outcome, exitCode }: Check): number {
+  if (exitCode === ExitCode.interrupted) return 0;
+  if (kind === 'run' && exitCode !== undefined) return 1;
+  if (kind === 'output') return 3;
+  if (kind === 'operations') return 5;
+  return outcome === 'failed' ? 2 : 4;
 }
 
 /** One failure fails all. Passing takes at least one outcome, and none that is inconclusive. */
@@ -65,12 +70,30 @@ function exitCodeOf({ outcome, exitCode }: Check, allowInconclusive: boolean): n
   return allowInconclusive ? ExitCode.success : ExitCode.inconclusive;
 }
 
-function headlineOf(outcome: CheckOutcome, required: readonly Check[]): string {
-  const label = outcome.toUpperCase();
-  const [first, ...others] = required.filter((check) => check.outcome === outcome);
-  if (first === undefined) return `${label}: nothing was checked`;
-  if (outcome === 'passed' && others.length > 0) return `${label}: all ${required.length} checks passed`;
-  return `${label}: ${first.name}: ${first.reason}${others.length > 0 ? ` (and ${others.length} more)` : ''}`;
+function unmetHeadline({ outcome, name, reason }: Check, others: number): string {
+  return `${outcome.toUpperCase()}: ${name}: ${reason}${others > 0 ? ` (and ${others} more)` : ''}`;
+}
+
+/** Says PASSED only if something about the store was required, and names the problems that were not required. */
+function passedHeadline(checks: readonly Check[]): string {
+  if (!checks.some(({ required }) => required)) return 'INCONCLUSIVE: nothing was checked';
+  const asked = checks.filter(({ required, kind }) => required && !routineKinds.includes(kind));
+  const doubts = checks.filter(({ outcome }) => outcome !== 'passed').map(({ name }) => name);
+  const rest = doubts.length === 0 ? '' : `; not required and not met: ${listed(doubts)}`;
+  const [only] = asked;
+  if (only === undefined) return `COMPLETED: no checks were requested${rest}`;
+  if (asked.length === 1) return `PASSED: ${only.name}: ${only.reason}${rest}`;
+  return `PASSED: ${listed(asked.map(({ name }) => name))}${rest}`;
+}
+
+function listed(names: readonly string[]): string {
+  const more = names.length - 4;
+  return more > 0 ? `${names.slice(0, 4).join(', ')} and ${more} more` : names.join(', ');
+}
+
+/** The checks that a report lists. Routine checks appear only when they did not pass. */
+export function notableChecks({ checks }: Conclusion): Check[] {
+  return checks.filter(({ kind, outcome }) => outcome !== 'passed' || !routineKinds.includes(kind));
 }
 
 /** The outcome of a check as every report words it. */

@@ -1,6 +1,7 @@
 // results.json of a run folder: what CSV tables cannot hold, such as identity, configuration, verdict, and statistics of the
 // whole run. bench writes it, charts draw it; this file knows neither. The CSV tables are in tables.ts.
 // A part that is `optional` is absent in runs that did not have it, and in those of older versions.
+import { conclusionSchema, outcomeSchema } from './checks.js';
 import * as z from 'zod';
 import { failureClasses } from './tables.js';
 
@@ -39,6 +40,15 @@ const operationStatisticsSchema = z.object({
   retried: z.number().int().optional(),
   /** Operations that were due and never started: dropped at the in-flight limit, or skipped because they were late. */
   dropped: z.number().int().optional(),
+  /** Operations still waiting for a worker when the run ended. Per operation, this is its share of the total. */
+  unstarted: z.number().int().optional(),
+  /**
+   * Response times that also count failed, dropped and unstarted operations, wherever those make a statistic worse.
+   * Thresholds, searches and comparisons use them. Omitted when every operation succeeded.
+   */
+  inclusiveTimeMs: latencyStatisticsSchema.optional(),
+  /** The same for service times, which only started operations have. */
+  inclusiveServiceTimeMs: latencyStatisticsSchema.optional(),
 });
 export type OperationStatistics = z.infer<typeof operationStatisticsSchema>;
 
@@ -64,7 +74,9 @@ export type Verdict = z.infer<typeof verdictSchema>;
 /** A bound that the run had to keep. */
 const thresholdOutcomeSchema = z.object({
   threshold: z.string(),
+  /** True only when the outcome is `passed`. */
   passed: z.boolean(),
+  outcome: outcomeSchema.optional(),
   /** In ops/s, milliseconds, or a share; null without a sample. */
   value: z.number().nullable(),
   /** The value as a text. */
@@ -234,13 +246,29 @@ const verificationSchema = z.object({
   unseenReads: z.number().int(),
   /** One in so many keys was checked, with all of its operations. */
   sampledOneIn: z.number().int(),
-  /** Keys with deletes and too many operations at once, for which linearizability was not decided. */
+  /** Keys whose linearizability was not decided. Only results of version 0.1 have any. */
   undecidedKeys: z.number().int(),
   /**
    * The reads after the run of each checked key that had an acknowledged write, or a value from before the run. `skipped`
    * says why there were none.
    */
-  audit: z.object({ keys: z.number().int(), unread: z.number().int(), skipped: z.string().nullable() }),
+  audit: z.object({ keys: z.number().int(), unread: z.number().int(), skipped: z.string().nullable(),
+  /** Why some keys stayed unread. */
+  problem: z.string().optional() }),
+  /** Counts of the reads that could have revealed a violation, and of the keys that could not be judged. */
+  evidence: z
+    .object({
+      /** Reads that returned a value with a valid header for their key. */
+      intactReads: z.number().int(),
+      readsAfterOwnWrite: z.number().int(),
+      /** Reads of a key that the same worker had read before. */
+      repeatedReads: z.number().int(),
+      /** Keys that, after an acknowledged put, held a value that is either corrupt or from before the run. */
+      unexplainedKeys: z.number().int(),
+      /** Keys that share their hash with another key. */
+      collidingKeys: z.number().int(),
+    })
+    .optional(),
   /** Count by kind. */
   violations: z.record(z.string(), z.number().int()),
   expected: z.array(z.string()),
@@ -321,6 +349,8 @@ const configSchema = z.object({
   /** null for no limit. */
   operationsMax: z.number().nullable().optional(),
   timeoutMs: z.number().optional(),
+  /** Present with `--strict`, which makes a VALID verdict a required check. */
+  strict: z.literal(true).optional(),
   retries: z.object({ max: z.number().int(), on: z.enum(['definite', 'any']) }).optional(),
   concurrentWorkers: z.number().int(),
   threads: z.number().int(),
@@ -439,6 +469,8 @@ export const resultsSchema = z.object({
     os: z.string(),
   }),
   machineLoad: machineLoadSchema.optional(),
+  /** All checks of the run, with the exit code and headline that follow from them. */
+  conclusion: conclusionSchema.optional(),
   verdict: verdictSchema,
   thresholds: z.array(thresholdOutcomeSchema).optional(),
   /** In the order of their times. */

@@ -1,4 +1,5 @@
 // `rkv bench check`: makes all the checks that `run` makes before it starts, and prints the plan or every problem.
+
 import type { Argv, CommandModule } from 'yargs';
 import { commandText } from '../commands/command-template.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -7,6 +8,7 @@ import { describeMode, describeOrder, describePhases, describeWorkers } from '..
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
 import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../config/redact-plan.js';
+import { ResolvedConfig } from '../config/resolved-config.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs, formatEndpoint } from '../formats.js';
@@ -33,8 +35,8 @@ export const checkCommand: CommandModule<object, CheckArguments> = {
 
 async function check(given: CheckArguments): Promise<number> {
   try {
-    const config = given.file ?? given.config;
-    const series = await testSeriesOf(config, given);
+    const config = await ResolvedConfig.from(given.file ?? given.config);
+    const series = testSeriesOf(config, given);
     const runs =
       series === undefined ? [await prepareRun(config, given)] : await prepareTests(series, () => {});
     const checked = [];

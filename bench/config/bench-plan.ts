@@ -8,20 +8,19 @@ import { ConfigurationError, type ConfigurationProblem } from '../configuration-
 import type { Driver } from '../driver.js';
 import type { PlannedFault } from '../faults/index.js';
 import { planFaults } from '../faults/plan-faults.js';
-import { type GeneratorSpec, keysAre, type OperationOrder } from '../generators/index.js';
+import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
 import { randomAlgorithms } from '../random/index.js';
 import type { LoadMode } from '../schedule/index.js';
-import type { BenchConfig, BenchConfigInput, consistencies, durabilities } from '../schema.js';
+import type { BenchConfig, BenchConfigInput } from '../schema.js';
 import { parseSink, type SinkSpec } from '../sinks/index.js';
 import { parseThreshold, type Threshold } from '../statistics/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
-import type { Expectation } from '../verify/index.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
+import { faultContext, type PlannedCluster, readCluster } from './plan-cluster.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
-  askedOf,
   defaultOperations,
   orderProblems,
   ownPutsProblems,
@@ -32,8 +31,11 @@ import {
   waitProblems,
 } from './plan-operations.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
+import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
 import { belowUrl, mergedOptions } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
+
+export type { PlannedCluster };
 
 export interface BenchPlan extends PlannedData, PlannedConnections {
   driver: string;
@@ -96,8 +98,6 @@ type Settings = Omit<BenchConfig, DefaultedSetting> & {
   [Name in DefaultedSetting]: NonNullable<BenchConfig[Name]>;
 };
 
-/** Of the bundled cluster. */
-const nodesMax = 64;
 /** More rows in a CSV file would be of no use to anybody. */
 const windowsMax = 1_000_000;
 
@@ -130,7 +130,8 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     timeoutMs: settings.timeout,
     ...planConnections(settings.connections),
     endpoints: store.endpoints,
-    raw: settings.raw,
+    // The tutorial draws its graphs from the raw samples.
+    raw: settings.raw ?? cluster !== undefined,
     record: settings.record,
     thresholds: readThresholds(settings.thresholds, operations, problems),
     cluster,
@@ -158,7 +159,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     ...recordProblems(plan),
     ...cleanUpProblems(plan, driver),
   );
-  plan.verify = problems.length > 0 ? undefined : resolveVerification(settings.verify, plan);
+  plan.verify = problems.length > 0 ? undefined : planVerification(settings.verify, plan, driver);
   problems.push(...verificationProblems(plan, driver));
   if (problems.length === 0) problems.push(...ownPutsProblems(plan, driver));
   problems.push(...algorithmProblems(plan), ...intervalProblems(plan));
@@ -328,24 +329,6 @@ function readDriverOptions(
   return { ...driverOptions, ...login, ...(tls === undefined ? {} : { tls }) };
 }
 
-function faultContext(
-  { cluster, warmUpMs, durationMs, coolDownMs }: BenchPlan,
-  driver: Driver,
-): Parameters<typeof planFaults>[1] {
-  return {
-    cluster:
-      cluster === undefined
-        ? withoutCluster(driver)
-        : { nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined },
-    plannedMs: warmUpMs + durationMs + coolDownMs,
-  };
-}
-
-/** Why this run has no bundled cluster. */
-function withoutCluster(driver: Driver): string {
-  return driver.bundledCluster === true ? 'an endpoint is set' : `the driver is "${driver.name}"`;
-}
-
 /** What cannot be spread over several machines. */
 function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
   if (plan.agents === undefined) return [];
@@ -385,118 +368,4 @@ function intervalProblems({ reportIntervalMs, durationMs }: BenchPlan): Configur
   if (reportIntervalMs < 10) return [{ path, message: 'must be at least 10ms' }];
   if (!Number.isFinite(durationMs) || durationMs / reportIntervalMs <= windowsMax) return [];
   return [{ path, message: `makes more than ${windowsMax} windows of this duration; use a longer one` }];
-}
-
-export interface PlannedCluster {
-  nodes: number;
-  ringSize: number;
-  n: number;
-  r: number;
-  w: number;
-  /** Of plain requests. */
-  consistency: (typeof consistencies)[number];
-  /** Undefined for memory. */
-  dataDir: string | undefined;
-  durability: (typeof durabilities)[number];
-}
-
-/** The cluster that rkv starts itself; undefined when the driver connects elsewhere. */
-function readCluster(
-  { cluster: given, endpoints = [] }: Settings,
-  driver: Driver,
-  problems: ConfigurationProblem[],
-): PlannedCluster | undefined {
-  if (driver.bundledCluster !== true || endpoints.length > 0) {
-    if (given === undefined) return undefined;
-    const message = `${Object.keys(given).join(', ')} can be set only for the cluster that rkv starts itself, but ${withoutCluster(driver)}${operationsHint(given.n)}`;
-    problems.push({ path: 'cluster', message });
-    return undefined;
-  }
-  const defaultOf = (name: 'nodes' | 'ringSize' | 'n' | 'r' | 'w'): number => Number(runFlags[name].default);
-  const { nodes = defaultOf('nodes'), ringSize = defaultOf('ringSize') } = given ?? {};
-  const { n = Math.min(defaultOf('n'), nodes) } = given ?? {};
-  const { r = Math.min(defaultOf('r'), n), w = Math.min(defaultOf('w'), n) } = given ?? {};
-  const { consistency = 'sloppy', dataDir, durability } = given ?? {};
-  const refuse = (path: string, message: string): void => void problems.push({ path, message });
-  if (n > nodes)
-    refuse('n', `${n} replicas need at least ${n} nodes, but there are ${nodes}${operationsHint(n)}`);
-  if (r > n) refuse('r', `${n} replicas cannot give ${r} replies; r must be 1 to n`);
-  if (w > n) refuse('w', `${n} replicas cannot give ${w} replies; w must be 1 to n`);
-  if (ringSize < 8 || ringSize > 1024 || !Number.isInteger(Math.log2(ringSize)))
-    refuse('ringSize', `${ringSize} is not a power of two from 8 to 1024; for example 64`);
-  if (durability !== undefined && dataDir === undefined)
-    refuse('durability', 'has no effect on data in memory; name a dataDir (--data-dir), too');
-  return { nodes, ringSize, n, r, w, consistency, dataDir, durability: durability ?? 'sync' };
-}
-
-/** Other tools take the number of operations as -n, which is that of replicas here. */
-function operationsHint(n = 0): string {
-  return n > nodesMax ? `; for the number of operations, write --max-operations ${n}` : '';
-}
-
-export interface PlannedVerification {
-  /** Operations that are kept for the check; about 100 bytes of memory for each while it runs. */
-  operationsMax: number;
-  /** Share of the reads whose whole value is compared, not the header alone. */
-  bodyShare: number;
-  /** Keys are distinguished by their bytes, where there is no integer that would do. */
-  keysAreBytes: boolean;
-  /** Reads that find nothing report after which delete, where the driver knows. */
-  hasDeletes: boolean;
-  /** What the store must guarantee; exit code 4 if it does not. */
-  expect: readonly Expectation[];
-}
-
-const operationsMaxDefault = 1_000_000;
-const expectDefault: readonly Expectation[] = ['integrity', 'no-lost-writes'];
-const operationsKnown = ['get', 'put', 'delete', 'get_own_puts'];
-/** One more number is the auditor's. */
-const workersMax = 65_535;
-
-function resolveVerification(
-  given: BenchConfig['verify'],
-  plan: KeysOfPlan,
-): PlannedVerification | undefined {
-  if (given === undefined || given === false) return undefined;
-  const { operationsMax = operationsMaxDefault, bodyShare = 1, expect } = given === true ? {} : given;
-  return {
-    operationsMax,
-    bodyShare,
-    keysAreBytes: areBytes(plan),
-    hasDeletes: plan.operations.some((one) => askedOf(one).includes('delete')),
-    expect: expect === undefined ? expectDefault : [expect].flat(),
-  };
-}
-
-type KeysOfPlan = Pick<BenchPlan, 'operations' | 'keyGenerator'>;
-
-/** One of bytes makes all of them so; and the same integer may be two keys where generators convert it differently. */
-function areBytes({ operations, keyGenerator }: KeysOfPlan): boolean {
-  const kinds = operations.map((one) => keysAre(one.keyGenerator ?? keyGenerator));
-  const isMixed = kinds.includes('encoded') && operations.some((one) => one.keyGenerator !== undefined);
-  return kinds.includes('bytes') || isMixed;
-}
-
-/** Why this plan cannot be verified; nothing when it is not to be. */
-function verificationProblems(plan: BenchPlan, driver: Driver): ConfigurationProblem[] {
-  if (plan.verify === undefined) return [];
-  const isOwn = ({ command }: PlannedOperation): boolean => command !== undefined;
-  const messages = plan.operations
-    .flatMap((one) =>
-      isOwn(one) ? [one.name] : askedOf(one).filter((name) => !operationsKnown.includes(name)),
-    )
-    .map((name) => `cannot check the operation "${name}", only the driver's ${operationsKnown.join(', ')}`);
-  if ([plan, ...plan.operations].some(({ outcomes = {} }) => Object.keys(outcomes).length > 0))
-    messages.push(
-      'cannot be combined with outcomes, which could hide a lost write; remove --outcome, or --verify',
-    );
-  if (driver.handsOverReads === false)
-    messages.push(`needs the values that were read, and driver "${driver.name}" does not report them`);
-  if (plan.retries.max > 0 && plan.retries.on === 'any')
-    messages.push(
-      'cannot be combined with retryOn: any, since a write may then take effect twice; use retryOn: definite, or no retries',
-    );
-  if (plan.concurrentWorkers > workersMax)
-    messages.push(`supports at most ${workersMax} workers, and there are ${plan.concurrentWorkers}`);
-  return messages.map((message) => ({ path: 'verify', message }));
 }

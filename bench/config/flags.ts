@@ -374,8 +374,7 @@ export const runFlags = {
   raw: {
     type: 'switch',
     group: 'results',
-    help: 'Write <op>_single.csv, too, with a row per successful operation',
-    default: false,
+    help: 'Write <op>_single.csv with one row per successful operation (default: on for the bundled cluster; --no-raw turns it off)',
   },
   record: {
     type: 'switch',

@@ -2,7 +2,7 @@
 import { oneLine } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
-import type { LoadPlan, OperationsReport } from './load-plan.js';
+import type { AuditPlan, LoadPlan, OperationsReport } from './load-plan.js';
 import { type LoadHost, LoadThreads } from './load-threads.js';
 
 /** Longer than any such load, which ends with its keys or its operations. */
@@ -17,6 +17,8 @@ export interface LoadContext {
   signal: AbortSignal;
   /** Takes what was read and written, if the load has `verify`. */
   onOperations?(report: OperationsReport): void;
+  /** Keys to read in place of generated ones. */
+  audit?: AuditPlan;
 }
 
 export interface LoadOutcome {
@@ -39,7 +41,7 @@ export function busyWorkers({ concurrentWorkers }: BenchPlan): number {
  * it began; rejects with the driver's error when the store cannot be used.
  */
 export async function runUnmeasured(
-  { plan, driver, host, signal, onOperations }: LoadContext,
+  { plan, driver, host, signal, onOperations, audit }: LoadContext,
   load: Pick<BenchPlan, 'operations'> & Partial<BenchPlan>,
 ): Promise<LoadOutcome | undefined> {
   const loadPlan: BenchPlan = {
@@ -63,6 +65,7 @@ export async function runUnmeasured(
     plan: loadPlan,
     driver,
     host,
+    ...(audit && { audit }),
     events: {
       onWindow: (_thread, { measured: { operations, errors } }) => {
         for (const { ok, missing } of operations) {

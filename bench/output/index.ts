@@ -1,6 +1,6 @@
 export { type AppendedFile, reasonOfFailure } from './appended-file.js';
 export { highestOfCounter, visitCounters } from './histogram-encoding.js';
-export { checkJunit, writeJunit } from './junit-file.js';
+export { checkJunit, type JunitSuite, writeJunit } from './junit-file.js';
 export {
   collidingOperations,
   HistogramLog,

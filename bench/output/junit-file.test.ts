@@ -1,37 +1,44 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../../results/schema.js';
+import { conclude } from '../../results/checks.js';
 import { junitXml, writeJunit } from './junit-file.js';
 
 const results = {
-  run: { id: 'abc', startedAt: '2026-01-01T00:00:00.000Z', measuredSeconds: 5.0012 },
-  config: { driver: 'redis' },
-  verdict: { kind: 'UNSTABLE', reasons: ['lost "node1" &\u001b\n more'] },
-  thresholds: [
-    { threshold: 'p99 < 5ms', passed: true, value: 1, measured: '1 ms' },
-    { threshold: 'rate > 10', passed: false, value: 3, measured: '3 ops/s' },
-  ],
-} as unknown as Results;
+  name: 'rkv redis',
+  id: 'abc',
+  startedAt: '2026-01-01T00:00:00.000Z',
+  seconds: 5.0012,
+  conclusion: conclude([
+    { kind: 'run', name: 'run completes', outcome: 'passed', reason: '', required: true },
+    {
+      kind: 'verdict',
+      name: 'verdict is VALID',
+      outcome: 'inconclusive',
+      reason: 'lost "node1" &\u001b\n more',
+      required: false,
+    },
+    { kind: 'threshold', name: 'p99 < 5ms', outcome: 'passed', reason: '1 ms', required: true },
+    { kind: 'threshold', name: 'rate > 10', outcome: 'failed', reason: '3 ops/s', required: true },
+    { kind: 'guarantee', name: 'integrity', outcome: 'inconclusive', reason: 'no read', required: true },
+  ]),
+};
 
-test('makes a suite of a run, a case of each threshold, and escapes what XML must not hold', () => {
+test('writes a test case per check, and escapes XML', () => {
   expect(junitXml(results)).toBe(`<?xml version="1.0" encoding="UTF-8"?>
-<testsuites tests="3" failures="2" time="5.001">
-  <testsuite name="rkv redis" timestamp="2026-01-01T00:00:00.000Z" id="abc" tests="3" failures="2" time="5.001">
+<testsuites tests="4" failures="2" skipped="1" time="5.001">
+  <testsuite name="rkv redis" timestamp="2026-01-01T00:00:00.000Z" id="abc" tests="4" failures="2" skipped="1" time="5.001">
     <testcase classname="rkv" name="verdict is VALID">
-      <failure message="UNSTABLE: lost &quot;node1&quot; &amp; more"/>
+      <skipped message="lost &quot;node1&quot; &amp; more"/>
     </testcase>
     <testcase classname="rkv" name="p99 &lt; 5ms"/>
     <testcase classname="rkv" name="rate &gt; 10">
-      <failure message="measured: 3 ops/s"/>
+      <failure message="3 ops/s" type="failed"/>
+    </testcase>
+    <testcase classname="rkv" name="integrity">
+      <failure message="no read" type="inconclusive"/>
     </testcase>
   </testsuite>
 </testsuites>
 `);
-});
-
-test('skips a verdict that the exit code does not count', () => {
-  const xml = junitXml(results, false);
-  expect(xml).toContain('tests="3" failures="1" skipped="1"');
-  expect(xml).toContain('<skipped message="UNSTABLE: lost &quot;node1&quot; &amp; more"/>');
 });
 
 test('says in a sentence that the file cannot be written', async () => {

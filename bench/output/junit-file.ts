@@ -1,16 +1,18 @@
-// The verdict and thresholds of a run as JUnit XML, so that a CI shows them like tests: the run is the suite, each
-// threshold is a test case, and so is the verdict. Where the exit code does not count a verdict, its case is skipped.
+// Writes the checks of a command as JUnit XML, one test case each. A required check that failed or is inconclusive is a
+// failure; one that is not required is skipped.
 import { existsSync } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
+import { RkvError } from '../../platform/rkv-error.js';
+import { type Check, type Conclusion, notableChecks } from '../../results/checks.js';
 import { oneLine } from '../../results/format.js';
-import type { Results } from '../../results/schema.js';
 
-interface Case {
+export interface JunitSuite {
   name: string;
-  /** undefined when the case passed. */
-  failure: string | undefined;
-  /** The run passes all the same. */
-  isSkipped?: boolean;
+  id: string;
+  /** ISO 8601. */
+  startedAt: string;
+  seconds: number;
+  conclusion: Conclusion;
 }
 
 /** Call it before a long run: rejects when `writeJunit` would fail, and leaves no file. */
@@ -21,53 +23,37 @@ export async function checkJunit(path: string): Promise<void> {
   if (!isThere) await rm(path);
 }
 
-/** Rejects with an Error whose `exitCode` is 3 when the file cannot be written. */
-export async function writeJunit(path: string, results: Results, countsVerdict = true): Promise<void> {
-  await writeFile(path, junitXml(results, countsVerdict)).catch((error: Error) => refuse(path, error));
+export async function writeJunit(path: string, suite: JunitSuite): Promise<void> {
+  await writeFile(path, junitXml(suite)).catch((error: Error) => refuse(path, error));
 }
 
 function refuse(path: string, { message }: Error): never {
-  throw Object.assign(new Error(`--junit "${path}" cannot be written (${message})`), { exitCode: 3 });
+  throw new RkvError(`--junit "${path}" cannot be written (${message})`);
 }
 
-/** `countsVerdict`: the exit code says that the run failed because of its verdict. */
-export function junitXml(results: Results, countsVerdict = true): string {
-  const { run, config, verdict, thresholds = [] } = results;
-  const cases: Case[] = [
-    {
-      name: 'verdict is VALID',
-      failure: verdict.kind === 'VALID' ? undefined : `${verdict.kind}: ${verdict.reasons.join('; ')}`,
-      isSkipped: !countsVerdict,
-    },
-    ...thresholds.map(({ threshold, passed, measured }) => ({
-      name: threshold,
-      failure: passed ? undefined : `measured: ${measured}`,
-    })),
-  ];
-  const failed = cases.filter(({ failure }) => failure !== undefined);
-  const skipped = failed.filter(({ isSkipped }) => isSkipped === true).length;
+export function junitXml({ name, id, startedAt, seconds, conclusion }: JunitSuite): string {
+  const checks = notableChecks(conclusion);
+  const unmet = checks.filter(({ outcome }) => outcome !== 'passed');
+  const skipped = unmet.filter(({ required }) => !required).length;
   const skips = skipped === 0 ? '' : ` skipped="${skipped}"`;
-  const counts = `tests="${cases.length}" failures="${failed.length - skipped}"${skips} time="${run.measuredSeconds.toFixed(3)}"`;
-  const suite = `name="${attribute(`rkv ${config.driver}`)}" timestamp="${run.startedAt}" id="${attribute(run.id)}"`;
+  const counts = `tests="${checks.length}" failures="${unmet.length - skipped}"${skips} time="${seconds.toFixed(3)}"`;
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites ${counts}>`,
-    `  <testsuite ${suite} ${counts}>`,
-    ...cases.flatMap(caseLines),
+    `  <testsuite name="${attribute(name)}" timestamp="${startedAt}" id="${attribute(id)}" ${counts}>`,
+    ...checks.flatMap(caseLines),
     '  </testsuite>',
     '</testsuites>',
     '',
   ].join('\n');
 }
 
-function caseLines({ name, failure, isSkipped }: Case): string[] {
-  const open = `    <testcase classname="rkv" name="${attribute(name)}"`;
-  if (failure === undefined) return [`${open}/>`];
-  return [
-    `${open}>`,
-    `      <${isSkipped === true ? 'skipped' : 'failure'} message="${attribute(failure)}"/>`,
-    '    </testcase>',
-  ];
+function caseLines({ name, outcome, reason, required }: Check): string[] {
+  const start = `    <testcase classname="rkv" name="${attribute(name)}"`;
+  if (outcome === 'passed') return [`${start}/>`];
+  const message = `message="${attribute(reason)}"`;
+  const result = required ? `<failure ${message} type="${outcome}"/>` : `<skipped ${message}/>`;
+  return [`${start}>`, `      ${result}`, '    </testcase>'];
 }
 
 const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };

@@ -24,7 +24,7 @@ import type { LiveView } from '../terminal/live-view.js';
 import { RunCollector } from './run-collector.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
-import { RunVerification } from './run-verification.js';
+import type { RunVerification } from './run-verification.js';
 
 /** Time between two readings of the machine: a report interval within these. */
 const machineMsMin = 250;
@@ -43,6 +43,8 @@ export interface RunOptions {
   note(line: string): void;
   /** Shows the progress; undefined for none. */
   live: LiveView | undefined;
+  /** Makes a VALID verdict a required check. */
+  strict?: boolean | undefined;
   /** They get each window, too, besides the sinks of the plan. */
   sinks?: readonly Sink[];
   /** A page that shows the run while it lasts. */
@@ -55,6 +57,7 @@ interface MeasuredRunOptions extends RunOptions {
   /** Of the workload. */
   hash: string;
   cluster: BundledCluster | undefined;
+  verification: RunVerification | undefined;
 }
 
 export interface RunOutcome {
@@ -95,10 +98,10 @@ export class MeasuredRun {
     const { plan, found, host, cluster } = options;
     this.#options = options;
     this.#description = cluster?.description ?? describeTarget(plan);
-    this.#verification = plan.verify && new RunVerification(plan.verify);
+    this.#verification = options.verification;
     const parts = this.#parts;
     this.#threads = new LoadThreads({
-      plan,
+      plan: this.#verification?.scoped(plan) ?? plan,
       driver: found.reference,
       events: {
         onOperations: (report) => this.#verification?.add(report),
@@ -116,7 +119,7 @@ export class MeasuredRun {
       const parts = await this.#prepare();
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);
-      const verification = await this.#verify(parts, measured);
+      const verification = await this.#verify(parts);
       return await this.#write(parts, measured, verification);
     } finally {
       await this.#close();
@@ -213,12 +216,12 @@ export class MeasuredRun {
   }
 
   /** Reads the final values from the store, which is not needed after that, and checks all that was recorded. */
-  async #verify({ files, servers }: RunParts, { startedAtMs }: Measured): Promise<Results['verification']> {
+  async #verify({ files, servers }: RunParts): Promise<Results['verification']> {
     const { plan, found, host, signal, note, cluster, watch } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
       note('Verifying: reading the written keys again ...');
-      await this.#verification.audit({ plan, found, host, runStartMs: startedAtMs, signal });
+      await this.#verification.audit({ plan, found, host, signal, note });
     }
     await cluster?.stop();
     servers.stop();
@@ -240,6 +243,7 @@ export class MeasuredRun {
       id: files.id,
       plan,
       hash,
+      strict: this.#options.strict === true,
       isInterrupted: signal.aborted && collector.endMs < plannedMs(plan),
       description: this.#description,
       serversLost: cluster?.lost ?? [],

@@ -4,8 +4,8 @@ import { type BenchPlan, driverNameOf, resolveBenchPlan } from '../config/bench-
 import { readFlags } from '../config/config-layer.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
-import { type LoadedConfig, loadConfig } from '../config/load-config.js';
 import { pathNotes, prefixNotes } from '../config/plan-data.js';
+import { type ConfigSource, ResolvedConfig } from '../config/resolved-config.js';
 import { workloadConfig } from '../config/workloads.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
@@ -34,23 +34,23 @@ const anyDriver: Driver = { name: '', bundledCluster: true, open: () => ({ run: 
  * every problem.
  */
 export async function prepareRun(
-  config: string | BenchConfigInput | undefined,
+  config: ConfigSource,
   flags: BenchFlags,
   base?: BenchConfigInput,
   { driver, above }: { driver?: Driver; above?: BenchConfigInput } = {},
 ): Promise<PreparedRun> {
   const problems: ConfigurationProblem[] = [];
-  const fromFile = await collect(() => load(config), problems);
-  problems.push(...(fromFile?.problems ?? []));
+  const fromFile = await ResolvedConfig.from(config);
+  problems.push(...fromFile.problems);
   const fromFlags = readFlags(flags);
   problems.push(...fromFlags.problems);
-  const workload = fromFlags.config.workload ?? fromFile?.config.workload;
-  const keyPrefix = fromFlags.config.keyPrefix ?? fromFile?.config.keyPrefix;
+  const workload = fromFlags.config.workload ?? fromFile.config.workload;
+  const keyPrefix = fromFlags.config.keyPrefix ?? fromFile.config.keyPrefix;
   const named = await collect(
     async () => (typeof workload === 'string' ? workloadConfig(workload, keyPrefix) : undefined),
     problems,
   );
-  const layers: (BenchConfigInput | undefined)[] = [base, named, fromFile?.config, fromFlags.config, above];
+  const layers: (BenchConfigInput | undefined)[] = [base, named, fromFile.config, fromFlags.config, above];
   const found = await collect(() => findDriver(driver ?? driverNameOf(...layers)), problems);
   const plan = await collect(async () => resolveBenchPlan(found?.driver ?? anyDriver, ...layers), problems);
   problems.push(...(plan === undefined ? [] : networkProblems(plan)));
@@ -58,7 +58,7 @@ export async function prepareRun(
   if (problems.length > 0 || found === undefined || plan === undefined)
     throw new ConfigurationError(problems);
   const notes = [
-    ...(fromFile?.notes ?? []),
+    ...fromFile.notes,
     ...prefixNotes(plan, found.driver),
     ...pathNotes(plan),
     ...(await addressNotes(plan.endpoints)),
@@ -82,10 +82,6 @@ function networkProblems({ faults }: BenchPlan): ConfigurationProblem[] {
   if (missing === undefined) return [];
   const message = `this machine cannot partition servers: ${missing}; pause them instead`;
   return [{ path: 'faults', message, found: 'partition', expected: 'a pause' }];
-}
-
-async function load(config: string | BenchConfigInput = {}): Promise<LoadedConfig> {
-  return typeof config === 'string' ? loadConfig(config) : { config, notes: [], problems: [] };
 }
 
 /** The result of `make`; undefined when it fails with a ConfigurationError, whose problems are added. */

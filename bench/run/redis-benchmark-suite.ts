@@ -1,11 +1,14 @@
 // The tests of redis-benchmark, one after the other: each is a run with a folder of its own, and a row of one table, which has the
 // columns of that tool.
+
+import { ExitCode } from '../../platform/exit-codes.js';
+import { type Check, type Conclusion, conclude } from '../../results/checks.js';
 import { isSupported, oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { driverNameOf } from '../config/bench-plan.js';
 import { readFlags, readLayer } from '../config/config-layer.js';
 import type { RunArguments } from '../config/flags.js';
-import { loadConfig } from '../config/load-config.js';
+import type { ResolvedConfig } from '../config/resolved-config.js';
 import {
   type ChosenTest,
   clusterPart,
@@ -16,6 +19,8 @@ import {
 import { ConfigurationError } from '../configuration-error.js';
 import { formatCount } from '../formats.js';
 import type { BenchConfig, BenchConfigInput } from '../schema.js';
+import { headlineLine } from '../terminal/check-lines.js';
+import { concludeRun } from './conclude-run.js';
 import { untilInterrupted } from './interruption.js';
 import type { RunOutcome } from './measured-run.js';
 import { type PreparedRun, prepareRun } from './prepare-run.js';
@@ -30,25 +35,20 @@ export interface TestSeries {
   readonly tests: readonly ChosenTest[];
   /** The configuration without the tests, as far as it is set. */
   readonly settings: Partial<BenchConfig>;
-  readonly config: string | BenchConfigInput | undefined;
+  readonly config: ResolvedConfig;
   readonly given: RunArguments;
 }
 
 /** The tests that the flags or the configuration ask for; undefined where they ask for another load. */
-export async function testSeriesOf(
-  config: TestSeries['config'],
-  given: RunArguments,
-): Promise<TestSeries | undefined> {
+export function testSeriesOf(config: ResolvedConfig, given: RunArguments): TestSeries | undefined {
   const flags = readFlags(given).config;
-  // What is wrong with the file is reported later, together with all other mistakes.
-  const file = typeof config === 'string' ? await loadConfig(config).catch(() => undefined) : { config };
-  const settings = { ...readLayer(file?.config ?? {}, '').config, ...readLayer(flags, '').config };
+  const settings = { ...readLayer(config.config, '').config, ...readLayer(flags, '').config };
   const tests = redisTestsOf(settings.workload ?? '');
   return tests === undefined ? undefined : { tests, settings, config, given };
 }
 
-/** Runs them, and prints the table. Resolves with the results of each test that took place. */
-export async function runTests(series: TestSeries): Promise<Results[]> {
+/** Runs the tests and prints their table. */
+export async function runTests(series: TestSeries): Promise<Conclusion> {
   const { given } = series;
   for (const flag of ['ui', 'junit'] as const)
     if (given[flag] !== undefined)
@@ -65,7 +65,7 @@ export async function runTests(series: TestSeries): Promise<Results[]> {
   await untilInterrupted(async (signal) => {
     for (const { test, plan, found } of prepared) {
       const note = (line: string): void => notes.print(line, test.test.name);
-      const run = { plan, found, signal, note, live: undefined, charts: false };
+      const run = { plan, found, signal, note, live: undefined, charts: false, strict: given.strict };
       const outcome = signal.aborted ? undefined : await runBench(run);
       if (outcome === undefined) break;
       outcomes.push(outcome);
@@ -73,9 +73,30 @@ export async function runTests(series: TestSeries): Promise<Results[]> {
     }
   });
   const results = outcomes.map((outcome) => outcome.results);
+  const conclusion = conclude(
+    prepared.flatMap(({ test }, index) => testChecks(test.test.title, results[index])),
+  );
   if (given.json) console.log(JSON.stringify(results, null, 2));
-  else if (outcomes.length > 0) console.log(table.end(outcomes.map(({ folder }) => folder)).join('\n'));
-  return results;
+  else if (outcomes.length > 0)
+    console.log([...table.end(outcomes.map(({ folder }) => folder)), headlineLine(conclusion)].join('\n'));
+  return conclusion;
+}
+
+/** A test has no results when Ctrl-C came before it started. */
+function testChecks(title: string, results: Results | undefined): Check[] {
+  if (results !== undefined)
+    return concludeRun(results).checks.map((check) => ({ ...check, name: `${title} ${check.name}` }));
+  const reason = 'interrupted before it started';
+  return [
+    {
+      kind: 'run',
+      name: title,
+      outcome: 'inconclusive',
+      reason,
+      required: true,
+      exitCode: ExitCode.interrupted,
+    },
+  ];
 }
 
 type PreparedTest = PreparedRun & { test: ChosenTest };

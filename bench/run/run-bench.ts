@@ -1,5 +1,6 @@
 // One run from plan to files and charts: starts or finds what the load needs (servers, agents, records in the store), and
 // leaves the load itself to MeasuredRun. However it ends, the servers that it started are gone.
+
 import type { RemoteAgents } from '../agents/index.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { workloadHash } from '../config/workload-hash.js';
@@ -12,6 +13,7 @@ import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
 import { checkWorkload } from './prepare-run.js';
 import { RunFiles, writeResults } from './run-files.js';
+import { RunVerification } from './run-verification.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 interface RunBenchOptions extends RunOptions {
@@ -51,11 +53,19 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const host = agents ?? localHost;
     const served = { ...plan, endpoints: cluster?.endpoints ?? plan.endpoints };
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };
-    const data = new StoreData({ ...unmeasured, found, onWrites });
+    const verification = plan.verify && new RunVerification(plan.verify);
+    const data = new StoreData({
+      ...unmeasured,
+      found,
+      onWrites,
+      preload: verification?.preloadOptions(served),
+    });
+    // The warm-up is not recorded, so it must not overwrite the preloaded records that a verified run checks.
+    if (verification !== undefined) await warmUpServers(unmeasured);
     const outcome = await withStoreData(data, note, async () => {
-      if (!signal.aborted) await warmUpServers(unmeasured);
+      if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
-      return new MeasuredRun({ ...options, plan: served, host, hash, cluster }).run();
+      return new MeasuredRun({ ...options, plan: served, host, hash, cluster, verification }).run();
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);

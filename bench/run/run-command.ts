@@ -1,15 +1,19 @@
 // `rkv bench run`: from flags to a run, and from its outcome to an exit code.
+
 import type { Argv, CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import type { Results } from '../../results/schema.js';
 import { declareFlags } from '../config/declare-flags.js';
 import type { RunArguments } from '../config/flags.js';
+import { ResolvedConfig } from '../config/resolved-config.js';
 import { needOwnNetwork } from '../faults/index.js';
-import { checkJunit, writeJunit } from '../output/index.js';
+import { checkJunit, type JunitSuite, writeJunit } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
 import { renderReport, unwrittenLines } from '../terminal/console-report.js';
 import { LiveView } from '../terminal/live-view.js';
-import { interruptedExitCode, untilInterrupted } from './interruption.js';
+import { concludeRun } from './conclude-run.js';
+import { untilInterrupted } from './interruption.js';
 import type { RunOutcome } from './measured-run.js';
 import { type PreparedRun, prepareRun } from './prepare-run.js';
 import { runTests, testSeriesOf } from './redis-benchmark-suite.js';
@@ -33,15 +37,15 @@ export const runCommand: CommandModule<object, RunArguments> = {
   },
 };
 
-/** Runs a configuration, or the path of one, with its flags, and gives the exit code: that of the first test that has one. */
+/** Runs a configuration or a configuration file, and returns the exit code. */
 export async function runConfigured(
-  config: string | BenchConfigInput | undefined,
+  source: string | BenchConfigInput | undefined,
   given: RunArguments,
 ): Promise<number> {
-  const series = await testSeriesOf(config, given);
+  const config = await ResolvedConfig.from(source);
+  const series = testSeriesOf(config, given);
   if (series === undefined) return runPrepared(await prepareRun(config, given), given);
-  const codes = (await runTests(series)).map((results) => exitCodeOf(results, given.strict));
-  return codes.length === 0 ? interruptedExitCode : (codes.find((code) => code !== 0) ?? 0);
+  return (await runTests(series)).exitCode;
 }
 
 /** Runs a prepared plan and gives the exit code. */
@@ -58,7 +62,7 @@ export async function runPrepared({ found, plan, notes }: PreparedRun, given: Ru
       given.ui === undefined
         ? await run({ signal, note })
         : await runWithPage({ port: given.ui, signal, note }, run);
-    return outcome === undefined ? interruptedExitCode : exitCodeOf(outcome.results, given.strict);
+    return outcome === undefined ? ExitCode.interrupted : concludeRun(outcome.results).exitCode;
   });
 }
 
@@ -72,7 +76,7 @@ async function runAndReport(
 ): Promise<RunOutcome | undefined> {
   let reported: Results['unwritten'];
   const outcome = await runBench({
-    ...{ ...prepared, signal, note, watch: page, charts: given.charts },
+    ...{ ...prepared, signal, note, watch: page, charts: given.charts, strict: given.strict },
     onMeasured: ({ results, folder }) => {
       reported = results.unwritten ?? [];
       if (!given.json) console.log(renderReport(results, folder));
@@ -84,27 +88,11 @@ async function runAndReport(
   // One document, so it waits for the last file that may be missing.
   if (given.json) console.log(JSON.stringify(results, null, 2));
   else for (const line of unwrittenLines(results, reported)) console.log(line);
-  // Thresholds have cases of their own.
-  const countsVerdict = exitCodeOf({ ...results, thresholds: [] }, given.strict) !== 0;
-  if (given.junit !== undefined) await writeJunit(given.junit, results, countsVerdict);
+  if (given.junit !== undefined) await writeJunit(given.junit, junitSuiteOf(results));
   return outcome;
 }
 
-/** Something that was to be gone is still in the store. */
-function hasLeftovers({ cleanUp, teardownProblem }: Pick<Results, 'cleanUp' | 'teardownProblem'>): boolean {
-  return teardownProblem !== undefined || (cleanUp !== undefined && cleanUp.problem !== null);
-}
-
-export function exitCodeOf(
-  { run: { end }, total, verdict, thresholds = [], verification, unwritten = [], ...left }: Results,
-  strict: boolean,
-): number {
-  if (end === 'interrupted') return interruptedExitCode;
-  if (end === 'shutdown-on-error' || end === 'aborted') return 1;
-  if (end === 'crashed' || end === 'agent-lost') return 2;
-  if (thresholds.some(({ passed }) => !passed)) return 4;
-  if (verification !== undefined && verification.broken.length > 0) return 4;
-  if (unwritten.length > 0 || hasLeftovers(left)) return 2;
-  if (strict && verdict.kind !== 'VALID') return 5;
-  return total.ok === 0 ? 1 : 0;
+function junitSuiteOf(results: Results): JunitSuite {
+  const { id, startedAt, measuredSeconds: seconds } = results.run;
+  return { name: `rkv ${results.config.driver}`, id, startedAt, seconds, conclusion: concludeRun(results) };
 }

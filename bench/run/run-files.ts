@@ -1,5 +1,6 @@
 // All files of a run: opened before it starts, and written window by window. A file that cannot be written does not end the
 // run; results.json and the report name it.
+
 import type { ErrorCount, Results } from '../../results/schema.js';
 import { failureClasses, type LatencyRow, type PercentileRow } from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -29,6 +30,7 @@ import type { Steps } from '../sliced-work.js';
 import { type LatencyHistogram, latencyRow } from '../statistics/index.js';
 import type { RecordedOperation } from '../trace/index.js';
 import type { CollectedOperation, CollectedSchedule, CollectedWindow } from './collected-window.js';
+import { concludeRun } from './conclude-run.js';
 
 export class RunFiles {
   readonly id: string;
@@ -240,10 +242,13 @@ function recordedOperations({ operations }: BenchPlan): RecordedOperation[] {
 /** Writes results.json. If that fails, `results.unwritten` names it too, and the report is printed all the same. */
 export async function writeResults(folder: string, results: Results): Promise<void> {
   const file = 'results.json';
+  // Cleaning up and drawing charts can add problems after the first write.
+  results.conclusion = concludeRun(results);
   try {
     await writeResultsFile(folder, results);
   } catch (error) {
     const others = (results.unwritten ?? []).filter((one) => one.file !== file);
     results.unwritten = [...others, { file, reason: reasonOfFailure(error) }];
+    results.conclusion = concludeRun(results);
   }
 }

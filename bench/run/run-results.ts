@@ -34,6 +34,7 @@ interface ResultsInput {
   /** Of the workload. */
   hash: string;
   isInterrupted: boolean;
+  strict: boolean;
   /** The store, in words. */
   description: string;
   serversLost: readonly string[];
@@ -54,13 +55,13 @@ export function resultsOf(input: ResultsInput): Results {
   const { plan, description, collector, verification, recorded } = input;
   const { endMs } = collector;
   const run = runFacts(input);
-  const measured = measuredFacts(input);
+  const measured = measuredFacts(input, run.end === 'completed' ? unstartedCount(input) : 0);
   const faults = reportsOfFaults(input);
   const generator = generatorFacts(input);
   return {
     schemaVersion: 1,
     run,
-    config: { ...configOf(plan), workloadHash: input.hash },
+    config: { ...configOf(plan), workloadHash: input.hash, ...(input.strict && { strict: true }) },
     target: { description, endpoints: plan.endpoints.map(formatEndpoint) },
     versions: input.versions,
     machine: machineFacts(),
@@ -97,10 +98,10 @@ type MeasuredFacts = Pick<Results, 'total' | 'operations' | 'errors'> & {
   steadyState: SteadyState;
 };
 
-function measuredFacts({ plan, collector, machine }: RunSoFar): MeasuredFacts {
+function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): MeasuredFacts {
   const { totals, series, measuredMs, endMs } = collector;
   return {
-    ...totals.statistics(measuredMs / 1000),
+    ...totals.statistics({ measuredSeconds: measuredMs / 1000, timeoutMs: plan.timeoutMs, unstarted }),
     schedule: scheduleOutcome({ plan, collector }),
     steadyState: steadyStateOf({
       windows: series.kept,
@@ -112,6 +113,13 @@ function measuredFacts({ plan, collector, machine }: RunSoFar): MeasuredFacts {
     machineLoad: machineLoad(machine, plan.warmUpMs, endMs),
     errors: totals.errors.map((error) => ({ ...error, example: textWithoutSecrets(error.example) })),
   };
+}
+
+/** Counts the backlog that was never served. Operations due after `--max-operations` was reached were not requested. */
+function unstartedCount({ plan, collector: { totals, health } }: RunSoFar): number {
+  const { ok, failed, dropped, offered, outside } = totals;
+  if (ok + failed + outside.ok + outside.failed >= plan.operationsMax) return 0;
+  return Math.max(0, Math.min(health.backlog, offered - ok - failed - dropped));
 }
 
 function reportsOfFaults({ plan, collector, faultOutcomes }: RunSoFar): FaultReport[] {

@@ -3,13 +3,25 @@
 import type { ErrorCount, OperationStatistics } from '../../results/schema.js';
 import { failureClasses, type LatencyTime, type PercentileRow } from '../../results/tables.js';
 import type { WindowReport } from '../load/load-plan.js';
-import { LatencyHistogram, latencyStatistics, percentileSpectrum } from '../statistics/index.js';
+import {
+  inclusiveLatencies,
+  LatencyHistogram,
+  latencyStatistics,
+  percentileSpectrum,
+} from '../statistics/index.js';
 import { add, type CollectedOperation } from './collected-window.js';
 
 interface OperationTotals extends CollectedOperation {
   name: string;
   retried: number;
   dropped: number;
+}
+
+interface MeasuredPhase {
+  measuredSeconds: number;
+  timeoutMs: number;
+  /** Operations that were due and still waiting for a worker when the run ended. */
+  unstarted: number;
 }
 
 export class RunTotals {
@@ -68,7 +80,7 @@ export class RunTotals {
   }
 
   /** In a closed loop an operation is meant to start when it is sent: response and service time are equal. */
-  statistics(measuredSeconds: number): {
+  statistics(phase: MeasuredPhase): {
     total: OperationStatistics;
     operations: Record<string, OperationStatistics>;
   } {
@@ -88,7 +100,12 @@ export class RunTotals {
         all.failures[index].merge(histogram);
       });
     }
-    const statisticsOf = (totals: OperationTotals) => this.#statisticsOf(totals, measuredSeconds);
+    // The type of a waiting operation is not chosen until it starts, so each type gets its share of the backlog.
+    const ended = ({ ok, failed, dropped }: OperationTotals): number => ok + failed + dropped;
+    const statisticsOf = (totals: OperationTotals): OperationStatistics => {
+      const share = ended(all) === 0 ? 1 : ended(totals) / ended(all);
+      return this.#statisticsOf(totals, { ...phase, unstarted: Math.round(phase.unstarted * share) });
+    };
     return {
       total: statisticsOf(all),
       operations: Object.fromEntries(
@@ -106,7 +123,8 @@ export class RunTotals {
     });
   }
 
-  #statisticsOf(totals: OperationTotals, measuredSeconds: number): OperationStatistics {
+  #statisticsOf(totals: OperationTotals, phase: MeasuredPhase): OperationStatistics {
+    const { measuredSeconds } = phase;
     const response = latencyStatistics(totals.latencies);
     const [timeout, definite, indefinite] = failureClasses.map((_, index) => {
       const histogram = totals.failures[index];
@@ -123,8 +141,38 @@ export class RunTotals {
       responseTimeMs: response,
       serviceTimeMs: this.#hasService ? latencyStatistics(totals.service) : response,
       failedTimeMs: { timeout: timeout!, definite: definite!, indefinite: indefinite! },
+      ...inclusiveTimes(totals, this.#hasService ? totals.service : totals.latencies, phase),
     };
   }
+}
+
+function inclusiveTimes(
+  { latencies, failures, dropped, failed }: OperationTotals,
+  service: LatencyHistogram,
+  { unstarted, timeoutMs }: MeasuredPhase,
+): Pick<OperationStatistics, 'unstarted' | 'inclusiveTimeMs' | 'inclusiveServiceTimeMs'> {
+  if (failed + dropped + unstarted === 0) return {};
+  const unanswered = new LatencyHistogram();
+  const errors = new LatencyHistogram();
+  failures.forEach((times, index) => {
+    if (times !== undefined) (failureClasses[index] === 'timeout' ? unanswered : errors).merge(times);
+  });
+  const timedOut = new LatencyHistogram();
+  timedOut.recordMany(timeoutMs * 1000, unanswered.count);
+  // An operation that never started was never served. It ranks with the slowest one, and no faster than a timeout.
+  const waitsUs = [latencies, unanswered].map(({ count, maxUs }) => (count === 0 ? 0 : maxUs));
+  unanswered.recordMany(Math.max(timeoutMs * 1000, ...waitsUs), dropped + unstarted);
+  const response = inclusiveLatencies({ successes: latencies, unanswered, errors });
+  const served = inclusiveLatencies({
+    successes: service,
+    unanswered: timedOut,
+    errors: new LatencyHistogram(),
+  });
+  return {
+    ...(unstarted > 0 && { unstarted }),
+    ...(response && { inclusiveTimeMs: response }),
+    ...(served && { inclusiveServiceTimeMs: served }),
+  };
 }
 
 function emptyTotals(name: string): OperationTotals {

@@ -1,52 +1,33 @@
-// Verifies a run: collects the operations that the load threads record, reads all written keys again at the end (the
-// audit), and turns the findings into their part of results.json. The audit is a small run of the same driver, which no
-// statistics count.
+// Verifies a run: collects the history that the load threads record, reads every written key back at the end (the audit),
+// and turns the findings into the `verification` of results.json.
 import type { Results } from '../../results/schema.js';
-import type { BenchPlan, PlannedVerification } from '../config/bench-plan.js';
-import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import type { PlannedVerification } from '../config/plan-verification.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
-import {
-  type AuditPlan,
-  keyLengthBytes,
-  type OperationsReport,
-  operationNumbers,
-  valueMistakes,
-} from '../load/load-plan.js';
-import { type LoadHost, LoadThreads } from '../load/load-threads.js';
+import { keyLengthBytes, type OperationsReport, operationNumbers, valueMistakes } from '../load/load-plan.js';
 import { auditorNumber, kindMistake } from '../load/operation-recorder.js';
+import type { LoadContext } from '../load/unmeasured-load.js';
 import {
-  brokenExpectations,
   checkHistory,
   History,
   isEarlierValue,
   KeyNames,
   kindRead,
+  runNumber,
   type Staleness,
+  sequencesMax,
   type Violation,
   type ViolationKind,
   ViolationList,
+  violationsOf,
 } from '../verify/index.js';
+import { type FinalReadsContext, readBack } from './read-back.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 
-const auditWorkersMin = 16;
-/** Keys that could not be read by then count as not audited. */
-const auditMs = 60_000;
-/** Retries of a final read: the store may just be recovering. */
-const auditRetries = 20;
-
 /** With its key in readable form. */
 type NamedViolation = Omit<Violation, 'key'> & { readonly key: string };
-
-interface AuditOptions {
-  plan: BenchPlan;
-  found: FoundDriver;
-  host: LoadHost;
-  /** Start of the audited run, in milliseconds since 1970. */
-  runStartMs: number;
-  signal: AbortSignal;
-}
 
 export class RunVerification {
   readonly #plan: PlannedVerification;
@@ -54,6 +35,7 @@ export class RunVerification {
   readonly #mistakes = new ViolationList();
   /** Of keys that are bytes. */
   readonly #names: KeyNames | undefined;
+  readonly #run = runNumber(performance.timeOrigin + performance.now());
   #sampledOneIn = 1;
   #unseenReads = 0;
   #startUs = 0;
@@ -65,9 +47,28 @@ export class RunVerification {
     this.#names = plan.keysAreBytes ? new KeyNames() : undefined;
   }
 
-  /** The run begins in this number of milliseconds. */
+  /** Returns `plan` set up to write and recognize the values of this run. */
+  scoped(plan: BenchPlan, firstSequence = 0): BenchPlan {
+    return { ...plan, verify: { ...this.#plan, scope: { run: this.#run, firstSequence } } };
+  }
+
+  /** Makes a preload record its puts, so that they count as acknowledged writes. */
+  preloadOptions(plan: BenchPlan): Pick<LoadContext, 'plan' | 'onOperations'> {
+    return {
+      plan: this.scoped(plan, sequencesMax / 2),
+      onOperations: (report) => {
+        // The preload's workers are not the run's workers, although they have the same numbers.
+        for (let at = 0; at < report.records.length; at += operationNumbers)
+          report.records[at + 1] = auditorNumber;
+        this.add(report);
+      },
+    };
+  }
+
+  /** Call this when the run is due to start in `inMs`. Times in the history count from that start. */
   begin(inMs: number): void {
     this.#startUs = monotonicUs() + inMs * 1000;
+    this.#history.shiftOrigin(this.#startUs);
   }
 
   add({ records, keys, unseenReads }: OperationsReport): void {
@@ -94,71 +95,62 @@ export class RunVerification {
     this.#names?.keepOnly((key) => this.#history.isRecorded(key));
   }
 
-  /** Reads each written key once through the driver. Never rejects: it counts the keys that it cannot read. */
-  async audit({ plan, found, host, runStartMs, signal }: AuditOptions): Promise<void> {
+  /** Reads each written key back through the driver. Never rejects: keys that cannot be read are counted. */
+  async audit({
+    found,
+    ...context
+  }: Omit<FinalReadsContext, 'driver'> & { found: FoundDriver }): Promise<void> {
     const { driver, reference } = found;
     if (driver.forgetsAtClose === true) {
-      const skipped = `driver "${driver.name}" forgets all records when its sessions close`;
+      const skipped = `driver "${driver.name}" discards its records when it closes, so they cannot be read back`;
       this.#audit = { keys: 0, unread: 0, skipped };
       return;
     }
-    const keys = this.#keysToAudit();
-    const before = this.#readsOffered;
-    let skipped: string | null = null;
-    if (keys.length > 0) {
-      const audit = { keys, runStartMs };
-      const events = {
-        onWindow: () => {},
-        onSamples: () => {},
-        onOperations: (report: OperationsReport) => this.add(report),
-      };
-      const load = auditPlan(plan);
-      const threads = new LoadThreads({ plan: load, driver: reference, events, audit, host });
-      const stop = (): void => threads.stop();
-      try {
-        if (await openInTime(threads, signal)) {
-          signal.addEventListener('abort', stop, { once: true });
-          threads.start();
-          await finishInTime(threads, { plan: { ...load, retries: { max: 0, on: 'any' } }, signal });
-        }
-        if (signal.aborted) skipped = 'the run was interrupted';
-      } catch (error) {
-        skipped = `the store could not be read at the end: ${(error as Error).message}`;
-      } finally {
-        signal.removeEventListener('abort', stop);
-        await terminateInTime(threads);
-      }
-    }
-    const read = this.#readsOffered - before;
-    this.#audit = { keys: keys.length, unread: Math.max(0, keys.length - read), skipped };
+    const unread = this.#keysToAudit();
+    const keys = unread.size;
+    const names = this.#names;
+    const problem = await readBack(
+      { ...context, plan: this.scoped(context.plan), driver: reference },
+      {
+        pending: () => {
+          // The history may have dropped keys since the last round.
+          for (const key of unread) if (!this.#history.isRecorded(key)) unread.delete(key);
+          return names === undefined ? [...unread] : [...unread].map((key) => names.nameOf(key)!);
+        },
+        onOperations: (report) => {
+          this.add(report);
+          for (let at = 0; at < report.records.length; at += operationNumbers)
+            unread.delete(report.records[at + 2]!);
+        },
+      },
+    );
+    const skipped = keys > 0 && unread.size === keys ? (problem ?? null) : null;
+    this.#audit = { keys, unread: unread.size, skipped, ...(problem !== undefined && { problem }) };
   }
 
   /** Checks the recorded history. */
   finish(): { verification: VerificationResult; violations: NamedViolation[] } {
     const skip = this.#names?.mixed ?? new Set<number>();
     const found = checkHistory(this.#history, { auditor: auditorNumber, skip });
-    const { corrupt } = this.#mistakes.counts;
+    const corrupt = this.#mistakes.counts.corrupt + found.counts.corrupt;
     const counts: Record<ViolationKind, number> = { ...found.counts, corrupt };
-    const { staleness, reads, writes, keys, sampledOneIn, undecidedKeys } = found;
+    const { staleness, reads, writes, keys, sampledOneIn, evidence } = found;
     const verification: VerificationResult = {
       keys,
       reads,
       writes,
       unseenReads: this.#unseenReads,
       sampledOneIn,
-      undecidedKeys,
+      undecidedKeys: 0,
+      evidence: { ...evidence, collidingKeys: skip.size },
       audit: this.#audit,
       violations: counts,
       expected: [...this.#plan.expect],
-      broken: brokenExpectations(this.#plan.expect, counts),
+      broken: this.#plan.expect.filter((one) => violationsOf(one, counts).length > 0),
       staleness: stalenessOf(staleness, reads),
     };
     const violations = [...found.examples, ...this.#mistakes.kept].sort((a, b) => a.atSeconds - b.atSeconds);
     return { verification, violations: violations.map((one) => ({ ...one, key: this.#nameOf(one.key) })) };
-  }
-
-  get #readsOffered(): number {
-    return this.#history.offered + this.#mistakes.counts.corrupt;
   }
 
   /** Bytes as text, with \xNN for those that are not printable. */
@@ -175,51 +167,29 @@ export class RunVerification {
   }
 
   /** Keys with an acknowledged write, and those that had a value from before the run. */
-  #keysToAudit(): AuditPlan['keys'] {
+  #keysToAudit(): Set<number> {
     const { count, kind, key, value, returnUs } = this.#history;
     const keys = new Set<number>();
     for (let at = 0; at < count; at++)
       if (kind[at] === kindRead ? isEarlierValue(value[at]!) : returnUs[at] !== Number.POSITIVE_INFINITY)
         keys.add(key[at]!);
-    const names = this.#names;
-    if (names === undefined) return [...keys];
-    return [...keys].filter((key) => !names.mixed.has(key)).flatMap((key) => names.nameOf(key) ?? []);
+    for (const colliding of this.#names?.mixed ?? []) keys.delete(colliding);
+    return keys;
   }
 
   #noteMistake(key: number, mistake: number, returnUs: number): void {
-    const detail = (): string => `a read gave a value ${describeMistake(valueMistakes[mistake]!)}`;
+    const detail = (): string => `a read returned ${corruptions[valueMistakes[mistake]!]}`;
     this.#mistakes.add('corrupt', key, returnUs / 1e6, detail);
   }
 }
 
-function describeMistake(mistake: (typeof valueMistakes)[number]): string {
-  return mistake === 'torn' || mistake === 'foreign' ? `that is ${mistake}` : mistake;
-}
-
-function auditPlan(plan: BenchPlan): BenchPlan {
-  // Integer keys must be written as the run's generator writes them.
-  const { keyGenerator = plan.keyGenerator } =
-    plan.operations.find((one) => one.keyGenerator !== undefined) ?? {};
-  return {
-    ...plan,
-    keyGenerator,
-    operations: [{ name: 'get', weight: 1 }],
-    order: 'random',
-    mode: { kind: 'max', thinkTime: null },
-    warmUpMs: 0,
-    coolDownMs: 0,
-    operationsMax: Number.POSITIVE_INFINITY,
-    concurrentWorkers: Math.max(auditWorkersMin, plan.concurrentWorkers),
-    sequentialIntStateDir: undefined,
-    durationMs: auditMs,
-    reportIntervalMs: auditMs,
-    retries: { max: auditRetries, on: 'any' },
-    shutdownOnError: false,
-    trace: undefined,
-    raw: false,
-    record: false,
-  };
-}
+const corruptions: Readonly<Record<(typeof valueMistakes)[number], string>> = {
+  foreign: 'a value that rkv did not write',
+  torn: 'a value with a damaged header',
+  'of another key': 'the value of another key',
+  'of another length': 'a value of the wrong length',
+  'with another body': 'a value with a damaged body',
+};
 
 function stalenessOf({ staleReads, agesMs, versionsBehind }: Staleness, reads: number) {
   return {

@@ -62,7 +62,6 @@ function warmUpPlan(plan: BenchPlan): BenchPlan {
     reportIntervalMs: windowMs,
     sequentialIntStateDir: undefined,
     shutdownOnError: false,
-    verify: undefined,
     raw: false,
     record: false,
   };

@@ -1,18 +1,25 @@
 // A run as Markdown, for pull requests and tickets: the verdict and two numbers first, then a table of its operations and
 // what one needs to make the run again. Nothing that users or stores wrote can be markup in it.
+
+import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
+import { unansweredNotes } from '../../results/unanswered.js';
 import { describeMode } from '../config/describe-load.js';
 import { formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
 import { codeSpan, markdownTable, markdownText } from '../markdown.js';
+import { conclusionOf } from '../run/conclude-run.js';
 import { startText } from '../terminal/text-table.js';
 
 export function runMarkdown(results: Results): string {
-  const { run, verdict, errors, thresholds = [] } = results;
+  const { run, verdict, errors } = results;
+  const conclusion = conclusionOf(results);
   const reasons = verdict.kind === 'VALID' ? [] : verdict.reasons;
   return [
     `### ${headline(results)}`,
+    '',
+    `**${markdownText(conclusion.headline)}**`,
     '',
     ...reasons.map((reason) => `> ${markdownText(reason)}  `),
     ...(reasons.length > 0 ? [''] : []),
@@ -28,10 +35,12 @@ export function runMarkdown(results: Results): string {
     ]),
     '',
     ...facts(results).map(([name, value]) => `- ${name}: ${value}`),
-    ...thresholds.map(
-      ({ threshold, passed, measured }) =>
-        `- threshold ${codeSpan(threshold)}: ${passed ? 'kept' : '**missed**'} (${codeSpan(measured)})`,
-    ),
+    ...notableChecks(conclusion)
+      .filter(({ kind }) => kind !== 'verdict')
+      .map(
+        (check) => `- ${codeSpan(check.name)}: **${outcomeLabel(check)}** (${markdownText(check.reason)})`,
+      ),
+    ...unansweredNotes(results).map((note) => `- ${markdownText(note)}`),
     ...errors.map(
       ({ operation, code: reason, count }) =>
         `- ${formatCount(count)} × ${codeSpan(operation)} failed: ${codeSpan(reason)}`,

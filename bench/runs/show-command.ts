@@ -1,7 +1,9 @@
 // `rkv bench show`: a run that has been measured, as its report, as Markdown or as JSON.
+
 import type { Argv, CommandModule } from 'yargs';
 import type { Results } from '../../results/schema.js';
 import { runFlags } from '../config/flags.js';
+import { conclusionOf } from '../run/conclude-run.js';
 import { renderReport } from '../terminal/console-report.js';
 import { plainText, startText } from '../terminal/text-table.js';
 import { runMarkdown } from './run-markdown.js';
@@ -20,9 +22,10 @@ export const showCommand: CommandModule<object, ShowArguments> = {
   builder: (yargs) => options(yargs) as unknown as Argv<ShowArguments>,
   handler: async ({ run, results: base, markdown, json }) => {
     const { folder, results } = await findRun(run, base);
+    const conclusion = conclusionOf(results);
     if (json) console.log(JSON.stringify(results, null, 2));
     else if (markdown) console.log(runMarkdown(results));
-    else console.log(`${about(results)}\n${renderReport(results, folder)}`);
+    else console.log(`${about(results)}\n${renderReport({ ...results, conclusion }, folder)}`);
   },
 };
 

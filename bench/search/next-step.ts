@@ -40,10 +40,13 @@ const boundTrialsMax = 3;
 
 export function nextStep(trials: readonly Trial[], settings: SearchSettings): Step {
   const rates = [...new Set(trials.map(({ rate }) => rate))].sort((a, b) => a - b);
+  const holds = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === true).at(-1);
+  // Lowering the rate adds no evidence, so a search whose first rate is inconclusive ends there.
+  if (trials.length >= settings.repeats && trials.every(({ outcome }) => outcome === 'inconclusive'))
+    return { kind: 'done', holds, fails: undefined };
   const undecided = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === undefined);
   const bound = undecided.find((rate) => isGeneratorLimit(trials, rate));
   if (undecided.length > 0 && bound === undefined) return { kind: 'try', rate: undecided[0]! };
-  const holds = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === true).at(-1);
   if (bound !== undefined) return { kind: 'generator-bound', rate: bound, holds };
   // A failure below a rate that holds was chance; the first failure above counts.
   const fails = rates.find(

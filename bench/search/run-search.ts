@@ -1,15 +1,19 @@
 // Runs a search: one run per trial, and after each trial the list of trials goes to search.json, so that an
 // interrupted search can be continued. next-step.ts chooses the rates.
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Conclusion, combineOutcomes } from '../../results/checks.js';
 import type { Results, ThresholdOutcome } from '../../results/schema.js';
 import { writeWholeFile } from '../../results/write-whole-file.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { reasonOfFailure, unwritableFolder } from '../output/index.js';
+import { concludeRun } from '../run/conclude-run.js';
 import { parseThreshold, type Threshold, unitOf } from '../statistics/index.js';
 import { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from '../verdict/verdict.js';
 import { type Capacity, capacityOf } from './capacity.js';
+import { concludeSearch } from './conclude-search.js';
 import { boundTrials, nextStep, type SearchSettings, type Step, servedShareMin } from './next-step.js';
 import type { Trial } from './trial.js';
 
@@ -23,11 +27,14 @@ export interface SearchReport {
   /** undefined until the search has ended. */
   readonly end?: Exclude<Step, { kind: 'try' }>;
   readonly capacity?: Capacity;
+  readonly conclusion?: Conclusion;
 }
 
 interface SearchOptions {
   readonly folder: string;
-  readonly start: Omit<SearchReport, 'trials' | 'end' | 'capacity'>;
+  readonly start: Omit<SearchReport, 'trials' | 'end' | 'capacity' | 'conclusion'>;
+  /** Requires an upper bound on the capacity that the store, not the generator, set. */
+  readonly strict?: boolean;
   /**
    * Makes one run at a rate. `boundBefore` counts earlier trials of the rate that the generator spoiled. Undefined
    * when interrupted.
@@ -36,17 +43,26 @@ interface SearchOptions {
   onTrial(trial: Trial, trials: readonly Trial[]): void;
 }
 
+export type ConcludedSearch = SearchReport & { readonly conclusion: Conclusion };
+
 const reportFile = 'search.json';
 
 /** Continues with the trials in the folder, if there are any. Undefined when interrupted. */
-export async function runSearch(options: SearchOptions): Promise<SearchReport | undefined> {
+export async function runSearch(options: SearchOptions): Promise<ConcludedSearch | undefined> {
   const { folder, start, runAt, onTrial } = options;
   const trials = [...(await earlierTrials(folder, start))];
   for (;;) {
     const step = nextStep(trials, start.settings);
     if (step.kind !== 'try') {
       const capacity = capacityOf(trials, start.confidence);
-      const report = { ...start, trials, end: step, ...(capacity === undefined ? {} : { capacity }) };
+      const conclusion = concludeSearch({ slo: start.slo, trials, end: step }, options.strict === true);
+      const report = {
+        conclusion,
+        ...start,
+        trials,
+        end: step,
+        ...(capacity === undefined ? {} : { capacity }),
+      };
       await save(folder, report);
       return report;
     }
@@ -79,20 +95,30 @@ async function save(folder: string, report: SearchReport): Promise<void> {
 export function trialOf(rate: number, results: Results, folder: string): Trial {
   const { total, thresholds = [], schedule } = results;
   const limit = generatorLimit(results);
-  const reasons = thresholds
-    .filter(({ passed }) => !passed)
-    .map(({ threshold, measured }) => `${threshold}: ${measured}`);
+  const latencies = total.inclusiveTimeMs ?? total.responseTimeMs;
+  const { checks } = concludeRun(results);
+  // The search judges generator limits itself, and unwritten files do not change what was measured.
+  const unmet = checks.filter(
+    ({ kind, required, outcome }) =>
+      required && outcome !== 'passed' && kind !== 'output' && kind !== 'verdict',
+  );
+  const reasons = unmet.map(({ name, reason }) => `${name}: ${reason}`);
   // With random arrivals, a trial offers a little more or less than its rate.
   const offered = schedule?.offeredPerSecond ?? rate;
-  if (total.opsPerSecond < servedShareMin * offered)
+  const isServed = total.opsPerSecond >= servedShareMin * offered;
+  if (!isServed)
     reasons.push(`only ${Math.round(total.opsPerSecond)} of ${Math.round(offered)} ops/s were served`);
+  const outcome = combineOutcomes([isServed ? 'passed' : 'failed', ...unmet.map((check) => check.outcome)]);
+  const broken = results.verification?.broken ?? [];
   return {
     rate,
     achieved: total.opsPerSecond,
-    passed: reasons.length === 0,
+    passed: outcome === 'passed',
+    outcome,
+    ...(broken.length > 0 && { broken }),
     reasons,
-    p50Ms: total.responseTimeMs?.p50 ?? null,
-    p99Ms: total.responseTimeMs?.p99 ?? null,
+    p50Ms: latencies?.p50 ?? null,
+    p99Ms: latencies?.p99 ?? null,
     levels: thresholds.flatMap(levelOf),
     generatorBound: limit !== undefined,
     generatorBusy: limit === 'busy',

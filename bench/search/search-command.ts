@@ -4,18 +4,20 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { flagText, modeFlags, type RunArguments, runFlags } from '../config/flags.js';
-import { loadConfig } from '../config/load-config.js';
+import { operationsMaxDefault } from '../config/plan-verification.js';
+import { ResolvedConfig } from '../config/resolved-config.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import { readRate } from '../input/numbers.js';
-import { checkResultsBase, newRunId } from '../output/index.js';
+import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../output/index.js';
 import { drawFindings } from '../run/draw-charts.js';
-import { interruptedExitCode, untilInterrupted } from '../run/interruption.js';
+import { untilInterrupted } from '../run/interruption.js';
 import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runBench } from '../run/run-bench.js';
-import { runSearch, type SearchReport, trialMs } from './run-search.js';
+import { runSearch, trialMs } from './run-search.js';
 import { searchText, trialLine } from './search-text.js';
 
 interface SearchArguments extends RunArguments {
@@ -73,7 +75,7 @@ function options(yargs: Argv): Argv {
     })
     .option('resume', { ...text, describe: 'Continue the search in this folder' })
     .epilogue(
-      `Each trial is a run at a constant offered rate: ${trialWarmUp} of warm-up and ${trialDuration} of measurement, unless you set --warm-up and --duration. It is longer when a percentile needs more operations. Exit code 4: no rate meets the service level.`,
+      `Each trial is a run at a constant offered rate: ${trialWarmUp} of warm-up and ${trialDuration} of measurement, unless you set --warm-up and --duration. It is longer when a percentile needs more operations. Exit code 4: no rate meets the SLO. Exit code 5: the trials were inconclusive.`,
     )
     .example(
       '$0 bench search --driver redis --workers 64 --slo "p99 < 2ms"',
@@ -88,24 +90,16 @@ function options(yargs: Argv): Argv {
 
 async function search(given: SearchArguments): Promise<number> {
   const settings = readSettings(given);
-  const { config, resume } = given;
-  const ofFile = config === undefined ? {} : (await loadConfig(config)).config;
-  const { results: base = runFlags.results.default, slo, ...flags } = given;
-  const prepareAt = (rate: number, testDir: string): Promise<PreparedRun> =>
-    prepareRun(config, {
-      ...flags,
-      ...(flags.duration === undefined && ofFile.duration === undefined ? { duration: trialDuration } : {}),
-      ...(flags.warmUp === undefined && ofFile.warmUp === undefined ? { warmUp: trialWarmUp } : {}),
-      rate: `${rate}`,
-      threshold: slo,
-      results: testDir,
-    });
+  const { resume, junit, results: base = runFlags.results.default, slo } = given;
+  const prepareAt = trialPlanner(await ResolvedConfig.from(given.config), given);
   const workload = hashOf((await prepareAt(settings.from, base)).plan);
   if (resume !== undefined && !existsSync(join(resume, 'search.json')))
     throw new ConfigurationError([
       { path: '--resume', message: `"${resume}" has no search.json; name the folder of an earlier search` },
     ]);
   await checkResultsBase(resume ?? base);
+  if (junit !== undefined) await checkJunit(junit);
+  const started = new Date();
   const folder = resume ?? join(base, `search-${newRunId()}`);
   await mkdir(folder, { recursive: true });
   const note = given.quiet ? () => {} : (line: string) => void process.stderr.write(`${line}\n`);
@@ -113,6 +107,7 @@ async function search(given: SearchArguments): Promise<number> {
   const report = await untilInterrupted((signal) =>
     runSearch({
       folder,
+      strict: given.strict,
       start: { slo, settings, confidence, workload },
       runAt: async (rate, boundBefore) => {
         const { plan, found } = await prepareAt(rate, join(folder, 'trials'));
@@ -135,20 +130,40 @@ async function search(given: SearchArguments): Promise<number> {
   );
   if (report === undefined) {
     note(`Interrupted; to continue, add --resume ${folder}`);
-    return interruptedExitCode;
+    return ExitCode.interrupted;
   }
   console.log(given.json ? JSON.stringify(report, null, 2) : searchText(report));
   if (given.charts) await drawFindings(folder);
   note(`The trials are in ${folder}`);
-  return isFound(report) ? 0 : 4;
+  const { conclusion } = report;
+  const suite = { name: 'rkv search', id: folder, startedAt: started.toISOString(), conclusion };
+  if (junit !== undefined)
+    await writeJunit(junit, { ...suite, seconds: (Date.now() - started.getTime()) / 1000 });
+  return conclusion.exitCode;
 }
 
-function isFound({ end }: SearchReport): boolean {
-  return end !== undefined && end.holds !== undefined;
+function trialPlanner(config: ResolvedConfig, { slo, ...flags }: SearchArguments) {
+  const file = config.config;
+  return (rate: number, testDir: string): Promise<PreparedRun> =>
+    prepareRun(
+      config,
+      {
+        ...flags,
+        ...(flags.duration === undefined && file.duration === undefined ? { duration: trialDuration } : {}),
+        ...(flags.warmUp === undefined && file.warmUp === undefined ? { warmUp: trialWarmUp } : {}),
+        rate: `${rate}`,
+        threshold: slo,
+        results: testDir,
+      },
+      { raw: false },
+    );
 }
 
 /** Identifies everything in a plan that affects a trial, except for the rate. */
 function hashOf({ mode: _, testDir: __, ...plan }: BenchPlan): string {
+  // Version 0.1 had a smaller default history. Hashing that value lets its searches be resumed.
+  if (plan.verify?.operationsMax === operationsMaxDefault)
+    plan.verify = { ...plan.verify, operationsMax: 1_000_000 };
   return createHash('sha256').update(JSON.stringify(plan)).digest('hex').slice(0, 16);
 }
 

@@ -1,14 +1,22 @@
 // A search for people: latency by rate, and the highest rate that meets the service level.
+
 import { coloursFor } from '../formats.js';
 import { formatMetric } from '../statistics/index.js';
-import type { SearchReport } from './run-search.js';
+import { headlineLine } from '../terminal/check-lines.js';
+import type { ConcludedSearch } from './run-search.js';
 import { isCounted, type Trial } from './trial.js';
 
 const pc = coloursFor(process.stdout);
 
-export function searchText(report: SearchReport): string {
+export function searchText(report: ConcludedSearch): string {
   const { slo, trials, end, capacity, confidence } = report;
-  const lines = ['offered        served         p50        p99        trials passed', ...curve(trials), ''];
+  const lines = [
+    headlineLine(report.conclusion),
+    '',
+    'offered        served         p50        p99        trials passed',
+    ...curve(trials),
+    '',
+  ];
   const holds = end === undefined || !('holds' in end) ? undefined : end.holds;
   if (end?.kind === 'generator-bound') {
     const isBusy = trials.some(({ rate, generatorBusy }) => rate === end.rate && generatorBusy === true);
@@ -19,7 +27,7 @@ export function searchText(report: SearchReport): string {
         : 'It was late in every trial that failed: use a quieter machine, --agents, or a longer --duration.',
     );
   }
-  if (holds === undefined && end?.kind === 'generator-bound')
+  if (holds === undefined && report.conclusion.outcome === 'inconclusive')
     lines.push(`The search says nothing about the store and ${slo.join(' and ')}.`);
   else if (holds === undefined) lines.push(`No rate meets ${slo.join(' and ')}.`);
   else if (capacity === undefined)
@@ -43,7 +51,7 @@ export function searchText(report: SearchReport): string {
 export function trialLine(trial: Trial, number: number): string {
   const reasons = trial.reasons.join('; ');
   const failure = isCounted(trial)
-    ? `${pc.red('failed')} (${reasons})`
+    ? `${trial.outcome === 'inconclusive' ? pc.yellow('inconclusive') : pc.red('failed')} (${reasons})`
     : `${pc.yellow('does not count')}, the generator was ${trial.generatorBusy === true ? 'at its limit' : 'late'} (${reasons})`;
   const verdict = trial.passed ? pc.green('passed') : failure;
   const p99 = trial.p99Ms === null ? '-' : formatMetric(trial.p99Ms, 'p99');

@@ -19,31 +19,26 @@ test('finds a rate below what the driver can do, and goes on after Ctrl-C', asyn
     const file = join(folder, 'slow.js');
     await writeFile(file, driver);
     const load = ['--driver', file, '--operations', 'get=1', '--workers', '4'];
-    const spans = ['--duration', '500ms', '--warm-up', '100ms'];
-    const searched = ['--from', '50', '--repeats', '1', '--precision', '50%', '--slo', 'p50 < 1s'];
+    const spans = ['--duration', '1s', '--warm-up', '100ms'];
+    const searched = ['--from', '20', '--repeats', '1', '--precision', '50%', '--slo', 'p50 < 1s'];
     const flags = ['bench', 'search', ...load, ...spans, ...searched, '--results', folder];
 
     const started = startRkv(flags);
-    await until('the first trial', () => /^ +1 +50 ops/m.test(started.output().stderr));
+    await until('the first trial', () => /^ +1 +20 ops/m.test(started.output().stderr));
     process.kill(-started.child.pid!, 'SIGINT');
     const interrupted = await started.ended;
     expect(interrupted.code).toBe(130);
     const [, search = ''] = /to continue, add --resume (\S+)/.exec(interrupted.stderr) ?? [];
 
     const { code, stdout, stderr } = await runRkv([...flags, '--resume', search]);
-    expect(stderr).not.toMatch(/^ +1 +50 ops/m);
+    expect(stderr).not.toMatch(/^ +1 +20 ops/m);
     const report = JSON.parse(await readFile(join(search, 'search.json'), 'utf8'));
-    expect(report.trials[0].rate).toBe(50);
-    // On a machine that is busy with other things, the search may end with that.
-    const isDone = report.end.kind === 'done';
-    if (isDone) expect(report.end.fails).toBeGreaterThan(report.end.holds ?? 0);
-    else expect(stdout).toContain('the load generator was the limit');
-    expect(report.end.holds ?? 0).toBeLessThan(408);
-    expect(code).toBe(report.end.holds === undefined ? 4 : 0);
-    if (isDone)
-      expect(stdout).toMatch(
-        report.end.holds === undefined ? /No rate meets/ : /is the highest rate that met/,
-      );
+    expect(report.trials[0].rate).toBe(20);
+    // 20 ops/s leaves each operation 200 ms, and the SLO allows a second, so some rate holds on any machine.
+    expect(report.end.holds).toBeGreaterThan(0);
+    expect(report.end.holds).toBeLessThan(408);
+    expect([code, report.conclusion.outcome]).toEqual([0, 'passed']);
+    expect(stdout.split('\n')[0]).toBe(report.conclusion.headline);
 
     const other = await runRkv([...flags, '--slo', 'p99 < 1s', '--resume', search]);
     expect(other.code).toBe(3);

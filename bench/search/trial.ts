@@ -1,4 +1,5 @@
 // What a search knows of one trial, and which trials count.
+import type { CheckOutcome } from '../../results/checks.js';
 
 /** One run of a search at one offered rate. */
 export interface Trial {
@@ -8,7 +9,11 @@ export interface Trial {
   readonly achieved: number;
   /** The store met every threshold and served the offered rate. */
   readonly passed: boolean;
-  /** Why it failed, for people. */
+  /** Omitted in searches of version 0.1. An inconclusive trial does not pass, so its rate does not hold. */
+  readonly outcome?: CheckOutcome;
+  /** Guarantees of `--verify` that were violated. A lower rate does not make up for that. */
+  readonly broken?: readonly string[];
+  /** Why the trial did not pass. */
   readonly reasons: readonly string[];
   /** Response times in milliseconds; null when nothing succeeded. */
   readonly p50Ms: number | null;

@@ -1,5 +1,6 @@
 /** Statistics of latencies, metrics and thresholds of a run, and tests of significance. */
 export { type ChangePoint, changePoints } from './change-points.js';
+export { inclusiveLatencies } from './inclusive-latencies.js';
 export {
   LatencyHistogram,
   type LatencyQuantile,
@@ -11,18 +12,14 @@ export {
   trackableUsMax,
 } from './latency-histogram.js';
 export {
-  checkThreshold,
   formatMetric,
   formatMetricOf,
   isHigherBetter,
   type Metric,
   metricValue,
   parseMetric,
-  parseThreshold,
-  type Threshold,
   tooFewOperations,
   unitOf,
-  withThresholds,
 } from './metric.js';
 export {
   differenceInterval,
@@ -38,3 +35,4 @@ export {
 } from './significance.js';
 export { type Silence, SilenceWatch } from './silences.js';
 export { hasSettled, settlingWindows, steadyStateOf, type WindowSample, windowsMin } from './steady-state.js';
+export { checkThreshold, parseThreshold, type Threshold, withThresholds } from './threshold.js';

@@ -71,6 +71,15 @@ export class LatencyHistogram {
     this.#add(index, 1);
   }
 
+  /** Records the same latency `times` times. */
+  recordMany(us: number, times: number): void {
+    if (times === 0) return;
+    this.record(us);
+    this.#count += times - 1;
+    this.#sumUs += us * (times - 1);
+    this.#add(counterIndex(us), times - 1);
+  }
+
   /** Adds all samples of `other`; exact. */
   merge(other: LatencyHistogram): void {
     if (other.#count === 0) return;

@@ -1,9 +1,10 @@
 // The numbers of a run by name, and bounds on them: `rate`, `p99`, `get.p99`, `put.service.mean`, `errors < 0.1%`.
 // Thresholds, comparisons and searches all use these names. A new metric is one entry: a count goes into
 // `countedStatistics`, a percentile into `latencyQuantiles` of latency-histogram.ts.
-import { counted, formatRate, isSupported } from '../../results/format.js';
-import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
-import { parseDurationMs, readNumber, readRate } from '../input/numbers.js';
+
+import { formatRate, isSupported } from '../../results/format.js';
+import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
+import { isLowerBound } from '../../results/unanswered.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
 
 export interface Metric {
@@ -16,19 +17,8 @@ export interface Metric {
   readonly statistic: StatisticName;
 }
 
-/** A bound that a run must keep. */
-export interface Threshold {
-  /** As the user wrote it. */
-  readonly text: string;
-  readonly metric: Metric;
-  readonly comparison: Comparison;
-  /** In the metric's own unit: ops/s, a share from 0 to 1, milliseconds. */
-  readonly bound: number;
-}
-
 export type StatisticName = keyof typeof countedStatistics | 'min' | 'mean' | LatencyQuantile | 'max';
-type MetricUnit = 'ops/s' | 'share' | 'ms';
-type Comparison = '<' | '<=' | '>' | '>=';
+export type MetricUnit = 'ops/s' | 'share' | 'ms';
 
 interface CountedStatistic {
   readonly unit: Exclude<MetricUnit, 'ms'>;
@@ -79,8 +69,18 @@ export function metricValue(results: Results, metric: Metric): number | undefine
   if (statistics === undefined)
     return `the run has no operation "${operation}"; it has ${Object.keys(results.operations).join(', ')}`;
   if (isCounted(statistic)) return countedStatistics[statistic].valueOf(statistics);
-  const latencies = time === 'service' ? statistics.serviceTimeMs : statistics.responseTimeMs;
-  return latencies?.[statistic];
+  const value = latenciesOf(statistics, time)?.[statistic];
+  if (!isLowerBound(statistics, metric)) return value;
+  // Results of version 0.1 have no inclusive times, but they do say how long the timeouts took.
+  const timeoutMs = time === 'response' ? statistics.failedTimeMs?.timeout?.min : undefined;
+  return timeoutMs === undefined ? value : Math.max(value ?? 0, timeoutMs);
+}
+
+/** Includes operations that got no response, so that giving up on an operation never improves a latency. */
+function latenciesOf(statistics: OperationStatistics, time: Metric['time']): LatencyStatistics | null {
+  return time === 'service'
+    ? (statistics.inclusiveServiceTimeMs ?? statistics.serviceTimeMs)
+    : (statistics.inclusiveTimeMs ?? statistics.responseTimeMs);
 }
 
 /** The number of operations behind a percentile, where they are too few for it. */
@@ -90,7 +90,7 @@ export function tooFewOperations(
 ): number | undefined {
   if (!(statistic in latencyQuantiles)) return undefined;
   const statistics = operation === null ? results.total : results.operations[operation];
-  const count = (time === 'service' ? statistics?.serviceTimeMs : statistics?.responseTimeMs)?.count ?? 0;
+  const count = (statistics && latenciesOf(statistics, time)?.count) ?? 0;
   return isSupported(statistic as LatencyQuantile, count) ? undefined : count;
 }
 
@@ -108,7 +108,7 @@ export function formatMetric(value: number, statistic: StatisticName): string {
     case 'ops/s':
       return `${formatRate(value)} ops/s`;
     case 'share':
-      return `${significant(value * 100)} %`;
+      return `${significant(value * 100)}%`;
     case 'ms':
       return value < 1 ? `${significant(value * 1000)} µs` : `${significant(value)} ms`;
   }
@@ -129,66 +129,4 @@ function shareOf(part: number, whole: number): number | undefined {
 
 function significant(value: number): string {
   return String(Number(value.toPrecision(3)));
-}
-
-const thresholdPattern = /^\s*(\S.*?)\s*(<=|>=|<|>)\s*([0-9.].*?)\s*$/;
-
-/** How each bound is written, for messages, and read; as reports print the values. */
-const bounds: Readonly<
-  Record<MetricUnit, { units: string; read(text: string): number | string | undefined }>
-> = {
-  ms: { units: 'us, µs, ms, s', read: parseDurationMs },
-  share: {
-    units: '%',
-    read: (text) => (text.endsWith('%') ? readNumber(`${text.slice(0, -1).trim()}e-2`) : undefined),
-  },
-  'ops/s': { units: '/s, ops/s, k, K', read: readRate },
-};
-
-/** The threshold that a text states, or an error message. */
-export function parseThreshold(text: string): Threshold | string {
-  const match = thresholdPattern.exec(text);
-  if (match === null)
-    return `cannot read the threshold "${text}"; write for example "get.p99 < 5ms", "errors < 0.1%" or "put.rate > 10000"`;
-  const [, name = '', comparison, written = ''] = match;
-  const metric = parseMetric(name);
-  if (typeof metric === 'string') return metric;
-  const { units, read } = bounds[unitOf(metric.statistic)];
-  const bound = read(written);
-  if (typeof bound !== 'number') {
-    const suffix = written.replace(/^[\d.,\s]+/, '');
-    const given = suffix === '' ? 'has no unit' : `has the unit "${suffix}"`;
-    return `"${text}": the bound of ${metric.name} ${given}; write ${units.includes(',') ? 'one of' : 'it in'} ${units}`;
-  }
-  return { text: text.trim(), metric, comparison: comparison as Comparison, bound };
-}
-
-/** The results with the outcome of each threshold. */
-export function withThresholds(results: Results, thresholds: readonly Threshold[]): Results {
-  return { ...results, thresholds: thresholds.map((threshold) => checkThreshold(results, threshold)) };
-}
-
-/** A threshold without a sample has failed: a run that measured nothing must not pass. */
-export function checkThreshold(results: Results, threshold: Threshold): ThresholdOutcome {
-  const { metric, text } = threshold;
-  const value = metricValue(results, metric);
-  if (typeof value === 'string') return { threshold: text, passed: false, value: null, measured: value };
-  if (value === undefined)
-    return { threshold: text, passed: false, value: null, measured: 'nothing was measured' };
-  const few = tooFewOperations(results, metric);
-  const measured = `${formatMetric(value, metric.statistic)}${few === undefined ? '' : ` of ${counted(few, 'operation')}`}`;
-  return { threshold: text, passed: isWithin(value, threshold), value, measured };
-}
-
-function isWithin(value: number, { comparison, bound }: Threshold): boolean {
-  switch (comparison) {
-    case '<':
-      return value < bound;
-    case '<=':
-      return value <= bound;
-    case '>':
-      return value > bound;
-    case '>=':
-      return value >= bound;
-  }
 }

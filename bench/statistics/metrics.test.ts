@@ -1,14 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
-import {
-  checkThreshold,
-  formatMetric,
-  type Metric,
-  metricValue,
-  parseMetric,
-  parseThreshold,
-  type Threshold,
-} from './metric.js';
+import { formatMetric, type Metric, metricValue, parseMetric } from './metric.js';
+import { checkThreshold, parseThreshold, type Threshold } from './threshold.js';
 
 const latencies = {
   count: 10,
@@ -90,12 +83,13 @@ describe('thresholds', () => {
     expect(checkThreshold(results, threshold(text)).passed).toBe(passed);
   });
 
-  test('fail where nothing was measured', () => {
+  test('do not pass where nothing was measured', () => {
     expect(checkThreshold(results, threshold('get_own_puts.p99 < 5ms'))).toEqual({
       threshold: 'get_own_puts.p99 < 5ms',
       passed: false,
       value: null,
-      measured: 'nothing was measured',
+      outcome: 'inconclusive',
+      measured: 'no operation ran',
     });
     expect(checkThreshold(results, threshold('scan.p99 < 5ms')).passed).toBe(false);
   });

@@ -4,11 +4,7 @@ import { RkvError } from '../../platform/rkv-error.js';
 import { formatCount } from '../formats.js';
 import { busyWorkers, type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
-class PreloadError extends RkvError {
-  override readonly name = 'PreloadError';
-}
-
-/** Resolves when every record is there or the signal was aborted; rejects with PreloadError when one is not. */
+/** Resolves when every record is there or the signal was aborted; rejects with RkvError when one is not. */
 export async function preloadStore(context: LoadContext & { note(line: string): void }): Promise<void> {
   const { plan, signal, note } = context;
   if (plan.preload === undefined) return;
@@ -19,13 +15,15 @@ export async function preloadStore(context: LoadContext & { note(line: string): 
     ...generators,
     operations: [{ name: 'put', weight: 1, ...(command === undefined ? {} : { command }) }],
     concurrentWorkers: busyWorkers(plan),
+    // A custom command writes whatever it likes, so it cannot be recorded as a put.
+    ...(command !== undefined && { verify: undefined }),
   });
   if (loaded === undefined) return;
   const { ok, failure, abortReason } = loaded;
   if (abortReason !== undefined)
-    throw new PreloadError(`the driver aborted the load (${abortReason}); nothing was measured`);
+    throw new RkvError(`the driver aborted the load (${abortReason}); nothing was measured`);
   if (failure !== undefined)
-    throw new PreloadError(
+    throw new RkvError(
       `loading failed after ${formatCount(ok)} records (${failure.reason}); nothing was measured`,
     );
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);

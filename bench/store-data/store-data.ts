@@ -34,6 +34,8 @@ interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
   note(line: string): void;
   /** Takes the line about the keys that will be written. */
   onWrites(line: string): void;
+  /** Set in a verified run, which records what the preload writes. */
+  preload?: Pick<LoadContext, 'plan' | 'onOperations'> | undefined;
 }
 
 type ListingStore = Required<Pick<StoreMaintenance, 'findKeys' | 'deleteKeys'>>;
@@ -69,7 +71,7 @@ export class StoreData {
       if (problem !== undefined) throw new StoreDataError(`setup: ${problem}; nothing was measured`);
     }
     if (!signal.aborted) await this.#checkCommands();
-    if (!signal.aborted) await preloadStore({ ...this.#context, note });
+    if (!signal.aborted) await preloadStore({ ...this.#context, ...this.#options.preload, note });
   }
 
   /** Whatever way the run has ended: what failed is said, and rejects nothing. */

@@ -1,6 +1,8 @@
 // The report that a run prints at its end: the tutorial's two lines, a table, throughput and 99th percentile, the verdict,
 // what else was found, and the folder of the files.
-import { counted, formatRate, isSupported, oneLine, type Percentile } from '../../results/format.js';
+
+import { type Conclusion, notableChecks } from '../../results/checks.js';
+import { counted, formatRate, isSupported, oneLine, type Percentile, percent } from '../../results/format.js';
 import type {
   AgentReport,
   LatencyStatistics,
@@ -8,10 +10,12 @@ import type {
   Results,
   Verdict,
 } from '../../results/schema.js';
+import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { faultLines } from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { missAdvice } from '../verdict/judge-store.js';
-import { verificationLines } from '../verify/verification.js';
+import { checkLines, headlineLine } from './check-lines.js';
+import { textTable } from './text-table.js';
 
 const pc = coloursFor(process.stdout);
 
@@ -55,23 +59,25 @@ function percentileText(latencies: LatencyStatistics | null, field: Percentile):
 }
 
 export function renderReport(results: Results, folder: string): string {
-  const { total, verdict } = results;
+  const { total, verdict, conclusion } = results;
   return [
+    ...(conclusion === undefined ? [] : [headlineLine(conclusion)]),
     ...warning(verdict),
     headline(results),
     ...errorLines(results),
     '',
     ...table(results),
+    ...unansweredNotes(results).map((note) => pc.yellow(note)),
     ...missLines(results),
     '',
     ...scheduleLines(results),
     '',
-    `${pc.bold(`${formatRate(total.opsPerSecond)} ops/s`)}   ${pc.bold(percentileText(total.responseTimeMs, 'p99'))}`,
+    `${pc.bold(`${formatRate(total.opsPerSecond)} ops/s`)}   ${pc.bold(percentileText(total.responseTimeMs, 'p99'))}${isLowerBound(total, { time: 'response', statistic: 'p99' }) ? ' (successful operations only)' : ''}`,
     (verdict.kind === 'VALID' ? pc.green : pc.yellow)(`Verdict: ${verdict.kind}`),
     ...verdict.reasons.map(indented),
     ...faultLines(results.faults).map((line) => (line.startsWith(' ') ? indented(line) : line)),
-    ...thresholdLines(results),
-    ...verificationLines(results.verification),
+    ...verificationLines(results),
+    ...(conclusion === undefined ? [] : checkSection(conclusion)),
     ...sinkLines(results),
     ...serverMetricsLines(results),
     ...recordedLines(results, folder),
@@ -114,20 +120,11 @@ function errorLines({ errors }: Results): string[] {
 }
 
 function table({ operations, total }: Results): string[] {
-  const rows = [
-    ['operation', ...columns.map(([heading]) => heading)],
-    ...[...Object.entries(operations), ['all', total] as const].map(([name, statistics]) => [
-      name,
-      ...columns.map(([, cell]) => cell(statistics)),
-    ]),
-  ];
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((cells) => cells[column]!.length)));
-  const [heading = '', ...lines] = rows.map((cells) =>
-    cells
-      .map((cell, column) => (column === 0 ? cell.padEnd(widths[column]!) : cell.padStart(widths[column]!)))
-      .join('  '),
-  );
-  return [pc.dim(heading), ...lines];
+  const rows = [...Object.entries(operations), ['all', total] as const].map(([name, statistics]) => [
+    name,
+    ...columns.map(([, cell]) => cell(statistics)),
+  ]);
+  return textTable([['operation', ...columns.map(([heading]) => heading)], ...rows], [0]);
 }
 
 /** Reads that find nothing cost a store less than others, or more. Nearly all of them are a reason of the verdict. */
@@ -169,14 +166,24 @@ function scheduleLines({ schedule, generator, total }: Results): string[] {
   ];
 }
 
-function thresholdLines({ thresholds = [] }: Results): string[] {
-  if (thresholds.length === 0) return [];
-  const failed = thresholds.filter(({ passed }) => !passed).length;
+/** The verdict and the recovery from faults have their own sections. */
+function checkSection(conclusion: Conclusion): string[] {
+  const checks = notableChecks(conclusion).filter(
+    ({ kind, required }) => kind === 'threshold' || kind === 'guarantee' || (kind === 'recovery' && required),
+  );
+  return checks.length === 0 ? [] : ['Checks:', ...checkLines(checks)];
+}
+
+function verificationLines({ verification }: Results): string[] {
+  if (verification === undefined) return [];
+  const { keys, reads, writes, staleness } = verification;
+  const { staleReads, share, ageMs, versionsBehind } = staleness;
+  const history = `Verification: ${counted(reads, 'read')} and ${counted(writes, 'write')} of ${counted(keys, 'key')}`;
+  if (ageMs === null || versionsBehind === null)
+    return [reads === 0 ? history : `${history}; no stale reads`];
+  const age = `median age ${formatLatencyMs(ageMs.p50)}, maximum ${formatLatencyMs(ageMs.max)}`;
   return [
-    failed === 0 ? pc.green('Thresholds: all kept') : pc.red(`Thresholds: ${failed} FAILED`),
-    ...thresholds.map(
-      ({ threshold, passed, measured }) => `  ${passed ? 'kept' : 'FAILED'}  ${threshold} (${measured})`,
-    ),
+    `${history}; ${counted(staleReads, 'stale read')} (${percent(share)}), ${age}, up to ${counted(versionsBehind.max, 'version')} behind`,
   ];
 }
 

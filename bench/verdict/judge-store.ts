@@ -59,7 +59,7 @@ function endReasons({ end, plannedSeconds, measuredSeconds }: VerdictInput): Rea
   return [{ mend: whatToDoAfter[end] ?? 'Measure again', found }];
 }
 
-/** Latencies of a store that loses or mixes up data are no measure of its work. */
+/** The latencies of a store that loses or corrupts data say nothing about its real work. */
 function brokenReasons({ verification }: VerdictInput): Reason[] {
   if (verification === undefined) return [];
   const { broken, violations, reads, unseenReads, expected } = verification;

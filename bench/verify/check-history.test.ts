@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { Xoshiro128 } from '../random/index.js';
-import { checkHistory, searchOrder } from './check-history.js';
+import { checkHistory } from './check-history.js';
 import {
   earlierValueId,
+  foreignValueId,
   History,
   type HistoryOperation,
-  KeyOperations,
   kindDelete,
   kindPut,
   kindRead,
@@ -100,7 +100,6 @@ describe('a history of one key', () => {
       keys: 1,
       reads: 4,
       writes: 2,
-      undecidedKeys: 0,
       sampledOneIn: 1,
     });
     expect(result.staleness.staleReads).toBe(0);
@@ -151,7 +150,7 @@ describe('a history of one key', () => {
     );
   });
 
-  test('deletes are explained by a search, or said to be too many', () => {
+  test('anonymous deletes are decided, however many there are', () => {
     const fine = [put(1, 1, 0, 1), remove(1, 2, 3), read(2, sawNothing, 4, 5)];
     expect(check(...fine).found).toEqual({});
     expect(check(...fine, read(2, valueId(1, 1), 6, 7)).found).toEqual({ 'not-linearizable': 1 });
@@ -159,12 +158,12 @@ describe('a history of one key', () => {
       put(1, i + 1, 4 * i, 4 * i + 1),
       remove(1, 4 * i + 2, 4 * i + 3),
     ]);
-    expect(check(...many.flat())).toMatchObject({ found: {}, undecidedKeys: 0 });
+    expect(check(...many.flat())).toMatchObject({ found: {} });
     const seen = [...many.flat(), read(2, sawNothing, 403.5, 405)];
-    expect(check(...seen)).toMatchObject({ found: {}, undecidedKeys: 1 });
+    expect(check(...seen)).toMatchObject({ found: {} });
     // While a value is there for certain, no delete explains a read that finds nothing.
     const kept = [put(3, 1, 500, 501), read(4, valueId(3, 1), 510, 511), read(5, sawNothing, 504, 506)];
-    expect(check(...seen, ...kept)).toMatchObject({ found: { 'not-linearizable': 1 }, undecidedKeys: 0 });
+    expect(check(...seen, ...kept)).toMatchObject({ found: { 'not-linearizable': 1 } });
   });
 });
 
@@ -178,9 +177,9 @@ describe('deletes that the store names', () => {
       remove(1, 6 * i + 2, 6 * i + 3, namedDeleteId(i)),
       read(2, namedDeleteId(i), 6 * i + 4, 6 * i + 5),
     ]).flat();
-    expect(check(...many)).toMatchObject({ found: {}, undecidedKeys: 0 });
+    expect(check(...many)).toMatchObject({ found: {} });
     const stale = check(...many, read(3, namedDeleteId(7), 9000, 9001));
-    expect(stale).toMatchObject({ found: { 'not-linearizable': 1 }, undecidedKeys: 0 });
+    expect(stale).toMatchObject({ found: { 'not-linearizable': 1 } });
     expect(stale.staleness.staleReads).toBe(1);
   });
 
@@ -197,19 +196,19 @@ describe('deletes that the store names', () => {
 
   test('are no violation where their outcome was unknown, or they are older than the run', () => {
     const lost = [put(1, 1, 0, 1), remove(2, 2, late), read(3, unknown, 4, 5), read(3, unknown, 6, 7)];
-    expect(check(...lost)).toMatchObject({ found: {}, undecidedKeys: 0 });
+    expect(check(...lost)).toMatchObject({ found: {} });
     expect(check(...lost, read(3, valueId(1, 1), 8, 9)).found).toMatchObject({ 'not-linearizable': 1 });
     expect(check(read(1, unknown, 0, 1), put(1, 1, 2, 3), remove(1, 4, 5, first)).found).toEqual({});
     // Before the first delete there is no name; a read at the same time may have been first.
     const early = [read(3, sawNothing, 0, 3), remove(2, 1, 4, first), put(1, 1, 1, 5), read(3, first, 6, 7)];
-    expect(check(...early, remove(2, 8, 9, second))).toMatchObject({ found: {}, undecidedKeys: 0 });
+    expect(check(...early, remove(2, 8, 9, second))).toMatchObject({ found: {} });
     // Reaped meanwhile, it has no name any more.
     expect(check(read(1, unknown, 0, 1), read(1, sawNothing, 2, 3)).found).toEqual({});
   });
 
   test('may be known by how far the store was, as long as the outcome of each is', () => {
     const history = [put(1, 1, 0, 1), remove(1, 2, 3, revisionId(20)), read(2, revisionId(25), 4, 5)];
-    expect(check(...history)).toMatchObject({ found: {}, undecidedKeys: 0 });
+    expect(check(...history)).toMatchObject({ found: {} });
     const again = [...history, put(1, 2, 6, 7), remove(1, 8, 9, revisionId(40))];
     expect(check(...again, read(2, revisionId(41), 10, 11)).found).toEqual({});
     expect(check(...again, read(2, revisionId(39), 10, 11)).found).toMatchObject({ 'not-linearizable': 1 });
@@ -279,25 +278,47 @@ describe('the check without a search', () => {
     expect(broken).toBeGreaterThan(500);
   });
 
-  test('agrees with the search that takes deletes', () => {
+  test('agrees with trying every order where deletes are anonymous', () => {
     const random = new Xoshiro128([4, 5, 6]);
     const below = (limit: number): number => Math.floor((random.next() / 2 ** 32) * limit);
-    for (let round = 0; round < 5000; round++) {
-      const operations = randomHistory(below).sort((a, b) => a.callUs - b.callUs);
-      if (below(2) === 0) operations.splice(below(operations.length), 1, remove(7, below(9), 9 + below(9)));
-      operations.sort((a, b) => a.callUs - b.callUs);
-      const order = Int32Array.from(operations.keys());
-      const result = searchOrder(
-        new KeyOperations().take(historyOf(operations), order, 0, operations.length),
-      );
-      expect(result, JSON.stringify(operations)).toBe(canBeOrdered(operations) ? 'found' : 'none');
+    const outcomes = { found: 0, none: 0 };
+    for (let round = 0; round < Number(process.env.FUZZ_RUNS ?? 40_000); round++) {
+      const named = withDeletes(randomHistory(below, 9), below);
+      const operations = named.map((one) => (one.value < sawNothing ? { ...one, value: sawNothing } : one));
+      const { counts, staleness } = checkHistory(historyOf(operations), { auditor: -1 });
+      const expected = canBeOrdered(operations);
+      outcomes[expected ? 'found' : 'none']++;
+      const isFine = counts.phantom === 0 && counts['not-linearizable'] === 0;
+      if (isFine !== expected || (isFine && staleness.staleReads > 0))
+        expect.fail(`round ${round}: ${isFine} for ${JSON.stringify(operations)}`);
     }
+    expect(Math.min(outcomes.found, outcomes.none)).toBeGreaterThan(5000);
   });
 });
 
-/** Two to six operations of workers that each do one at a time, on times that are often equal. */
-function randomHistory(below: (limit: number) => number): HistoryOperation[] {
-  const count = 2 + below(5);
+describe('a value without a header', () => {
+  const [foreign, empty] = [foreignValueId(7), foreignValueId(0)];
+  const intact = [put(1, 9, 0, 1, 2), read(2, valueId(1, 9), 2, 3, 2)];
+
+  test('is from before the run if a read may have preceded the first put', () => {
+    expect(check(read(2, foreign, 0.5, 2), put(1, 1, 0, 1)).found).toEqual({});
+    expect(check(read(2, empty, 0, 1), put(1, 1, 2, 3)).found).toEqual({});
+  });
+
+  test('is corrupt after a put if it is empty, or if no value ever comes back intact', () => {
+    expect(check(put(1, 1, 0, 1), read(2, foreign, 2, 3)).found).toMatchObject({ corrupt: 1 });
+    expect(check(...intact, put(1, 1, 0, 1), read(2, empty, 2, 3)).found).toMatchObject({ corrupt: 1 });
+  });
+
+  test('is otherwise unexplained, because a stale read looks the same', () => {
+    const { found, evidence } = check(...intact, put(1, 1, 0, 1), read(2, foreign, 2, 3));
+    expect([found.corrupt, evidence.unexplainedKeys]).toEqual([undefined, 1]);
+  });
+});
+
+/** Two to `countMax` operations of workers that each do one at a time, on times that are often equal. */
+function randomHistory(below: (limit: number) => number, countMax = 6): HistoryOperation[] {
+  const count = 2 + below(countMax - 1);
   const free = [0, 0, 0];
   const written: number[] = [];
   const operations: HistoryOperation[] = [];

@@ -2,15 +2,18 @@
 // final reads did not find. It is sound: each violation follows from the times of calls and returns on one clock
 // alone.
 import {
+  foreignValueId,
   groupByKey,
   type History,
   isEarlierValue,
+  isForeignValue,
   isNothing,
   KeyOperations,
+  kindPut,
   kindRead,
-  sawNothing,
 } from './history.js';
 import { initialValue, KeyWrites } from './key-writes.js';
+import { isLinearizable } from './linearize.js';
 import { type CheckedHistory, type ViolationKind, ViolationList } from './verification.js';
 
 /** Newer versions are counted up to this number. */
@@ -19,7 +22,7 @@ const versionsBehindMax = 1000;
 const stalenessMax = 100_000;
 
 export interface CheckOptions {
-  /** The worker number of the final reads, which came after all other operations; -1 if there were none. */
+  /** The worker number of the preload's writes and of the final reads; -1 if there were none. */
   readonly auditor: number;
   /** Keys that cannot be checked. */
   readonly skip?: ReadonlySet<number>;
@@ -47,7 +50,9 @@ class Check {
   /** By worker: the value that it last read or wrote of the current key. */
   readonly #seen = new Map<number, number>();
   readonly #written = new Map<number, number>();
-  #undecidedKeys = 0;
+  readonly #readers = new Set<number>();
+  readonly #evidence = { intactReads: 0, readsAfterOwnWrite: 0, repeatedReads: 0 };
+  readonly #unexplained: { key: number; atSeconds: number }[] = [];
   #reads = 0;
   #writeCount = 0;
   readonly #operations = new KeyOperations();
@@ -57,10 +62,14 @@ class Check {
   }
 
   found(): Omit<CheckedHistory, 'keys' | 'sampledOneIn'> {
+    // A store that never returns a value intact is mangling values, not serving old ones.
+    const mangled = this.#evidence.intactReads === 0 ? this.#unexplained.splice(0) : [];
+    for (const { key, atSeconds } of mangled)
+      this.#violations.add('corrupt', key, atSeconds, () => 'a read returned other bytes than were written');
     return {
       reads: this.#reads,
       writes: this.#writeCount,
-      undecidedKeys: this.#undecidedKeys,
+      evidence: { ...this.#evidence, unexplainedKeys: this.#unexplained.length },
       counts: this.#violations.counts,
       examples: this.#violations.kept,
       staleness: this.#staleness,
@@ -81,8 +90,14 @@ class Check {
     this.#newer.load(writes);
     this.#sessions();
     if (hasPhantom) return;
-    // When the store does not report after which delete a read found nothing, only the search can decide.
-    if (!this.#hasConflict() && !writes.isExact) this.#searchKey();
+    this.#noteUnexplainedValue();
+    // Zones alone cannot decide when a read that found nothing may have seen any of several deletes.
+    if (this.#hasConflict() || writes.isExact || isLinearizable(operations)) return;
+    this.#violation(
+      'not-linearizable',
+      operations.count - 1,
+      'no order of its operations explains its reads',
+    );
   }
 
   #hasConflict(): boolean {
@@ -98,21 +113,29 @@ class Check {
     return true;
   }
 
-  #searchKey(): void {
-    const result = searchOrder(this.#operations);
-    if (result === 'unknown') this.#undecidedKeys++;
-    else if (result === 'none')
-      this.#violation(
-        'not-linearizable',
-        this.#operations.count - 1,
-        'no order of its operations explains its reads',
-      );
+  /**
+   * A value without rkv's header is normally from before the run. If it first appears after a put was acknowledged, the
+   * store may instead have mangled that put.
+   */
+  #noteUnexplainedValue(): void {
+    const { count, kind, key, value, callUs, returnUs } = this.#operations;
+    let acknowledgedUs = Number.POSITIVE_INFINITY;
+    for (let at = 0; at < count; at++) {
+      if (kind[at] === kindPut) acknowledgedUs = Math.min(acknowledgedUs, returnUs[at]!);
+      if (!isForeignValue(value[at]!)) continue;
+      if (callUs[at]! <= acknowledgedUs) return;
+      if (value[at] === foreignValueId(0))
+        this.#violation('corrupt', at, 'a read returned an empty value after an acknowledged write');
+      else this.#unexplained.push({ key, atSeconds: returnUs[at]! / 1e6 });
+      return;
+    }
   }
 
   /** Checks each worker's view of the key, in the order of calls. */
   #sessions(): void {
     this.#seen.clear();
     this.#written.clear();
+    this.#readers.clear();
     const { count, kind } = this.#operations;
     for (let at = 0; at < count; at++) {
       if (kind[at] === kindRead) this.#read(at);
@@ -124,7 +147,7 @@ class Check {
     const { worker, value, returnUs } = this.#operations;
     // Only acknowledged writes must be seen. A worker has one operation at a time, so this one is over before its
     // next read.
-    if (returnUs[at] === Number.POSITIVE_INFINITY) return;
+    if (returnUs[at] === Number.POSITIVE_INFINITY || worker[at] === this.#auditor) return;
     this.#written.set(worker[at]!, this.#writes.numberOfWrite(at, value[at]!));
   }
 
@@ -136,6 +159,10 @@ class Check {
     if (seen < 0) return;
     const session = worker[at]!;
     const own = this.#written.get(session);
+    if (own !== undefined) this.#evidence.readsAfterOwnWrite++;
+    if (this.#readers.has(session)) this.#evidence.repeatedReads++;
+    else this.#readers.add(session);
+    if (!isNothing(value[at]!) && !isForeignValue(value[at]!)) this.#evidence.intactReads++;
     if (own !== undefined && this.#isOlder(seen, own))
       this.#violation(
         'read-your-writes',
@@ -166,7 +193,8 @@ class Check {
       const lost = this.#newer.countBefore(seen, callUs[at]!, versionsBehindMax);
       return `at the end the key held something older than ${lost} acknowledged ${lost === 1 ? 'write' : 'writes'}`;
     };
-    this.#violations.add('lost-write', key, overtakenUs / 1e6, detail);
+    // Preloaded records were acknowledged before the run started.
+    this.#violations.add('lost-write', key, Math.max(0, overtakenUs) / 1e6, detail);
   }
 
   /** Reported at the first read that no longer found the value; the time when it vanished is unknown. */
@@ -205,6 +233,7 @@ class Check {
 function describe(writes: KeyWrites, value: number): string {
   if (value === initialValue) return 'the initial value';
   if (writes.call[value] === Number.NEGATIVE_INFINITY) return 'a read that found nothing';
+  if (writes.call[value]! < 0) return 'the preloaded value';
   return `the write at ${(writes.call[value]! / 1e6).toFixed(6)} s`;
 }
 
@@ -244,78 +273,6 @@ function lastBefore(forward: readonly number[], first: Float64Array, time: numbe
     else high = middle;
   }
   return forward[low - 1];
-}
-
-/** Limits of the search; beyond them its result is `unknown`. */
-const operationsMax = 200;
-const stepsMax = 20_000;
-
-type Order = 'found' | 'none' | 'unknown';
-
-interface Step {
-  readonly isRead: boolean;
-  readonly value: number;
-  readonly call: number;
-  readonly return: number;
-}
-
-/**
- * Whether the operations of one key have a possible order, by search. It is for keys with deletes in a store that
- * does not report after which delete a read found nothing. It tries the orders that the times allow (Wing and Gong,
- * Testing and Verifying Concurrent Objects, 1993), and remembers dead ends (Lowe, Testing for linearizability, 2017).
- */
-export function searchOrder({ count, kind, value, callUs, returnUs }: KeyOperations): Order {
-  if (count > operationsMax) return 'unknown';
-  const steps = Array.from(
-    { length: count },
-    (_, at): Step => ({
-      isRead: kind[at] === kindRead,
-      value: isNothing(value[at]!) ? sawNothing : value[at]!,
-      call: callUs[at]!,
-      return: returnUs[at]!,
-    }),
-  );
-  const search = { steps, done: new Uint8Array(steps.length), seen: new Set<string>(), left: stepsMax };
-  // The initial value is unknown: nothing, or any earlier value that a read returned.
-  const initials = new Set([
-    sawNothing,
-    ...steps.map(({ value }) => value).filter((one) => one < sawNothing),
-  ]);
-  for (const initial of initials) {
-    search.seen.clear();
-    if (canComplete(search, initial)) return 'found';
-  }
-  return search.left <= 0 ? 'unknown' : 'none';
-}
-
-interface Search {
-  readonly steps: readonly Step[];
-  readonly done: Uint8Array;
-  readonly seen: Set<string>;
-  left: number;
-}
-
-/** Whether the remaining operations have a possible order when the key has this value. */
-function canComplete(search: Search, value: number): boolean {
-  const { steps, done, seen } = search;
-  if (search.left-- <= 0) return false;
-  let horizon = Number.POSITIVE_INFINITY;
-  for (let i = 0; i < steps.length; i++)
-    if (done[i] === 0 && steps[i]!.return < horizon) horizon = steps[i]!.return;
-  // The remaining operations may never have taken effect.
-  if (horizon === Number.POSITIVE_INFINITY) return true;
-  const state = `${done.join('')}:${value}`;
-  if (seen.has(state)) return false;
-  seen.add(state);
-  for (let i = 0; i < steps.length && steps[i]!.call <= horizon; i++) {
-    const step = steps[i]!;
-    if (done[i] === 1 || (step.isRead && step.value !== value)) continue;
-    done[i] = 1;
-    const isFound = canComplete(search, step.isRead ? value : step.value);
-    done[i] = 0;
-    if (isFound) return true;
-  }
-  return false;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Verified runs: values that name their write, histories of reads and writes, and the violations in them. */
 export { type CheckOptions, checkHistory } from './check-history.js';
+export { guaranteeChecks } from './guarantee-checks.js';
 export {
   earlierValueId,
   foreignValueId,
@@ -26,7 +27,6 @@ export {
   type ValueScope,
 } from './value-codec.js';
 export {
-  brokenExpectations,
   type CheckedHistory,
   type Expectation,
   expectations,
@@ -35,4 +35,5 @@ export {
   type ViolationKind,
   ViolationList,
   violationKinds,
+  violationsOf,
 } from './verification.js';

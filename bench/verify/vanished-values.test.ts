@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { checkHistory } from './check-history.js';
 import { earlierValueId, History, kindDelete, kindPut, kindRead, sawNothing, valueId } from './history.js';
-import { brokenExpectations } from './verification.js';
+import { violationsOf } from './verification.js';
 
 const auditor = 99;
 const old = earlierValueId(1, 7);
@@ -15,7 +15,11 @@ function check(...operations: readonly (readonly [kind: number, worker: number, 
   });
   const { counts, examples } = checkHistory(history, { auditor });
   const found = Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
-  return { found, examples, broken: brokenExpectations(['integrity', 'no-lost-writes'], counts) };
+  return {
+    found,
+    examples,
+    broken: (['integrity', 'no-lost-writes'] as const).filter((one) => violationsOf(one, counts).length > 0),
+  };
 }
 
 test('a value from before the run that is gone at the end has vanished, which is no phantom', () => {

@@ -1,7 +1,5 @@
-// What a verified run found, and which expectations that breaks: as data for results.json, and as lines for the
-// console.
+// The kinds of violation that a verified run can find, and the guarantees that each of them breaks.
 import type { Verification } from '../../results/schema.js';
-import { formatCount, formatLatencyMs } from '../formats.js';
 
 /**
  * - phantom: a read returned a value that was never written, or not yet.
@@ -48,11 +46,7 @@ export interface CheckedHistory {
   readonly writes: number;
   /** One in this many keys was checked. */
   readonly sampledOneIn: number;
-  /**
-   * Keys for which linearizability is undecided: they have deletes and too many operations, and the store does not
-   * report after which delete a read found nothing.
-   */
-  readonly undecidedKeys: number;
+  readonly evidence: Omit<NonNullable<Verification['evidence']>, 'collidingKeys'>;
   readonly counts: Readonly<Record<ViolationKind, number>>;
   /** The first violations of each kind, and later ones up to one per tenth of a second. */
   readonly examples: readonly Violation[];
@@ -61,21 +55,23 @@ export interface CheckedHistory {
 
 /**
  * What a run may expect of the store.
- * - nothing: violations are reported, but do not fail the run.
  * - integrity: a read returns a value that was written under its key.
  * - no-lost-writes: at the end, no acknowledged write and no value from before the run is lost.
  * - read-your-writes: a worker sees its own acknowledged writes, or newer ones.
  * - monotonic-reads: a worker never sees an older value than before.
  * - linearizable: all of these, and each key behaves as if there were one copy of it.
  */
-export const expectations = [
-  'nothing',
+export const guarantees = [
   'integrity',
   'no-lost-writes',
   'read-your-writes',
   'monotonic-reads',
   'linearizable',
 ] as const;
+export type Guarantee = (typeof guarantees)[number];
+
+/** What `--verify` accepts. With `nothing`, violations are reported but do not fail the run. */
+export const expectations = ['nothing', ...guarantees] as const;
 export type Expectation = (typeof expectations)[number];
 
 const brokenBy: Readonly<Record<Expectation, readonly ViolationKind[]>> = {
@@ -95,12 +91,12 @@ const brokenBy: Readonly<Record<Expectation, readonly ViolationKind[]>> = {
   ],
 };
 
-/** The expectations that these violations break. */
-export function brokenExpectations(
-  expected: readonly Expectation[],
-  counts: Readonly<Record<ViolationKind, number>>,
-): Expectation[] {
-  return expected.filter((one) => brokenBy[one].some((kind) => counts[kind] > 0));
+/** Returns the kinds of violation that were found and that break `expectation`. */
+export function violationsOf(
+  expectation: Expectation,
+  counts: Readonly<Record<string, number>>,
+): ViolationKind[] {
+  return brokenBy[expectation].filter((kind) => (counts[kind] ?? 0) > 0);
 }
 
 /** Violations kept of each kind at any time; beyond these, one per tenth of a second. */
@@ -137,38 +133,4 @@ export class ViolationList {
   get kept(): Violation[] {
     return [...this.#kept].sort((a, b) => a.atSeconds - b.atSeconds);
   }
-}
-
-/** The console's report on a verified run. */
-export function verificationLines(verification: Verification | undefined): string[] {
-  if (verification === undefined) return [];
-  const { keys, reads, writes, sampledOneIn, unseenReads, undecidedKeys, violations } = verification;
-  const sampled = sampledOneIn === 1 ? '' : `, one in ${sampledOneIn} keys`;
-  const checked = `${formatCount(reads)} reads and ${formatCount(writes)} writes of ${formatCount(keys)} keys${sampled}`;
-  const found = Object.entries(violations).filter(([, count]) => count > 0);
-  const counted = found.map(([kind, count]) => `${kind} ${formatCount(count)}`).join(', ');
-  return [
-    found.length === 0
-      ? `Verified: no violation in ${checked}`
-      : `Verified: VIOLATIONS in ${checked}: ${counted} (violations.csv)`,
-    `  ${auditText(verification)}; ${stalenessText(verification)}`,
-    ...(unseenReads > 0
-      ? [`  ${formatCount(unseenReads)} reads were not checked: the driver does not report their values`]
-      : []),
-    ...(undecidedKeys > 0 ? [`  linearizability of ${formatCount(undecidedKeys)} keys is undecided`] : []),
-    ...(verification.broken.length > 0 ? [`  BROKEN: ${verification.broken.join(', ')}`] : []),
-  ];
-}
-
-function auditText({ audit: { keys, unread, skipped } }: Verification): string {
-  if (skipped !== null) return `no final reads: ${skipped}`;
-  const missed = unread > 0 ? `, ${formatCount(unread)} of them without success` : '';
-  return `${formatCount(keys)} keys with acknowledged writes or earlier values read again at the end${missed}`;
-}
-
-function stalenessText({ staleness }: Verification): string {
-  const { staleReads, share, ageMs, versionsBehind } = staleness;
-  if (ageMs === null || versionsBehind === null) return 'no stale reads';
-  const age = `${formatLatencyMs(ageMs.p50)} old in the median, ${formatLatencyMs(ageMs.max)} at most`;
-  return `${formatCount(staleReads)} stale reads (${(share * 100).toPrecision(2)} %), ${age}, up to ${formatCount(versionsBehind.max)} versions behind`;
 }

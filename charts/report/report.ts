@@ -13,13 +13,13 @@ import { type Html, html, nothing, section } from './html.js';
 import { machineCurvesSection } from './machine-curves.js';
 import {
   annotationsSection,
+  checksSection,
   configurationSection,
   errorsSection,
   faultsSection,
   machineSection,
   operationsSection,
   scheduleSection,
-  thresholdsSection,
   verdictSection,
   verificationSection,
   violationsSection,
@@ -54,9 +54,10 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
   const of = (write: (of: NonNullable<RunTables['results']>) => Html): Html =>
     results === null ? nothing : write(results);
   const sections = [
+    of(checksSection),
     of(operationsSection),
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
-    ...[of(thresholdsSection), of(scheduleSection), of(errorsSection), annotationsSection(run)],
+    ...[of(scheduleSection), of(errorsSection), annotationsSection(run)],
     ...[of(faultsSection), of(verificationSection), violationsSection(run)],
     ...figures.operations.map((one) =>
       section(one.name, html`<div class="pair">${one.figures.map(figure)}</div>`),

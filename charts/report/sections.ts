@@ -1,21 +1,29 @@
 // The sections of the report that have no pictures: what results.json says, as tables and lists. A run without a schedule,
 // thresholds or a verification has no section for them. Pure.
 
+import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { RunTables } from '../../results/read-run.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
+import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { formatLatency } from '../axes.js';
 import { facts, type Html, html, nothing, section, table } from './html.js';
 
 /** What a reader with ten seconds needs: may it be believed, how much, how fast. */
-export function verdictSection({ verdict, total, steadyState }: Results): Html {
+export function verdictSection({ verdict, total, steadyState, conclusion }: Results): Html {
   const isValid = verdict.kind === 'VALID';
   const p99 = total.responseTimeMs;
   const reasons = verdict.reasons.map((reason) => html`<li>${reason}</li>`);
   const untested = steadyState?.notTested;
-  return html`<div class="headline">
+  const isClean = conclusion?.checks.every(({ outcome }) => outcome === 'passed') === true;
+  const hasP99 =
+    p99 !== null &&
+    isSupported('p99', p99.count) &&
+    !isLowerBound(total, { time: 'response', statistic: 'p99' });
+  return html`${conclusion === undefined ? nothing : html`<div class="verdict ${isClean ? 'good' : 'bad'}"><strong>${conclusion.headline}</strong></div>`}
+<div class="headline">
 <span><strong>${formatRate(total.opsPerSecond)}</strong> operations per second</span>
-${p99 === null || !isSupported('p99', p99.count) ? nothing : html`<span><strong>${formatMs(p99.p99)}</strong> for 99 of 100 operations at most</span>`}
+${hasP99 ? html`<span><strong>${formatMs(p99.p99)}</strong> p99 latency</span>` : nothing}
 ${total.failed === 0 ? nothing : html`<span class="bad"><strong class="bad">${count(total.failed)}</strong> failed</span>`}
 </div>
 <div class="verdict ${isValid ? 'good' : 'bad'}"><strong>${verdict.kind}</strong>${isValid ? ': no reason was found against these numbers' : ''}
@@ -33,6 +41,7 @@ export function operationsSection({ total, operations, config }: Results): Html 
     'Operations',
     html`<h3>${config.mode === 'rate' ? 'Response times, from when an operation was due' : 'Latencies'}</h3>`,
     table(headings, rows('responseTimeMs')),
+    ...unansweredNotes({ operations }).map((note) => html`<p class="bad">${note}</p>`),
     ...(config.mode === 'rate'
       ? [html`<h3>Service times, from the send</h3>`, table(headings, rows('serviceTimeMs'))]
       : []),
@@ -71,14 +80,19 @@ function failedRows(named: readonly [string, OperationStatistics][]): string[][]
   );
 }
 
-export function thresholdsSection({ thresholds = [] }: Results): Html {
-  if (thresholds.length === 0) return nothing;
-  const rows = thresholds.map(({ threshold, passed, measured }) => [
-    threshold,
-    passed ? 'kept' : 'FAILED',
-    measured,
-  ]);
-  return section('Thresholds', table(['threshold', 'outcome', 'measured'], rows));
+export function checksSection({ conclusion, thresholds = [] }: Results): Html {
+  // Results of version 0.1 have no conclusion, only thresholds.
+  const rows =
+    conclusion === undefined
+      ? thresholds.map(({ threshold, passed, measured }) => [
+          threshold,
+          passed ? 'passed' : 'failed',
+          measured,
+        ])
+      : notableChecks(conclusion)
+          .filter(({ kind }) => kind !== 'verdict')
+          .map((check) => [check.name, outcomeLabel(check), check.reason]);
+  return rows.length === 0 ? nothing : section('Checks', table(['check', 'outcome', 'reason'], rows));
 }
 
 export function scheduleSection({ schedule, generator }: Results): Html {

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
-import { exitCodeOf } from './run-command.js';
+import { concludeRun } from './conclude-run.js';
 
 const good = {
-  run: { end: 'completed' },
+  run: { end: 'completed', measuredSeconds: 1 },
+  config: {},
   total: { ok: 1000 },
   verdict: { kind: 'VALID', reasons: [] },
 } as unknown as Results;
@@ -22,8 +23,14 @@ test.each<[string, Results, number, number]>([
   ['a run in which nothing succeeded', nothing, 1, 5],
   ['the same with a threshold', { ...nothing, thresholds }, 4, 4],
   ['a run that an error ended', ended('shutdown-on-error'), 1, 1],
+  ['a crash with a failed threshold', { ...ended('crashed'), thresholds }, 2, 2],
+  ['a missing file', { ...good, verdict, unwritten: [{ file: 'a', reason: 'b' }] }, 2, 2],
   ['a run that crashed', ended('crashed'), 2, 2],
   ['a run that was interrupted', ended('interrupted'), 130, 130],
 ])('%s exits with its code, and with --strict', (_what, results, code, strict) => {
-  expect([exitCodeOf(results, false), exitCodeOf(results, true)]).toEqual([code, strict]);
+  expect(
+    [results, { ...results, config: { ...results.config, strict: true as const } }].map(
+      (one) => concludeRun(one).exitCode,
+    ),
+  ).toEqual([code, strict]);
 });

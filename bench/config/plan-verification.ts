@@ -1,0 +1,95 @@
+// Resolves the `verify` setting, and rejects loads that cannot be verified.
+import { isDeepStrictEqual } from 'node:util';
+import type { Outcomes } from '../commands/outcomes.js';
+import type { ConfigurationProblem } from '../configuration-error.js';
+import type { Driver } from '../driver.js';
+import { type GeneratorSpec, keysAre } from '../generators/index.js';
+import type { BenchConfig } from '../schema.js';
+import type { Expectation, ValueScope } from '../verify/index.js';
+import { everyKeyOf } from './key-range.js';
+import type { PlannedPreload } from './plan-data.js';
+import { askedOf, type PlannedOperation } from './plan-operations.js';
+
+/** The parts of a plan that decide whether and how it can be verified. */
+interface VerifiedPlan {
+  operations: readonly PlannedOperation[];
+  keyGenerator: GeneratorSpec;
+  preload: PlannedPreload | undefined;
+  outcomes?: Outcomes | undefined;
+  retries: { max: number; on: 'definite' | 'any' };
+  concurrentWorkers: number;
+  verify: PlannedVerification | undefined;
+}
+
+export interface PlannedVerification {
+  /** Operations that are kept for the check; about 100 bytes of memory for each while it runs. */
+  operationsMax: number;
+  /** Share of the reads whose whole value is compared, not the header alone. */
+  bodyShare: number;
+  /** Keys are distinguished by their bytes, where there is no integer that would do. */
+  keysAreBytes: boolean;
+  /** Reads that find nothing report after which delete, where the driver knows. */
+  hasDeletes: boolean;
+  /** What the store must guarantee; exit code 4 if it does not. */
+  expect: readonly Expectation[];
+  /** Set when the run starts. */
+  scope?: ValueScope;
+}
+
+export const operationsMaxDefault = 10_000_000;
+const expectDefault: readonly Expectation[] = ['integrity', 'no-lost-writes'];
+const operationsKnown = ['get', 'put', 'delete', 'get_own_puts'];
+/** One more number is the auditor's. */
+const workersMax = 65_535;
+
+export function planVerification(
+  given: BenchConfig['verify'],
+  plan: KeysOfPlan,
+  { forgetsAtClose }: Pick<Driver, 'forgetsAtClose'>,
+): PlannedVerification | undefined {
+  if (given === undefined || given === false) return undefined;
+  const { operationsMax = operationsMaxDefault, bodyShare = 1, expect } = given === true ? {} : given;
+  return {
+    operationsMax,
+    bodyShare,
+    keysAreBytes: areBytes(plan),
+    hasDeletes: plan.operations.some((one) => askedOf(one).includes('delete')),
+    expect: [expect ?? (forgetsAtClose === true ? 'integrity' : expectDefault)].flat(),
+  };
+}
+
+type KeysOfPlan = Pick<VerifiedPlan, 'operations' | 'keyGenerator' | 'preload'>;
+
+/** Keys are tracked by their bytes if a generator produces bytes, or if generators may encode one integer differently. */
+function areBytes({ operations, keyGenerator, preload }: KeysOfPlan): boolean {
+  const own = operations.flatMap((one) => one.keyGenerator ?? []);
+  const generators = operations.map((one) => one.keyGenerator ?? keyGenerator);
+  const hasOwnPreload =
+    preload !== undefined && !isDeepStrictEqual(preload.keyGenerator, everyKeyOf(keyGenerator));
+  const kinds = [...generators, ...(hasOwnPreload ? [preload.keyGenerator] : [])].map(keysAre);
+  return kinds.includes('bytes') || (kinds.includes('encoded') && (own.length > 0 || hasOwnPreload));
+}
+
+/** Why this plan cannot be verified; nothing when it is not to be. */
+export function verificationProblems(plan: VerifiedPlan, driver: Driver): ConfigurationProblem[] {
+  if (plan.verify === undefined) return [];
+  const isOwn = ({ command }: PlannedOperation): boolean => command !== undefined;
+  const messages = plan.operations
+    .flatMap((one) =>
+      isOwn(one) ? [one.name] : askedOf(one).filter((name) => !operationsKnown.includes(name)),
+    )
+    .map((name) => `cannot check the operation "${name}", only the driver's ${operationsKnown.join(', ')}`);
+  if ([plan, ...plan.operations].some(({ outcomes = {} }) => Object.keys(outcomes).length > 0))
+    messages.push(
+      'cannot be combined with outcomes, which could hide a lost write; remove --outcome, or --verify',
+    );
+  if (driver.handsOverReads === false)
+    messages.push(`needs the values that were read, and driver "${driver.name}" does not report them`);
+  if (plan.retries.max > 0 && plan.retries.on === 'any')
+    messages.push(
+      'cannot be combined with retryOn: any, since a write may then take effect twice; use retryOn: definite, or no retries',
+    );
+  if (plan.concurrentWorkers > workersMax)
+    messages.push(`supports at most ${workersMax} workers, and there are ${plan.concurrentWorkers}`);
+  return messages.map((message) => ({ path: 'verify', message }));
+}

@@ -1,0 +1,90 @@
+// Collects every check of a run and concludes it. This is a pure function of results.json, so the exit code, the report,
+// JUnit, Markdown and the pages all agree.
+import { ExitCode } from '../../platform/exit-codes.js';
+import { type Check, type Conclusion, conclude } from '../../results/checks.js';
+import { counted, oneLine } from '../../results/format.js';
+import type { Results, RunEnd } from '../../results/schema.js';
+import { guaranteeChecks } from '../verify/index.js';
+
+/** Returns the stored conclusion. Results of version 0.1 have none, so theirs is derived. */
+export function conclusionOf(results: Results): Conclusion {
+  return results.conclusion ?? concludeRun(results);
+}
+
+export function concludeRun(results: Results): Conclusion {
+  const end = endCheck(results);
+  const ofStore = [
+    ...thresholdChecks(results),
+    ...(results.verification === undefined ? [] : guaranteeChecks(results.verification)),
+  ].map((check): Check => {
+    if (end.outcome === 'passed' || check.outcome !== 'passed') return check;
+    return { ...check, outcome: 'inconclusive', reason: `${check.reason}, but the run ended early` };
+  });
+  return conclude([
+    end,
+    ...ofStore,
+    verdictCheck(results),
+    operationsCheck(results),
+    ...outputChecks(results),
+  ]);
+}
+
+const earlyEnds: Partial<Record<RunEnd, Pick<Check, 'outcome' | 'exitCode' | 'reason'>>> = {
+  interrupted: { outcome: 'inconclusive', exitCode: ExitCode.interrupted, reason: 'interrupted' },
+  'shutdown-on-error': {
+    outcome: 'failed',
+    exitCode: ExitCode.failure,
+    reason: 'stopped by --shutdown-on-error',
+  },
+  aborted: { outcome: 'failed', exitCode: ExitCode.failure, reason: 'aborted by the driver' },
+  crashed: { outcome: 'inconclusive', exitCode: ExitCode.incomplete, reason: 'a load thread crashed' },
+  'agent-lost': { outcome: 'inconclusive', exitCode: ExitCode.incomplete, reason: 'an agent was lost' },
+};
+
+function endCheck({ run }: Results): Check {
+  const check = { kind: 'run', name: 'run completes', required: true } as const;
+  const early = earlyEnds[run.end];
+  const seconds = `${run.measuredSeconds.toFixed(1)} s`;
+  if (early === undefined) return { ...check, outcome: 'passed', reason: `measured for ${seconds}` };
+  const detail = run.abortReason === undefined ? '' : ` (${oneLine(run.abortReason)})`;
+  return { ...check, ...early, reason: `${early.reason} after ${seconds}${detail}` };
+}
+
+function thresholdChecks({ thresholds = [] }: Results): Check[] {
+  return thresholds.map(({ threshold, passed, outcome, measured }) => ({
+    kind: 'threshold',
+    name: threshold,
+    outcome: outcome ?? (passed ? 'passed' : 'failed'),
+    reason: measured,
+    required: true,
+  }));
+}
+
+/** A verdict other than VALID questions the measurement, not the store, so it is inconclusive rather than failed. */
+function verdictCheck({ verdict: { kind, reasons }, config }: Results): Check {
+  return {
+    kind: 'verdict',
+    name: 'verdict is VALID',
+    outcome: kind === 'VALID' ? 'passed' : 'inconclusive',
+    reason: kind === 'VALID' ? 'no problem with the measurement was found' : `${kind}: ${reasons.join('; ')}`,
+    required: config.strict === true,
+  };
+}
+
+function operationsCheck({ total: { ok, failed } }: Results): Check {
+  const check = { kind: 'operations', name: 'operations succeed', required: true } as const;
+  if (ok > 0) return { ...check, outcome: 'passed', reason: `${counted(ok, 'operation')} succeeded` };
+  const reason = failed > 0 ? `all ${counted(failed, 'operation')} failed` : 'no operation ran';
+  return { ...check, outcome: 'inconclusive', exitCode: ExitCode.failure, reason };
+}
+
+/** Reports files that were not written, and data that should have been removed from the store. */
+function outputChecks({ unwritten = [], cleanUp, teardownProblem }: Results): Check[] {
+  const problems = [
+    ...unwritten.map(({ file, reason }) => [`${file} is written`, reason] as const),
+    ['keys are cleaned up', cleanUp?.problem] as const,
+    ['teardown succeeds', teardownProblem] as const,
+  ];
+  const check = { kind: 'output', outcome: 'failed', required: true, exitCode: ExitCode.incomplete } as const;
+  return problems.flatMap(([name, reason]) => (reason == null ? [] : [{ ...check, name, reason }]));
+}

@@ -1,0 +1,70 @@
+// The final reads of a verified run. They go in rounds, each with new connections and only the keys that are still unread,
+// so a store that is recovering or has lost an endpoint still gets checked.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { reasonOf } from '../../platform/rkv-error.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import { formatDurationMs } from '../formats.js';
+import type { AuditPlan, OperationsReport } from '../load/load-plan.js';
+import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
+
+/** The reads give up after this long without a successful one, or after two operation timeouts if that is longer. */
+const patienceMsMin = 10_000;
+const pauseMs = 500;
+const workersMin = 16;
+
+export interface FinalReadsContext extends LoadContext {
+  note(line: string): void;
+}
+
+interface Keys {
+  /** Returns the keys that have not been read yet. */
+  pending(): AuditPlan['keys'];
+  onOperations(report: OperationsReport): void;
+}
+
+/** Resolves with the reason why keys remain unread, or undefined when all were read. */
+export async function readBack(context: FinalReadsContext, keys: Keys): Promise<string | undefined> {
+  const { plan, signal, note } = context;
+  const patienceMs = Math.max(patienceMsMin, 2 * plan.timeoutMs);
+  const stalled = new AbortController();
+  const watchdog = setTimeout(() => stalled.abort(), patienceMs);
+  const stop = AbortSignal.any([signal, stalled.signal]);
+  const onOperations = (report: OperationsReport): void => {
+    keys.onOperations(report);
+    if (report.records.length > 0 && !stop.aborted) watchdog.refresh();
+  };
+  let failure: string | undefined;
+  try {
+    for (let pending = keys.pending(), round = 0; pending.length > 0; pending = keys.pending(), round++) {
+      if (signal.aborted) return 'the final reads were interrupted';
+      if (stop.aborted)
+        return `no read succeeded for ${formatDurationMs(patienceMs)} (${failure ?? 'no response'})`;
+      if (round > 0 && failure === undefined) return 'the driver did not report their values';
+      if (round === 1) note(`Some reads failed; retrying for up to ${formatDurationMs(patienceMs)} ...`);
+      if (round > 0) await sleep(pauseMs);
+      const audit = { keys: pending, runStartMs: 0 };
+      const found = await runUnmeasured(
+        { ...context, signal: stop, onOperations, audit },
+        readsOf(plan),
+      ).then((outcome) => outcome?.failure?.reason ?? outcome?.abortReason, reasonOf);
+      failure = stop.aborted ? (found ?? failure) : found;
+    }
+    return undefined;
+  } finally {
+    clearTimeout(watchdog);
+  }
+}
+
+function readsOf(plan: BenchPlan): Pick<BenchPlan, 'operations'> & Partial<BenchPlan> {
+  // Integer keys must be encoded the way the run's generator encodes them.
+  const { keyGenerator = plan.keyGenerator } =
+    plan.operations.find((one) => one.keyGenerator !== undefined) ?? {};
+  return {
+    keyGenerator,
+    operations: [{ name: 'get', weight: 1 }],
+    concurrentWorkers: Math.max(workersMin, plan.concurrentWorkers),
+    reportIntervalMs: 1000,
+    retries: { max: 2, on: 'any' },
+    shutdownOnError: false,
+  };
+}

@@ -1,0 +1,95 @@
+// Turns the findings of a verified run into one check per guarantee. A guarantee fails on any known violation. It passes
+// only if the run contained operations that could have violated it and none of them went unchecked.
+import type { Check } from '../../results/checks.js';
+import { counted, oneLine } from '../../results/format.js';
+import type { Verification } from '../../results/schema.js';
+import { type Guarantee, guarantees, violationsOf } from './verification.js';
+
+/** Returns the required guarantees, and any other that was violated. */
+export function guaranteeChecks(verification: Verification): Check[] {
+  return guarantees.flatMap((name): Check[] => {
+    const required = verification.expected.includes(name);
+    const check = { kind: 'guarantee', name, required } as const;
+    const found = violationsOf(name, verification.violations).map(
+      (kind) => `${kind} ${verification.violations[kind]!.toLocaleString('en-US')}`,
+    );
+    if (found.length > 0)
+      return [{ ...check, outcome: 'failed', reason: `${found.join(', ')} (see violations.csv)` }];
+    if (!required) return [];
+    const { count, shown, missing } = evidenceFor(name, verification);
+    const gaps = gapsIn(name, verification);
+    if (gaps.length === 0 && count > 0) return [{ ...check, outcome: 'passed', reason: shown }];
+    return [{ ...check, outcome: 'inconclusive', reason: gaps.length > 0 ? gaps.join('; ') : missing }];
+  });
+}
+
+interface Evidence {
+  /** Operations that could have revealed a violation. */
+  count: number;
+  shown: string;
+  /** The reason to give when the count is zero. */
+  missing: string;
+}
+
+function evidenceFor(guarantee: Guarantee, { audit, evidence, reads, writes }: Verification): Evidence {
+  const { intactReads = 0, readsAfterOwnWrite = 0, repeatedReads = 0 } = evidence ?? {};
+  switch (guarantee) {
+    case 'integrity':
+      return {
+        count: intactReads,
+        shown: `${counted(intactReads, 'read')} returned an intact value`,
+        missing: 'no read returned a value that rkv wrote; add puts or --preload',
+      };
+    case 'no-lost-writes':
+      return {
+        count: audit.keys - audit.unread,
+        shown: `${counted(audit.keys, 'key')} read back after the run`,
+        missing: audit.skipped ?? 'no write was acknowledged; add puts or --preload',
+      };
+    case 'read-your-writes':
+      return {
+        count: readsAfterOwnWrite,
+        shown: `${counted(readsAfterOwnWrite, 'read')} followed the same worker's write`,
+        missing: 'no worker read a key that it had written; add get_own_puts or use fewer keys',
+      };
+    case 'monotonic-reads':
+      return {
+        count: Math.min(repeatedReads, writes),
+        shown: `${counted(repeatedReads, 'read')} repeated an earlier read by the same worker`,
+        missing: 'no worker read a changing key twice; use reads and writes on fewer keys',
+      };
+    case 'linearizable':
+      return {
+        count: Math.min(intactReads, writes),
+        shown: `${counted(reads, 'read')} and ${counted(writes, 'write')} have a valid order`,
+        missing: 'no read returned a value that the run wrote; use reads and writes on the same keys',
+      };
+  }
+}
+
+/** Lists what went unchecked. Any of it could hide a violation. */
+function gapsIn(guarantee: Guarantee, verification: Verification): string[] {
+  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence } = verification;
+  const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
+  const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
+  const unattributed = (violations.corrupt ?? 0) + (violations.phantom ?? 0);
+  const gaps: [applies: boolean, reason: string][] = [
+    [
+      audit.unread > 0 && !isSessionGuarantee,
+      `${audit.unread.toLocaleString('en-US')} of ${counted(audit.keys, 'key')} went unchecked: ${oneLine(audit.problem ?? audit.skipped ?? 'their final reads failed')}`,
+    ],
+    [
+      sampledOneIn > 1,
+      `the history was full, so only 1 in ${sampledOneIn} keys was checked; lower --rate or --duration, or raise verify.operationsMax`,
+    ],
+    [unseenReads > 0, `the driver did not report the values of ${counted(unseenReads, 'read')}`],
+    [collidingKeys > 0, `${counted(collidingKeys, 'key')} went unchecked because of a hash collision`],
+    [unattributed > 0, `${counted(unattributed, 'read')} returned a value that matches no write`],
+    [
+      unexplainedKeys > 0 && guarantee === 'integrity',
+      `after an acknowledged write, ${counted(unexplainedKeys, 'key')} held a value that is either corrupt or from before the run; use an unused --key-prefix to find out`,
+    ],
+    [undecidedKeys > 0 && guarantee === 'linearizable', `${counted(undecidedKeys, 'key')} undecided`],
+  ];
+  return gaps.filter(([applies]) => applies).map(([, reason]) => reason);
+}

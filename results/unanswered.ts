@@ -1,0 +1,39 @@
+// Operations that timed out, were dropped or never started. Latency tables show successful operations only, so reports say
+// when these reach into a percentile.
+import { counted, type Percentile, percent, percentileShares } from './format.js';
+import type { OperationStatistics, Results } from './schema.js';
+
+type Time = 'response' | 'service';
+
+/** An operation that never started has no service time. */
+export function unansweredCount(statistics: OperationStatistics, time: Time): number {
+  const { failedTimeMs, dropped = 0, unstarted = 0 } = statistics;
+  return (failedTimeMs?.timeout?.count ?? 0) + (time === 'service' ? 0 : dropped + unstarted);
+}
+
+/** Whether unanswered operations reach into a percentile or the maximum, so that its true value is unknown. */
+export function isLowerBound(
+  statistics: OperationStatistics,
+  { time, statistic }: { time: Time; statistic: string },
+): boolean {
+  const unanswered = unansweredCount(statistics, time);
+  if (unanswered === 0) return false;
+  if (!Object.hasOwn(percentileShares, statistic)) return statistic === 'max';
+  // The epsilon keeps 0.99 * 100 from rounding up to rank 100.
+  const rank = Math.ceil(percentileShares[statistic as Percentile] * (statistics.ok + unanswered) - 1e-9);
+  return rank > statistics.ok;
+}
+
+/** Returns a sentence for each operation whose printed latencies are too low. */
+export function unansweredNotes({ operations }: Pick<Results, 'operations'>): string[] {
+  return Object.entries(operations).flatMap(([name, statistics]) => {
+    const reached = ['p50', 'p95', 'p99', 'p999', 'max'].find((statistic) =>
+      isLowerBound(statistics, { time: 'response', statistic }),
+    );
+    if (reached === undefined || statistics.ok === 0) return [];
+    const count = unansweredCount(statistics, 'response');
+    const how = count === unansweredCount(statistics, 'service') ? 'timed out' : 'timed out or never started';
+    const understated = reached === 'max' ? 'max is' : `${reached.replace('p999', 'p99.9')} and above are`;
+    return `${name}: ${counted(count, 'operation')} (${percent(count / (count + statistics.ok))}) ${how}. The table shows successful operations only, so ${understated} understated.`;
+  });
+}
