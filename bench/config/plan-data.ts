@@ -1,6 +1,9 @@
 // What a plan does to the store before and after the load: its own commands, the records to load, and the clean-up. Whatever
 // the driver or the rest of the plan does not allow becomes a problem; bench-plan.ts collects them.
+
 import { commandText, keySlot, type StoreCommand } from '../commands/command-template.js';
+import { isSqlDialect } from '../commands/sql-text.js';
+import { joinTransactions, setupSessionWarning } from '../commands/sql-text-script.js';
 import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
@@ -95,7 +98,19 @@ export function readCommands(
   problems: Problems,
 ): PlannedCommand[] | undefined {
   if (given !== undefined && !driver.takesCommands) problems.push(noCommands(path, driver, String(given)));
-  return given?.map((command) => readCommand(path, command, driver, problems));
+  const read = (command: NonNullable<typeof given>[number]) => readCommand(path, command, driver, problems);
+  const dialect = driver.takesCommands;
+  if (given === undefined || !isSqlDialect(dialect)) return given?.map(read);
+  const warning = path === 'setup' ? setupSessionWarning(given, dialect) : undefined;
+  if (warning?.isUseless) problems.push({ path, message: warning.message });
+  return joinTransactions(given, dialect).map(read);
+}
+
+/** Warns when the setup changes its own SQL session, which the load does not share. */
+export function setupNotes({ setup = [] }: WholePlan, { takesCommands }: Driver): string[] {
+  const commands = setup.map(({ written }) => written);
+  const warning = isSqlDialect(takesCommands) ? setupSessionWarning(commands, takesCommands) : undefined;
+  return warning === undefined ? [] : [`${warning.message}.`];
 }
 
 /** Why the store cannot be cleaned up after the run, or not be reached by then. */

@@ -4,7 +4,7 @@ import { type BenchPlan, driverNameOf, resolveBenchPlan } from '../config/bench-
 import { readFlags } from '../config/config-layer.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
-import { pathNotes, prefixNotes } from '../config/plan-data.js';
+import { pathNotes, prefixNotes, setupNotes } from '../config/plan-data.js';
 import { type ConfigSource, ResolvedConfig } from '../config/resolved-config.js';
 import { workloadConfig } from '../config/workloads.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
@@ -60,6 +60,7 @@ export async function prepareRun(
   const notes = [
     ...fromFile.notes,
     ...prefixNotes(plan, found.driver),
+    ...setupNotes(plan, found.driver),
     ...pathNotes(plan),
     ...(await addressNotes(plan.endpoints)),
   ];

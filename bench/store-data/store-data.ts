@@ -1,9 +1,11 @@
 // What happens to the data of a store around the load, so that nobody's is harmed: users are told what will be written before
 // it is; `setup`, the records and `teardown` are the run's own; `--clean-up` deletes the keys of a prefix under which there was
 // none before, or one by one where a store cannot list them. None of it is in any figure.
+
 import { RkvError } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
+import { isSqlDialect } from '../commands/sql-text.js';
 import type { PlannedCommand } from '../config/plan-operations.js';
 import { withoutSecretWords } from '../config/redact-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
@@ -94,7 +96,7 @@ export class StoreData {
     const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
     const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
     // The driver's table says nothing about the tables of statements.
-    if (found.driver.takesCommands === 'sql' && hasOnlyCommands(plan)) return where;
+    if (isSqlDialect(found.driver.takesCommands) && hasOnlyCommands(plan)) return where;
     let isOpen = false;
     const asked = this.#use(async (store) => {
       isOpen = true;
