@@ -211,6 +211,10 @@ const faultReportSchema = z.object({
   message: z.string().nullable(),
   /** The file with the output of a command. */
   output: z.string().nullable(),
+  /** True for a fault that was injected from the live page. */
+  unplanned: z.boolean().optional(),
+  /** Labels of overlapping or adjacent faults. `effect` includes their effects, which cannot be told apart. */
+  measuredWith: z.array(z.string()).optional(),
   effect: z
     .object({
       /** Mean throughput of the last three seconds before the fault. */
@@ -225,11 +229,12 @@ const faultReportSchema = z.object({
       firstErrorSeconds: z.number().nullable(),
       worstLatencyMs: z.number().nullable(),
       /**
-       * From the beginning of the fault to the recovery: the first moment from which on, for two seconds and until two
-       * seconds after the fault's end, every span of a second has a throughput within 10 % of that before the fault, or
-       * within what chance explains.
+       * Time from the start of the fault until throughput and error rate were back at their earlier level and stayed
+       * there. Null if that was not observed.
        */
       backSeconds: z.number().nullable(),
+      /** Why the run cannot tell whether the load recovered. Omitted when it can. */
+      inconclusive: z.string().optional(),
     })
     .nullable(),
 });
