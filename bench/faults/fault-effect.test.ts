@@ -142,7 +142,7 @@ describe('slices', () => {
     expect(timeline.okBetween(0, 100)).toBe(4);
     expect(timeline.failedBetween(0, 100)).toBe(2);
     expect(timeline.worstUsBetween(0, 100)).toBe(30);
-    expect(timeline.firstFailureUs(0, 100)).toBe(120_000);
-    expect(timeline.firstFailureUs(130_000, 100)).toBe(Number.POSITIVE_INFINITY);
+    expect(timeline.firstFailureUs(0)).toBe(120_000);
+    expect(timeline.firstFailureUs(2)).toBe(Number.POSITIVE_INFINITY);
   });
 });

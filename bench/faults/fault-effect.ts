@@ -1,110 +1,164 @@
-// The effect of a fault on the load: throughput before it and at the worst, errors, the longest latency, and the time to
-// recover. Computed over spans of a second, in steps of a tenth: in shorter spans chance would decide. Pure.
+// Measures the effect of a fault on the load: throughput before and during it, errors, worst latency and recovery time.
+// Rates are computed over one-second spans that advance by one slice, because shorter spans are too noisy.
 import { type SliceTimeline, sliceMs } from './slice-timeline.js';
 
-/**
- * The load has recovered at the first moment after the beginning of the fault from which every span of one second has a
- * throughput within 10 % of before, or within three standard deviations of as many independent events where that is more.
- * That must hold for two seconds, and until two seconds after the fault's end, since the return of a server may disturb
- * more than its failure; near the end of the run, or before another fault, for as long as there is. Higher throughput than
- * before is fine in a closed loop; in an open one it is a backlog being worked off.
- */
+/** The definition of recovery, as the report prints it. */
 export const recoveryRule =
-  'one-second throughput within 10 % of the last 3 s before, for 2 s and until 2 s after the fault’s end';
+  'throughput within 10% and error rate no higher than in the 3 s before, until 2 s after the fault ends';
 
 const spanSlices = 10;
-const heldSpans = 20;
-/** The fault is compared with three seconds before it, or with those since the last fault: earlier, servers may be cold. */
-const beforeSlicesMax = 30;
+/** Recovery must hold this long, also after the fault ends: a returning server can disturb more than its failure did. */
+const heldSlices = 20;
+/** The baseline is short because servers may still have been cold earlier. */
+const baselineSlicesMax = 30;
+/** Below this rate, a healthy store often has a second without a success, so an outage cannot be told from noise. */
+const baselinePerSecondMin = 5;
 const tolerance = 0.1;
 
+/** How long the load must be observed after a fault before it can be called not recovered. */
+export const observedMsMin = (heldSlices + spanSlices) * sliceMs;
+
 export interface FaultSpan {
-  /** When the fault began; when it was over, or null if it lasted to the end. */
   fromMs: number;
+  /** Null if the fault lasted until the end of the run. */
   toMs: number | null;
-  /** End of the effect of earlier faults, or 0: operations that began before it were not delayed by this fault. */
+  /** End of the effect of earlier faults, or 0. Operations that began before it are not attributed to this fault. */
   disturbedUntilMs: number;
-  /** Start of the comparable load: the end of the warm-up, or of the effect of earlier faults. */
+  /** The baseline starts no earlier than this: after the warm-up, and after the effect of earlier faults. */
   comparableFromMs: number;
-  /** Its end: the next fault, or the end of the run. */
+  /** The start of the next fault, or the end of the load. */
   limitMs: number;
+  /** For a fault that is measured together with earlier ones: the start of the first, where the baseline ends. */
+  groupFromMs?: number;
 }
 
 export interface FaultEffect {
-  /** null without a whole second before the fault. */
+  /** Baseline throughput. Null if there was no comparable second before the fault. */
   beforePerSecond: number | null;
   /** The lowest throughput of any second. */
   lowestPerSecond: number | null;
-  /** lowest / before. */
+  /** The lowest throughput divided by the baseline. */
   depth: number | null;
+  /** Failed operations that were in flight at any time between the start of the fault and the recovery. */
   errors: number;
-  /** From the beginning of the fault; null without an error. */
+  /** Time from the start of the fault to the first error, or null without errors. */
   firstErrorSeconds: number | null;
-  /** Longest response time of the successes that began during the fault or were in flight at its beginning. */
+  /** Longest response time of the successes that began during the fault or were in flight at its start. */
   worstLatencyMs: number | null;
-  /** Time to recover, from the beginning of the fault; null if it was not seen. */
+  /** Time from the start of the fault to the recovery, or null if no recovery was observed. */
   backSeconds: number | null;
+  /** Why the run cannot tell whether the load recovered. Omitted when it can. */
+  inconclusive?: string;
 }
 
-/** `isOpen`: the load followed a schedule. `isConstant`: its rate was planned to stay the same. */
-export function faultEffect(
-  timeline: SliceTimeline,
-  span: FaultSpan,
-  { isOpen, isConstant }: { isOpen: boolean; isConstant: boolean },
-): FaultEffect {
-  const from = Math.ceil(span.fromMs / sliceMs);
-  const limit = Math.floor(span.limitMs / sliceMs);
-  const before = isConstant ? beforePerSecond(timeline, span) : null;
-  const over = Math.ceil((span.toMs ?? span.fromMs) / sliceMs);
-  const found = before === null ? null : backSlice(timeline, { from, over, limit }, before, isOpen);
-  const back = found === null ? null : firstServed(timeline, found);
-  const end = back === null ? limit : Math.min(limit, Math.max(over, back) + 1);
-  const firstUs = timeline.firstFailureUs(span.fromMs * 1000, end);
+export interface LoadShape {
+  /** The load followed a schedule. */
+  isOpen: boolean;
+  /** The rate was planned to stay the same. */
+  isConstant: boolean;
+}
+
+/** Successes and failures per second. */
+interface Baseline {
+  ok: number;
+  failed: number;
+}
+
+export function faultEffect(timeline: SliceTimeline, span: FaultSpan, load: LoadShape): FaultEffect {
+  const baseline = load.isConstant ? baselineOf(timeline, span) : null;
+  const recovery = findRecovery(timeline, span, baseline, load);
+  const back = typeof recovery === 'number' ? recovery : null;
   const began = Math.floor(span.fromMs / sliceMs);
-  const heldUs = timeline.worstUsAcross(Math.floor(span.disturbedUntilMs / sliceMs), began);
-  const worstUs = Math.max(heldUs, timeline.worstUsBetween(began, end));
-  // Every second that overlaps the fault counts. In an open loop, the backlog fills those that begin during a short standstill.
+  const limit = Math.ceil(span.limitMs / sliceMs);
+  const end = back === null ? limit : Math.min(limit, Math.max(overSlice(span), back) + 1);
+  const undisturbed = Math.floor(span.disturbedUntilMs / sliceMs);
+  const errors = timeline.failedDuring({ from: began, to: end, begunFrom: undisturbed });
+  const worstUs = Math.max(timeline.worstUsAcross(undisturbed, began), timeline.worstUsBetween(began, end));
+  // Every second that overlaps the fault counts: in an open loop, the backlog fills those that begin during a short stall.
+  const from = Math.ceil(span.fromMs / sliceMs);
   const earliest = Math.max(from - spanSlices + 1, Math.ceil(span.comparableFromMs / sliceMs));
-  const lowest = lowestPerSecond(timeline, Math.min(from, earliest), end, limit);
+  const lowest = lowestPerSecond(timeline, Math.min(from, earliest), end, Math.floor(span.limitMs / sliceMs));
+  const before = baseline?.ok ?? null;
   return {
     beforePerSecond: before,
     lowestPerSecond: lowest,
     depth: before === null || lowest === null || before === 0 ? null : lowest / before,
-    errors: timeline.failedBetween(Math.floor(span.fromMs / sliceMs), end),
-    firstErrorSeconds: firstUs === Number.POSITIVE_INFINITY ? null : firstUs / 1e6 - span.fromMs / 1000,
+    errors,
+    firstErrorSeconds:
+      errors === 0 ? null : Math.max(0, timeline.firstFailureUs(began) / 1e6 - span.fromMs / 1000),
     worstLatencyMs: worstUs > 0 ? worstUs / 1000 : null,
     backSeconds: back === null ? null : Math.max(0, (back * sliceMs - span.fromMs) / 1000),
+    ...(typeof recovery === 'string' && { inconclusive: recovery }),
   };
 }
 
-function beforePerSecond(timeline: SliceTimeline, { fromMs, comparableFromMs }: FaultSpan): number | null {
-  const to = Math.floor(fromMs / sliceMs);
-  const from = Math.max(to - beforeSlicesMax, Math.ceil(comparableFromMs / sliceMs));
+/** Whether a baseline is good enough to judge recovery by. */
+export function isJudgeable(beforePerSecond: number | null): boolean {
+  return beforePerSecond !== null && beforePerSecond >= baselinePerSecondMin;
+}
+
+function overSlice({ fromMs, toMs }: FaultSpan): number {
+  return Math.ceil((toMs ?? fromMs) / sliceMs);
+}
+
+function baselineOf(timeline: SliceTimeline, span: FaultSpan): Baseline | null {
+  const to = Math.floor((span.groupFromMs ?? span.fromMs) / sliceMs);
+  const from = Math.max(to - baselineSlicesMax, Math.ceil(span.comparableFromMs / sliceMs));
   if (to - from < spanSlices) return null;
-  return (timeline.okBetween(from, to) * 1000) / ((to - from) * sliceMs);
+  // One count includes late timeouts of the previous fault, the other operations that this fault broke in flight.
+  const failed = Math.min(timeline.failedBetween(from, to), timeline.failedBegunBetween(from, to));
+  const seconds = (to - from) / spanSlices;
+  return { ok: timeline.okBetween(from, to) / seconds, failed: failed / seconds };
 }
 
-function backSlice(
+/** Returns the slice in which the load recovered, null if it did not, or the reason why the run cannot tell. */
+function findRecovery(
   timeline: SliceTimeline,
-  { from, over, limit }: { from: number; over: number; limit: number },
-  before: number,
-  isOpen: boolean,
-): number | null {
-  const allowed = Math.max(tolerance, 3 / Math.sqrt(Math.max(1, before)));
-  const isWithin = (start: number): boolean => {
-    const share = timeline.okBetween(start, start + spanSlices) / Math.max(before, Number.MIN_VALUE);
-    return share >= 1 - allowed && (!isOpen || share <= 1 + allowed);
-  };
+  span: FaultSpan,
+  baseline: Baseline | null,
+  { isOpen, isConstant }: LoadShape,
+): number | null | string {
+  if (!isConstant) return 'the planned rate varies, so there is no baseline';
+  if (baseline === null) return 'no baseline: the fault needs 1 s of undisturbed load before it';
+  if (!isJudgeable(baseline.ok))
+    return `no baseline: fewer than ${baselinePerSecondMin} operations per second succeeded before the fault`;
+  const isHealthy = healthTest(timeline, baseline, isOpen);
+  const over = overSlice(span);
+  const limit = Math.floor(span.limitMs / sliceMs);
   let first = -1;
-  for (let start = from; start + spanSlices <= limit; start++) {
-    if (!isWithin(start)) first = -1;
+  for (let start = Math.ceil(span.fromMs / sliceMs); start + spanSlices <= limit; start++) {
+    if (!isHealthy(start)) first = -1;
     else if (first < 0) first = start;
-    if (first >= 0 && start - Math.max(first, over) >= heldSpans) return first;
+    if (first >= 0 && start - Math.max(first, over) >= heldSlices) return firstServed(timeline, first);
   }
-  return first < 0 ? null : first;
+  // The observation ended early. Two healthy seconds, one of them after the fault, are the least that counts.
+  if (first >= 0 && limit - first >= heldSlices && limit - over >= spanSlices)
+    return firstServed(timeline, first);
+  if (first < 0 && (limit - over) * sliceMs >= observedMsMin) return null;
+  return 'the load was observed too briefly to confirm a recovery';
 }
 
-/** A span within the tolerance may begin while nothing succeeds yet: then recovery is at its first success. */
+/**
+ * Returns a test of the second that starts at a slice. Both limits allow for three standard deviations of a Poisson
+ * count, so a baseline without errors allows none. Throughput above the baseline is fine in a closed loop, but in an
+ * open loop it means that a backlog is still draining.
+ */
+function healthTest(
+  timeline: SliceTimeline,
+  baseline: Baseline,
+  isOpen: boolean,
+): (start: number) => boolean {
+  const margin = Math.max(tolerance * baseline.ok, 3 * Math.sqrt(baseline.ok));
+  const okMin = Math.max(1, baseline.ok - margin);
+  const okMax = isOpen ? baseline.ok + margin : Number.POSITIVE_INFINITY;
+  const failedMax = (1 + tolerance) * baseline.failed + 3 * Math.sqrt(baseline.failed);
+  return (start) => {
+    const ok = timeline.okBetween(start, start + spanSlices);
+    return ok >= okMin && ok <= okMax && timeline.failedBegunBetween(start, start + spanSlices) <= failedMax;
+  };
+}
+
+/** A healthy second may start while nothing succeeds yet. The recovery is then at its first success. */
 function firstServed(timeline: SliceTimeline, start: number): number {
   let slice = start;
   while (slice < start + spanSlices - 1 && timeline.okBetween(slice, slice + 1) === 0) slice++;

@@ -55,6 +55,8 @@ test('faults that were added during the run are reported in the order of their t
     timeline: new SliceTimeline(),
     endMs: 9000,
     warmUpMs: 0,
+    durationMs: 9000,
+    coolDownMs: 0,
     mode: { kind: 'max', thinkTime: null } as const,
   };
   const outcomes = [outcome('planned', 8000, 'not-begun'), outcome('added', 3000, 'done')];

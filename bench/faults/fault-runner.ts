@@ -32,6 +32,8 @@ export interface FaultOutcome {
   /** When it began to be undone: a killed server is started again, and is ready at `toMs`. Null if it was not undone. */
   undoneFromMs: number | null;
   toMs: number | null;
+  /** Set for a fault that was injected from the live page. */
+  unplanned?: true;
 }
 
 interface FaultRunnerOptions {
@@ -73,7 +75,7 @@ export class FaultRunner {
   /** Begins a fault that was not planned, now. Does nothing when the run is over. */
   add(fault: PlannedFault): void {
     if (this.#ending.signal.aborted) return;
-    const outcome = notBegun(fault);
+    const outcome: FaultOutcome = { ...notBegun(fault), unplanned: true };
     this.#outcomes.push(outcome);
     this.#running.push(this.#start(outcome, this.#outcomes.length - 1));
   }

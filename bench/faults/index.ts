@@ -12,4 +12,5 @@ export {
   type PlannedFault,
   parseFaultText,
 } from './planned-fault.js';
+export { recoveryChecks } from './recovery-checks.js';
 export { SliceCounts, SliceTimeline, sliceMs } from './slice-timeline.js';

@@ -1,16 +1,16 @@
-// Successes and failures in slices of a tenth of a second, from which the effect of a fault is computed; windows of a second
-// are too coarse for that. Each slice also has its first failure and the longest response time of the operations that began
-// in it, since the beginning decides which fault delayed an operation. (Operations shorter than a slice count where they
-// ended.) A load thread counts into `SliceCounts`; the main thread adds them up in `SliceTimeline`. Pure.
+// Counts successes and failures in slices of 100 ms, since one-second windows are too coarse to measure a fault.
+// Failures and long response times are also recorded in the slice in which the operation began, because its start
+// decides which fault it belongs to. Each load thread has a `SliceCounts`, and the main thread sums them in a
+// `SliceTimeline`. Ranges of slices include `from` and exclude `to`.
 
 export const sliceMs = 100;
 const sliceUs = sliceMs * 1000;
-/** More than a day; later slices are ignored. */
+/** This covers more than a day. Later slices are ignored. */
 const slicesMax = 1_000_000;
-/** Numbers per slice in a report: its number, ok, failed, first failure and longest response time in µs. */
-const sliceNumbers = 5;
+/** A report has, per slice: index, successes, failures, first failure, longest response time, and failures begun. */
+const sliceNumbers = 6;
 
-/** Counts of one load thread; times never go back. */
+/** The counts of one load thread. Calls must come in time order. */
 export class SliceCounts {
   #slice = 0;
   #endUs = sliceUs;
@@ -20,6 +20,8 @@ export class SliceCounts {
   #worstUs = 0;
   /** Longest response time of operations that took longer than a slice, by the slice in which they began. */
   readonly #longUs = new Map<number, number>();
+  /** Number of failures by the slice in which the operation began. */
+  readonly #failedBegun = new Map<number, number>();
   #taken: number[] = [];
 
   ok(nowUs: number, responseUs: number): void {
@@ -29,18 +31,23 @@ export class SliceCounts {
     else if (responseUs > this.#worstUs) this.#worstUs = responseUs;
   }
 
-  failed(nowUs: number): void {
+  failed(nowUs: number, responseUs = 0): void {
     if (nowUs >= this.#endUs) this.#turn(nowUs);
     this.#failed++;
     if (nowUs < this.#firstFailureUs) this.#firstFailureUs = nowUs;
+    const began = Math.max(0, Math.floor((nowUs - responseUs) / sliceUs));
+    this.#failedBegun.set(began, (this.#failedBegun.get(began) ?? 0) + 1);
   }
 
-  /** The counts since the last call, five numbers per slice. */
+  /** Returns the counts since the last call. */
   take(): Float64Array {
     this.#keep();
     for (const [slice, worstUs] of this.#longUs)
-      this.#taken.push(slice, 0, 0, Number.POSITIVE_INFINITY, worstUs);
+      this.#taken.push(slice, 0, 0, Number.POSITIVE_INFINITY, worstUs, 0);
+    for (const [slice, count] of this.#failedBegun)
+      this.#taken.push(slice, 0, 0, Number.POSITIVE_INFINITY, 0, count);
     this.#longUs.clear();
+    this.#failedBegun.clear();
     const taken = Float64Array.from(this.#taken);
     this.#taken = [];
     return taken;
@@ -59,7 +66,7 @@ export class SliceCounts {
 
   #keep(): void {
     if (this.#ok === 0 && this.#failed === 0) return;
-    this.#taken.push(this.#slice, this.#ok, this.#failed, this.#firstFailureUs, this.#worstUs);
+    this.#taken.push(this.#slice, this.#ok, this.#failed, this.#firstFailureUs, this.#worstUs, 0);
     this.#ok = 0;
     this.#failed = 0;
     this.#firstFailureUs = Number.POSITIVE_INFINITY;
@@ -71,6 +78,7 @@ export class SliceCounts {
 export class SliceTimeline {
   readonly #ok: number[] = [];
   readonly #failed: number[] = [];
+  readonly #failedBegun: number[] = [];
   readonly #firstFailureUs: number[] = [];
   readonly #worstUs: number[] = [];
 
@@ -81,6 +89,7 @@ export class SliceTimeline {
       while (this.#ok.length <= slice) {
         this.#ok.push(0);
         this.#failed.push(0);
+        this.#failedBegun.push(0);
         this.#firstFailureUs.push(Number.POSITIVE_INFINITY);
         this.#worstUs.push(0);
       }
@@ -88,10 +97,11 @@ export class SliceTimeline {
       this.#failed[slice]! += slices[at + 2]!;
       this.#firstFailureUs[slice] = Math.min(this.#firstFailureUs[slice]!, slices[at + 3]!);
       this.#worstUs[slice] = Math.max(this.#worstUs[slice]!, slices[at + 4]!);
+      this.#failedBegun[slice]! += slices[at + 5]!;
     }
   }
 
-  /** Successes that ended in the slices `from` to `to - 1`. */
+  /** Counts the successes that ended in the range. */
   okBetween(from: number, to: number): number {
     return sumOf(this.#ok, from, to);
   }
@@ -100,7 +110,17 @@ export class SliceTimeline {
     return sumOf(this.#failed, from, to);
   }
 
-  /** Of successes that began in the slices `from` to `to - 1`. */
+  failedBegunBetween(from: number, to: number): number {
+    return sumOf(this.#failedBegun, from, to);
+  }
+
+  /** Counts the failures that were in flight during the range, except those that began before slice `begunFrom`. */
+  failedDuring({ from, to, begunFrom }: { from: number; to: number; begunFrom: number }): number {
+    const earlier = Math.max(this.failedBetween(0, from), this.failedBegunBetween(0, begunFrom));
+    return Math.max(0, this.failedBegunBetween(0, to) - earlier);
+  }
+
+  /** Returns the longest response time of the successes that began in the range. */
   worstUsBetween(from: number, to: number): number {
     let worst = 0;
     for (let at = Math.max(0, from); at < Math.min(to, this.#worstUs.length); at++)
@@ -108,7 +128,7 @@ export class SliceTimeline {
     return worst;
   }
 
-  /** Of successes that began in the slices `from` to `to - 1` and were still in flight at `to`. */
+  /** Like `worstUsBetween`, but only for operations that were still in flight at `to`. */
   worstUsAcross(from: number, to: number): number {
     let worst = 0;
     for (let at = Math.max(0, from); at < Math.min(to, this.#worstUs.length); at++)
@@ -116,15 +136,11 @@ export class SliceTimeline {
     return worst;
   }
 
-  /** The first failure at or after a moment, in the slices up to `to - 1`; Infinity if there is none. */
-  firstFailureUs(fromUs: number, to: number): number {
-    let first = Number.POSITIVE_INFINITY;
-    for (let at = Math.max(0, Math.floor(fromUs / sliceUs)); at < Math.min(to, this.#failed.length); at++) {
-      const us = this.#firstFailureUs[at]!;
-      if (us >= fromUs) first = Math.min(first, us);
-      if (first < Number.POSITIVE_INFINITY) break;
-    }
-    return first;
+  /** Returns the time of the first failure in slice `from` or later, or Infinity if there is none. */
+  firstFailureUs(from: number): number {
+    return (
+      this.#firstFailureUs.find((us, at) => at >= from && Number.isFinite(us)) ?? Number.POSITIVE_INFINITY
+    );
   }
 }
 

@@ -200,7 +200,9 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
     faults,
     ...shared
   } = plan;
-  return { ...shared, isBundled: cluster !== undefined, countsSlices: faults.length > 0 };
+  const isBundled = cluster !== undefined;
+  // The live page can inject a fault into the bundled cluster at any time.
+  return { ...shared, isBundled, countsSlices: isBundled || faults.length > 0 };
 }
 
 export const localHost: LoadHost = {

@@ -116,7 +116,7 @@ export class WindowRecorder {
 
   failed(operation: number, failure: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).fail(operation, failure, responseUs);
-    if (this.#slices !== undefined) this.#slices.failed(nowUs);
+    if (this.#slices !== undefined) this.#slices.failed(nowUs, responseUs);
   }
 
   /** A failed attempt of an operation that was due at `intendedUs` is retried. */

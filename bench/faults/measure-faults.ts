@@ -1,0 +1,100 @@
+// Turns the faults of a run into the reports in results.json. A fault that starts before the load has recovered from
+// the previous one joins its group. A group shares one baseline and one recovery, since its effects cannot be told apart.
+import type { FaultReport } from '../../results/schema.js';
+import { isConstant, type LoadMode } from '../schedule/index.js';
+import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
+import type { FaultOutcome } from './fault-runner.js';
+import { faultOutputFile, nodeText } from './planned-fault.js';
+import type { SliceTimeline } from './slice-timeline.js';
+
+interface FaultedRun {
+  timeline: SliceTimeline;
+  /** The end of the last window, which includes the wait for operations in flight. */
+  endMs: number;
+  warmUpMs: number;
+  durationMs: number;
+  coolDownMs: number;
+  mode: LoadMode;
+}
+
+type Measured = Pick<FaultReport, 'effect' | 'measuredWith'>;
+
+/** Without a baseline, the load is assumed to have settled this long after a fault. */
+const settleMs = 2000;
+
+/** Reports the faults in the order of their start times. */
+export function faultReports(outcomes: readonly FaultOutcome[], run: FaultedRun): FaultReport[] {
+  const inOrder = outcomes.toSorted((a, b) => a.fromMs - b.fromMs);
+  const measured = measureFaults(inOrder, run);
+  return inOrder.map((outcome) => {
+    const { fault, state, message, fromMs, undoneFromMs, toMs, unplanned } = outcome;
+    const hasOutput = fault.kind === 'command' && state !== 'not-begun';
+    return {
+      label: fault.label,
+      kind: fault.kind,
+      target: fault.nodes.map(nodeText),
+      fromSeconds: fromMs / 1000,
+      ...(undoneFromMs === null ? {} : { undoneFromSeconds: undoneFromMs / 1000 }),
+      toSeconds: toMs === null ? null : toMs / 1000,
+      state,
+      message,
+      output: hasOutput ? faultOutputFile(outcomes.indexOf(outcome) + 1) : null,
+      ...(unplanned && { unplanned }),
+      ...(measured.get(outcome) ?? { effect: null }),
+    };
+  });
+}
+
+function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<FaultOutcome, Measured> {
+  const { timeline, warmUpMs, mode } = run;
+  const load: LoadShape = {
+    isOpen: mode.kind === 'rate',
+    isConstant: mode.kind === 'max' || isConstant(mode.schedule.profile),
+  };
+  const endMs = Math.min(run.endMs, warmUpMs + run.durationMs + run.coolDownMs);
+  const begun = inOrder.filter(({ state, fromMs }) => state !== 'not-begun' && fromMs < endMs);
+  const measured = new Map<FaultOutcome, Measured>();
+  let disturbedUntilMs = 0;
+  let group: FaultOutcome[] = [];
+  for (const [index, outcome] of begun.entries()) {
+    group.push(outcome);
+    const next = begun[index + 1];
+    const groupFromMs = group[0]!.fromMs;
+    const toMs = Math.max(...group.map(overMs));
+    const comparableFromMs = Math.max(warmUpMs, disturbedUntilMs);
+    const span = { toMs, disturbedUntilMs, comparableFromMs, limitMs: next?.fromMs ?? endMs, groupFromMs };
+    const { backSeconds, beforePerSecond } = faultEffect(timeline, { ...span, fromMs: groupFromMs }, load);
+    const hasSettled = isJudgeable(beforePerSecond)
+      ? backSeconds !== null
+      : span.limitMs - toMs >= observedMsMin;
+    if (next !== undefined && !hasSettled) continue;
+    for (const member of group) {
+      const effect = judged(faultEffect(timeline, { ...span, fromMs: member.fromMs }, load), member, group);
+      const others = group.filter((other) => other !== member).map(({ fault }) => fault.label);
+      measured.set(member, { ...(others.length > 0 && { measuredWith: others }), effect });
+    }
+    disturbedUntilMs =
+      backSeconds === null ? toMs + settleMs : Math.max(toMs, groupFromMs + backSeconds * 1000);
+    group = [];
+  }
+  return measured;
+}
+
+/** When the fault last changed the store. One that stays in place until the end of the run does so only at its start. */
+function overMs({ fault, fromMs, undoneFromMs, toMs }: FaultOutcome): number {
+  const staysInPlace = fault.durationMs === null && undoneFromMs !== null;
+  return toMs === null || staysInPlace ? fromMs : toMs;
+}
+
+/** Withdraws a statement about recovery that cannot be attributed to this fault. */
+function judged(effect: FaultEffect, member: FaultOutcome, group: readonly FaultOutcome[]): FaultEffect {
+  if (member.state === 'failed')
+    return { ...effect, backSeconds: null, inconclusive: 'the fault did not run as planned' };
+  const [first, second] = group;
+  if (effect.backSeconds !== null || second === undefined || !isJudgeable(effect.beforePerSecond))
+    return effect;
+  if (effect.inconclusive !== undefined) return effect;
+  const wasObservedAlone = member === first && second.fromMs - overMs(member) >= observedMsMin;
+  if (wasObservedAlone) return effect;
+  return { ...effect, inconclusive: 'the load did not recover, but another fault may be the cause' };
+}

@@ -1,0 +1,45 @@
+// One check per fault. A store survives a fault only if the fault took place under load and the load was seen to recover.
+import type { Check } from '../../results/checks.js';
+import type { FaultReport } from '../../results/schema.js';
+
+/**
+ * Returns a check for each fault. Recovery is reported but not required. A planned fault that did not take place is
+ * required and inconclusive, because the run did not test what it was asked to test.
+ */
+export function recoveryChecks(faults: readonly FaultReport[]): Check[] {
+  return faults.map((fault) => ({
+    kind: 'recovery',
+    name: `recovery from ${fault.label}`,
+    ...recoveryOf(fault),
+  }));
+}
+
+/** The single source of every statement about a fault's recovery. */
+export function recoveryOf(fault: FaultReport): Pick<Check, 'outcome' | 'reason' | 'required'> {
+  const { state, message, effect, unplanned = false, measuredWith = [] } = fault;
+  if (state === 'failed' || state === 'not-begun' || effect === null) {
+    const reason =
+      state === 'failed' ? `the fault failed: ${message}` : 'the load ended before the fault began';
+    return { outcome: 'inconclusive', reason, required: !unplanned };
+  }
+  const together = measuredWith.length === 0 ? '' : `; measured together with ${listOf(measuredWith)}`;
+  const inconclusive = effect.inconclusive ?? (effect.beforePerSecond ? undefined : 'no baseline');
+  if (inconclusive !== undefined)
+    return { outcome: 'inconclusive', reason: inconclusive + together, required: false };
+  if (effect.backSeconds === null)
+    return { outcome: 'failed', reason: `not recovered${together}`, required: false };
+  const reason = `recovered after ${effect.backSeconds.toFixed(1)} s${sinceEnd(fault, effect.backSeconds)}`;
+  return { outcome: 'passed', reason: reason + together, required: false };
+}
+
+function listOf(labels: readonly string[]): string {
+  return labels.length > 3 ? `${labels.length} other faults` : labels.join(', ');
+}
+
+/** The load recovers before a fault ends if other servers take over. */
+function sinceEnd({ fromSeconds, toSeconds }: FaultReport, backSeconds: number): string {
+  const lastedSeconds = (toSeconds ?? fromSeconds) - fromSeconds;
+  if (lastedSeconds < 0.1) return '';
+  const seconds = backSeconds - lastedSeconds;
+  return seconds < 0 ? ', before the fault ended' : ` (${seconds.toFixed(1)} s after the fault ended)`;
+}
