@@ -178,6 +178,11 @@ export interface TicketedContext {
   readonly observeDeletion?:
     | ((ticket: number, source: Buffer, start: number, end: number) => void)
     | undefined;
+  /**
+   * Reports that the driver sent the request of `ticket` again after a reply without effect, such as a redirect. It is
+   * counted as a retry, so that the results show it.
+   */
+  resent?(ticket: number): void;
   /** All arrived replies are completed: takes the start time of the operations submitted meanwhile, then flushes. */
   settled(): void;
 }

@@ -213,22 +213,14 @@ describe('the promise loop', () => {
     expect(keys.sort()).toEqual(expected);
   });
 
-  test('takes the steps of an operation one after the other on one key', async () => {
-    const seen: string[] = [];
-    const steps = [{ operation: 'get' }, { waitMs: 1 }, { operation: 'put' }];
-    const { windows } = await runPromises(
-      { workerIds: [1], operations: [{ name: 'visit', weight: 1, steps }], durationMs: 50 },
-      () => ({
-        run: async (operation, drawKey) => {
-          seen.push(`${operation} ${drawKey()}`);
-          return { kind: operation === 'get' ? 'missing' : 'ok' };
-        },
-      }),
-    );
-    expect(sum(windows, 'ok')).toBe(seen.length / 2);
-    for (let i = 0; i < seen.length; i += 2) {
-      expect(seen[i + 1]).toBe(seen[i]!.replace('get', 'put'));
-    }
+  test("does not let the driver's timing of one step hide the rest of the operation", async () => {
+    const steps = [{ operation: 'get' }, { waitMs: 20 }, { operation: 'put' }];
+    const { windows } = await runPromises({ operations: [{ name: 'visit', weight: 1, steps }] }, () => ({
+      run: () => ({ kind: 'ok', elapsedUs: 1 }),
+    }));
+    const histogram = new LatencyHistogram();
+    for (const { measured } of windows) histogram.mergeEncoded(measured.operations[0]!.latencies);
+    expect(histogram.minUs).toBeGreaterThan(15_000);
   });
 
   test('gives a worker its own puts back', async () => {

@@ -90,41 +90,40 @@ describe('the ticketed loop', () => {
     expect(keys.sort()).toEqual(Array.from({ length: 100 }, (_, key) => key.toString(16).padStart(8, '0')));
   });
 
-  test('takes the steps of an operation one after the other on one key, and counts it once', async () => {
-    const seen = new Map<number, string[]>();
-    const plan: Partial<LoadPlan> = {
-      operations: [
-        { name: 'visit', weight: 1, steps: [{ operation: 'get' }, { waitMs: 5 }, { operation: 'put' }] },
-      ],
-    };
-    const { windows } = await runTickets(plan, (context, tickets) => {
-      for (const ticket of tickets) {
-        const { buffers, start, end } = context.keys;
-        const key = buffers[ticket]!.toString('latin1', start[ticket], end[ticket]);
-        seen.set(ticket, [...(seen.get(ticket) ?? []), key]);
-      }
-      completeAll(context, tickets);
-    });
-    const steps = [...seen.values()];
-    expect(steps).toHaveLength(3);
-    for (const keys of steps) {
-      expect(keys.length % 2).toBe(0);
-      for (let i = 0; i < keys.length; i += 2) expect(keys[i]).toBe(keys[i + 1]);
-    }
-    expect(sum(windows, 'ok')).toBe(steps.flat().length / 2);
+  const transaction = [{ operation: 'begin' }, { waitMs: 1 }, { operation: 'put' }, { operation: 'commit' }];
+
+  test.each([
+    ['begin', ['first begin', 'abandon']],
+    ['put', ['first begin', 'put', 'abandon']],
+    ['commit', ['first begin', 'put', 'last commit']],
+  ])('tells the driver where an operation starts and ends when %s fails', async (failing, expected) => {
+    const events: string[] = [];
+    await runTickets(
+      {
+        workerIds: [1],
+        operationsMax: 2,
+        durationMs: 60_000,
+        operations: [{ name: 'order', weight: 1, steps: transaction }],
+      },
+      (context, tickets, operationOf) => {
+        for (const ticket of tickets) {
+          const { name, step } = context.operations[operationOf(ticket)]!;
+          events.push(`${step!.isFirst ? 'first ' : ''}${step!.isLast ? 'last ' : ''}${name}`);
+          completeAll(context, [ticket], name === failing ? context.failure('no', true, 'no') : ticketOk);
+        }
+      },
+      undefined,
+      () => events.push('abandon'),
+    );
+    expect(events).toEqual([...expected, ...expected]);
   });
 
-  test('ends an operation at the first step that fails', async () => {
-    const plan: Partial<LoadPlan> = {
-      operations: [{ name: 'visit', weight: 1, steps: [{ operation: 'get' }, { operation: 'put' }] }],
-    };
-    let asked = 0;
-    const { windows } = await runTickets(plan, (context, tickets) => {
-      asked += tickets.length;
-      completeAll(context, tickets, context.failure('no', true, 'no'));
+  test('counts a request that the driver sent again as a retry', async () => {
+    const { windows } = await runTickets({ operationsMax: 5, durationMs: 60_000 }, (context, tickets) => {
+      for (const ticket of tickets) context.resent!(ticket);
+      completeAll(context, tickets);
     });
-    expect(sum(windows, 'failed')).toBe(asked);
-    expect(sum(windows, 'ok')).toBe(0);
+    expect([sum(windows, 'ok'), sum(windows, 'retried')]).toEqual([5, 5]);
   });
 
   test('gives up on what takes too long, whatever the session reports', async () => {

@@ -220,6 +220,15 @@ export class TicketedLoop implements TicketedContext {
     return ticketFailed + this.#recorder.failure(code, definite, example);
   }
 
+  resent(ticket: number): void {
+    if (this.#expiry[ticket] !== givenUp)
+      this.#recorder.retried(this.#workload.operation[ticket]!, this.#dueUs(ticket));
+  }
+
+  #dueUs(ticket: number): number {
+    return this.#hasIntended ? this.#intendedUs[ticket]! : this.#loop.startedUs[ticket]!;
+  }
+
   arrived(): void {
     this.#loop.readClock();
     this.#busyPoll?.arrived(this.#loop.nowUs);
@@ -493,7 +502,7 @@ export class TicketedLoop implements TicketedContext {
     const loop = this.#loop;
     const operation = this.#workload.operation[ticket]!;
     if (this.#verifier !== undefined) this.#verify(ticket, operation, this.#timedOut);
-    const dueUs = this.#hasIntended ? this.#intendedUs[ticket]! : loop.startedUs[ticket]!;
+    const dueUs = this.#dueUs(ticket);
     this.#recording?.add(ticket, dueUs);
     this.#recorder.failed(operation, this.#timedOut - ticketFailed, loop.nowUs - dueUs, loop.nowUs);
     this.#expiry[ticket] = givenUp;

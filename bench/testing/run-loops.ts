@@ -130,6 +130,7 @@ export function runTickets(
   { batchesConnections = false, ...changes }: Partial<LoadPlan & Pick<TicketedSession, 'batchesConnections'>>,
   answer: (context: TicketedContext, tickets: number[], operationOf: (ticket: number) => number) => void,
   expire: (context: TicketedContext, ticket: number) => void = () => {},
+  abandon: (ticket: number) => void = () => {},
 ): Promise<LoopResult> {
   const plan = { ...basePlan, ...changes };
   const windows: WindowReport[] = [];
@@ -161,6 +162,7 @@ export function runTickets(
         setImmediate(() => answer(loop, tickets, (ticket) => operations[ticket]!));
       },
       expire: (ticket) => expire(loop, ticket),
+      abandon,
       close: async () => {},
     };
     loop.begin(session);
@@ -175,7 +177,7 @@ export function completeAll(context: TicketedContext, tickets: number[], result 
 
 export function sum(
   windows: readonly WindowReport[],
-  field: 'ok' | 'missing' | 'failed' | 'units',
+  field: 'ok' | 'missing' | 'failed' | 'units' | 'retried',
   operation = 0,
 ): number {
   return windows.reduce((total, window) => total + window.measured.operations[operation]![field], 0);

@@ -1,0 +1,181 @@
+// The behavior that both load loops must share: steps, retries, timeouts and the end of a run. One scripted store serves
+// both, and its log of requests is the oracle.
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { type Outcome, type TicketedContext, ticketMissing, ticketOk } from '../driver.js';
+import { basePlan, completeAll, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
+import { LoadClock } from './load-loop.js';
+import type { LoadPlan } from './load-plan.js';
+
+/** `hang` replies only when the request is cancelled, and `never` not even then. */
+type Reply = 'ok' | 'missing' | 'definite' | 'unknown' | 'hang' | 'never';
+
+class Store {
+  readonly requests: { worker: number; name: string; key: string }[] = [];
+  cancelled = 0;
+  readonly #script: (name: string, count: number) => Reply;
+  readonly #hanging = new Map<number, () => void>();
+
+  constructor(script: (name: string, count: number) => Reply) {
+    this.#script = script;
+  }
+
+  async serve(worker: number, name: string, key: string): Promise<Outcome> {
+    const reply = this.#script(name, this.requests.push({ worker, name, key }));
+    if (reply === 'never') await new Promise(() => {});
+    if (reply === 'hang') await new Promise<void>((resolve) => this.#hanging.set(worker, resolve));
+    if (reply === 'definite' || reply === 'unknown')
+      return { kind: 'failed', code: 'refused', definite: reply === 'definite' };
+    return { kind: reply === 'missing' ? 'missing' : 'ok' };
+  }
+
+  cancel(worker: number): void {
+    this.cancelled++;
+    this.#hanging.get(worker)?.();
+    this.#hanging.delete(worker);
+  }
+
+  count(name: string): number {
+    return this.requests.filter((request) => request.name === name).length;
+  }
+}
+
+function resultOf(context: TicketedContext, outcome: Outcome): number {
+  if (outcome.kind === 'failed') return context.failure(outcome.code, outcome.definite!, outcome.code);
+  return outcome.kind === 'missing' ? ticketMissing : ticketOk;
+}
+
+const loops = {
+  promise: (plan: Partial<LoadPlan>, store: Store) =>
+    runPromises(plan, (worker) => ({
+      run: (name, drawKey) => store.serve(worker, name, String(drawKey())),
+      cancel: () => store.cancel(worker),
+    })),
+  ticketed: (plan: Partial<LoadPlan>, store: Store) =>
+    runTickets(
+      plan,
+      (context, tickets, operationOf) => {
+        for (const ticket of tickets)
+          void store
+            .serve(ticket, context.operations[operationOf(ticket)]!.name, String(context.keyIntegers[ticket]))
+            .then((outcome) => completeAll(context, [ticket], resultOf(context, outcome)));
+      },
+      (_, ticket) => store.cancel(ticket),
+    ),
+};
+
+const modes: Record<string, LoadPlan['mode']> = {
+  'a closed loop': basePlan.mode,
+  'a closed loop with think time': { kind: 'max', thinkTime: { kind: 'constant', meanMs: 1 } },
+  'an open loop': {
+    kind: 'rate',
+    schedule: {
+      profile: { lead: [], spans: [{ kind: 'hold', seconds: 1, rate: 5000 }], repeats: true },
+      ...{ arrival: 'constant', per: 'run', atLimit: 'queue', lateAfterMs: 100 },
+    },
+  },
+};
+
+const visit = (waitMs = 1): LoadPlan['operations'] => [
+  { name: 'visit', weight: 1, steps: [{ operation: 'get' }, { waitMs }, { operation: 'put' }] },
+];
+
+/** Moves the clock of the loops ahead by `stepMs` whenever `isDue` holds, so that no test waits for a real timeout. */
+function skipTime(stepMs: number, isDue: () => boolean): void {
+  const realNowUs = LoadClock.prototype.nowUs;
+  let skippedUs = 0;
+  vi.spyOn(LoadClock.prototype, 'nowUs').mockImplementation(function (this: LoadClock) {
+    return realNowUs.call(this) + skippedUs;
+  });
+  skipping = setInterval(() => {
+    if (isDue()) skippedUs += stepMs * 1000;
+  }, 10);
+}
+
+let skipping: NodeJS.Timeout | undefined;
+afterEach(() => {
+  clearInterval(skipping);
+  vi.restoreAllMocks();
+});
+
+const variants = Object.entries(loops).flatMap(([loop, run]) =>
+  Object.entries(modes).map(([name, mode]) => [loop, name, run, mode] as const),
+);
+
+describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
+  async function run(changes: Partial<LoadPlan>, store: Store) {
+    const plan = { mode, operationsMax: 12, durationMs: Number.POSITIVE_INFINITY, timeoutMs: 60_000 };
+    const { end, reason, windows } = await runLoop({ ...plan, ...changes }, store);
+    const errors = windows.flatMap(({ measured }) => measured.errors);
+    return {
+      ...{ end, reason, codes: errorCodes(windows) },
+      ...{ ok: sum(windows, 'ok'), failed: sum(windows, 'failed'), retried: sum(windows, 'retried') },
+      definite: [...new Set(errors.map(({ definite }) => definite))],
+    };
+  }
+
+  test('runs the steps in order on one key, continues after a miss, and counts them as one operation', async () => {
+    const store = new Store((name) => (name === 'get' ? 'missing' : 'ok'));
+    expect(await run({ operations: visit() }, store)).toMatchObject({ end: 'completed', ok: 12, failed: 0 });
+    expect(store.requests).toHaveLength(24);
+    for (const worker of [0, 1, 2]) {
+      const own = store.requests.filter((request) => request.worker === worker);
+      for (let at = 0; at < own.length; at += 2)
+        expect([own[at]!.name, own[at + 1]]).toEqual(['get', { ...own[at], name: 'put' }]);
+    }
+  });
+
+  test('retries a definite failure of the first step, and counts every retry', async () => {
+    const store = new Store(() => 'definite');
+    const counts = await run({ operations: visit(), retries: { max: 2, on: 'definite' } }, store);
+    expect(counts).toMatchObject({ failed: 12, retried: 24, definite: [true] });
+    expect([store.count('get'), store.count('put')]).toEqual([36, 0]);
+  });
+
+  test('reports a failure of a later step as indefinite, and does not repeat the earlier steps', async () => {
+    const store = new Store((name) => (name === 'put' ? 'definite' : 'ok'));
+    const counts = await run({ operations: visit(), retries: { max: 2, on: 'definite' } }, store);
+    expect(counts).toMatchObject({ codes: { refused: 12 }, retried: 0, definite: [false] });
+    expect([store.count('get'), store.count('put')]).toEqual([12, 12]);
+  });
+
+  test.each([
+    ['definite', 0],
+    ['any', 12],
+  ] as const)('with retries on %s, retries %i failures of unknown effect', async (on, retried) => {
+    const store = new Store(() => 'unknown');
+    expect(await run({ retries: { max: 1, on } }, store)).toMatchObject({ failed: 12, retried });
+    expect(store.requests).toHaveLength(12 + retried);
+  });
+
+  test('cancels a request that times out, and ignores its late success', async () => {
+    const store = new Store(() => 'hang');
+    skipTime(61_000, () => store.requests.length > store.cancelled);
+    const counts = await run(
+      { workerIds: [1], concurrentWorkers: 1, operationsMax: 2, operations: visit() },
+      store,
+    );
+    expect(counts).toMatchObject({ ok: 0, codes: { timeout: 2 }, definite: [false] });
+    expect([store.cancelled, store.count('put')]).toEqual([2, 0]);
+  });
+
+  test('does not send the next step after a timeout during a wait', async () => {
+    const store = new Store(() => 'ok');
+    const counts = await run({ operationsMax: 1, timeoutMs: 1, operations: visit(30_000) }, store);
+    expect(counts).toMatchObject({ ok: 0, codes: { timeout: 1 }, definite: [false] });
+    expect(store.count('put')).toBe(0);
+  });
+
+  test('ends at the operation limit although one operation never settles', async () => {
+    const store = new Store((_, count) => (count === 5 ? 'never' : 'ok'));
+    skipTime(30_000, () => store.requests.length === 12);
+    expect(await run({}, store)).toMatchObject({ end: 'completed', ok: 11, codes: { timeout: 1 } });
+  });
+
+  test('aborts when no worker is left to reach the operation limit', async () => {
+    const store = new Store(() => 'never');
+    skipTime(60_000, () => store.requests.length === 3);
+    const counts = await run({}, store);
+    expect(counts).toMatchObject({ end: 'aborted', codes: { timeout: 3 } });
+    expect(counts.reason).toContain('has not returned from 3 that timed out');
+  });
+});
