@@ -1,10 +1,10 @@
-// The tables of a stored run as the page shows them. Pure.
+// Converts the tables of a stored run into the page's data model.
 import type { HistogramWindow } from '../results/histogram-windows.js';
 import type { RunTables } from '../results/read-run.js';
 import type { LatencyRow } from '../results/tables.js';
 import { type HeatColumn, mergedHeat, type PageRun, type PageWindow } from './page/page-run.js';
 
-/** `histograms` are by the operation's label in file names. */
+/** `histograms` is keyed by the operation's label as used in file names. */
 export function storedPageRun(
   tables: RunTables,
   id: string,

@@ -1,4 +1,5 @@
-// Collects the figures of one agent in the measured phase, which sums over all agents would hide.
+// Collects the metrics of one agent during the measured phase. Totals over all agents would hide an
+// overloaded one.
 import type { AgentReport } from '../../results/schema.js';
 import type { FromLoadThread, LoadPlan, WindowReport } from '../load/load-plan.js';
 import { BusyShares, LoopDelays, measuredShare, type ResourceTotals } from '../load/resource-probe.js';
@@ -14,13 +15,13 @@ export class AgentWatch {
   readonly #lags = new LatencyHistogram();
   readonly #loopDelays = new LoopDelays();
   readonly #busyShares = new BusyShares();
-  /** Of its whole machine, as if that were one thread. */
+  /** CPU usage of the agent's machine, tracked like a single thread. */
   readonly #machineShares = new BusyShares();
   #sampledMs = 0;
   #plan: LoadPlan | undefined;
   #startLateMs = 0;
   resources: ResourceTotals | undefined;
-  /** Why and when the agent was lost, in milliseconds since the start of the run. */
+  /** Why the agent was lost, and when, in milliseconds since the start of the run. */
   lost: { reason: string; afterMs: number } | undefined;
 
   constructor(card: AgentCard, name: string) {
@@ -34,7 +35,7 @@ export class AgentWatch {
     this.#workers += plan.workerIds.length;
   }
 
-  /** Each sample covers the time since the one before it. */
+  /** Each sample covers the time since the previous one. */
   measured(measurements: readonly Measurement[]): void {
     const sample = measurements.find(({ source, metric }) => source === 'machine' && metric === 'cpu');
     if (sample === undefined || this.#plan === undefined) return;

@@ -1,6 +1,6 @@
-// An agent: offers this machine over NATS to runs that need load, and serves one run at a time. It opens the run's
-// load threads, passes messages between them and the run, and measures CPU and memory. plan-files.ts limits which
-// files a run may use.
+// An agent offers this machine to benchmark runs over NATS and serves one run at a time. It starts the run's
+// load threads, relays their messages, and measures CPU and memory. plan-files.ts limits which files a run
+// may use.
 import { availableParallelism, hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { Msg, NatsConnection } from '@nats-io/transport-node';
@@ -57,7 +57,7 @@ export class Agent {
     );
   }
 
-  /** Ends the current run, which gets everything that was measured. */
+  /** Stops the current run after sending it everything that was measured. */
   async leave(): Promise<void> {
     await this.#run?.leave();
   }
@@ -94,15 +94,16 @@ interface AgentRunOptions {
   /** Runs may only use modules and files below this folder. */
   folder: string;
   note(line: string): void;
-  /** Called when all threads have ended. `lost` is the reason when the run was abandoned. */
+  /** Called when all threads have exited. `lost` gives the reason if the run was abandoned. */
   onEnd(lost: string | undefined): void;
 }
 
-/** Time for operations in flight when the agent is stopped. */
+/** How long operations in flight may take when the agent is stopped. */
 const leaveMsMax = 10_000;
 
 /**
- * One run at the agent. It ends when the run dismisses it, when the connection is lost, or when the agent is stopped.
+ * The agent's side of one run. It ends when the run releases the agent, the connection is lost, or the agent
+ * is stopped.
  */
 class AgentRun {
   readonly #options: AgentRunOptions;

@@ -1,5 +1,6 @@
-// The connection between a run and one of its agents: messages in both directions over two NATS subjects, in order
-// and each exactly once. Regular beats show that the other side is alive; after a long silence it is lost.
+// The connection between a run and one of its agents. It delivers messages in order and exactly once, over
+// one NATS subject per direction. Heartbeats show that the peer is alive, and it counts as lost after a long
+// silence.
 import { deserialize, serialize } from 'node:v8';
 import type { NatsConnection } from '@nats-io/transport-node';
 
@@ -8,21 +9,21 @@ interface ChannelOptions<Incoming> {
   outgoing: string;
   incoming: string;
   onMessage(message: Incoming): void;
-  /** Called once when the other side is lost, after the channel was closed. */
+  /** Called once if the peer is lost, after the channel has been closed. */
   onLost(reason: string): void;
 }
 
 const beatMs = 500;
 
 /**
- * Own beats without a frame from the other side. Counting beats, not time, keeps a process that was stopped itself
- * from blaming others.
+ * Maximum number of heartbeats sent without hearing from the peer. Counting heartbeats instead of time keeps
+ * a process that was itself paused from blaming its peer.
  */
 const silentBeatsMax = 10;
 
 const silenceMsMax = beatMs * silentBeatsMax;
 
-/** Unconfirmed bytes, at most: beyond them, the network is too slow for the measurements. */
+/** Maximum number of unacknowledged bytes. Beyond this, the network is too slow to carry the measurements. */
 const keptBytesMax = 256 * 1024 * 1024;
 
 export class Channel<Outgoing, Incoming> {
@@ -44,7 +45,7 @@ export class Channel<Outgoing, Incoming> {
         try {
           connection.publish(outgoing, frame);
         } catch (error) {
-          // After a reconnection, the server may be one that takes less.
+          // After a reconnect, the new server may have a smaller payload limit.
           this.#lose(`NATS does not take its messages (${(error as Error).message})`);
         }
       },
@@ -67,7 +68,7 @@ export class Channel<Outgoing, Incoming> {
     if (!this.#isClosed) this.#link.post(serialize(message));
   }
 
-  /** Resolves when the other side has received everything, or is lost. */
+  /** Resolves when the peer has received everything or is lost. */
   async drained(): Promise<void> {
     if (this.#isClosed || this.#link.keptBytes === 0) return;
     await new Promise<void>((resolve) => {
@@ -89,7 +90,7 @@ export class Channel<Outgoing, Incoming> {
     if (this.#link.keptBytes === 0) this.#onDrained?.();
   }
 
-  /** A newer Node.js may write messages that an older one cannot read. */
+  /** A newer Node.js version may serialize messages in a format that an older one cannot read. */
   #read(message: Buffer): Incoming | undefined {
     try {
       return deserialize(message) as Incoming;
@@ -115,31 +116,35 @@ export class Channel<Outgoing, Incoming> {
 }
 
 interface ReliableChannelOptions {
-  /** What the transport takes at once, a server's `max_payload`. */
+  /** The transport's size limit, which is `max_payload` on NATS. */
   frameBytesMax?: number | undefined;
   /** Sends a frame, which may get lost. */
   send(frame: Buffer): void;
   onMessage(message: Buffer): void;
 }
 
-/** Maximum payload of a frame, unless the transport takes less. */
+/** Maximum payload of a frame, unless the transport has a lower limit. */
 export const partBytesMax = 512 * 1024;
 
-/** Kind, number of the frame, and number of the next frame that the sender expects. */
+/**
+ * The header holds the frame's kind, its sequence number, and the next sequence number that the sender
+ * expects.
+ */
 const headBytes = 17;
 
 const kinds = { part: 0, lastPart: 1, beat: 2, again: 3 } as const;
 
 /**
- * Ordered delivery over a transport that may lose frames, as NATS does during a reconnection. Frames are numbered and
- * kept until the other side has confirmed them. The next frame or beat reveals a gap, and the missing frames are sent
- * again. It has no clock and no socket: the owner calls `beat` regularly.
+ * Provides ordered delivery over a transport that may lose frames, as NATS does during a reconnect. Frames
+ * are numbered and kept until the peer acknowledges them. The next frame or heartbeat reveals a gap, and the
+ * missing frames are retransmitted. This class has no clock or socket, so its owner must call `beat`
+ * regularly.
  */
 export class ReliableChannel {
   readonly #options: ReliableChannelOptions;
   #next = 0;
   #expected = 0;
-  /** Sent but not confirmed. */
+  /** Frames that were sent but not yet acknowledged. */
   readonly #kept: Buffer[] = [];
   #keptBytes = 0;
   #parts: Buffer[] = [];
@@ -152,7 +157,7 @@ export class ReliableChannel {
     this.#partBytesMax = Math.max(1, Math.min(partBytesMax, frameBytesMax - headBytes));
   }
 
-  /** Bytes that the other side has not confirmed. */
+  /** The number of bytes that the peer has not acknowledged. */
   get keptBytes(): number {
     return this.#keptBytes;
   }
@@ -170,7 +175,7 @@ export class ReliableChannel {
     } while (at < message.length);
   }
 
-  /** Sends the other side the number of frames sent and received. */
+  /** Sends a heartbeat with the number of frames sent and received. */
   beat(): void {
     this.#hasRequested = false;
     this.#options.send(this.#frame(kinds.beat, this.#next));
@@ -191,7 +196,7 @@ export class ReliableChannel {
   #accept(part: Buffer, isLast: boolean): void {
     this.#expected++;
     this.#hasRequested = false;
-    // A copy, as the frame is in a buffer of the socket.
+    // Copy the data, because the frame points into the socket's buffer.
     this.#parts.push(Buffer.from(part));
     if (!isLast) return;
     const message = this.#parts.length === 1 ? this.#parts[0]! : Buffer.concat(this.#parts);
@@ -199,7 +204,10 @@ export class ReliableChannel {
     this.#options.onMessage(message);
   }
 
-  /** Once per gap and beat, since more frames arrive before the missing ones do. */
+  /**
+   * Requests a retransmission at most once per gap and heartbeat, since more frames arrive before the missing
+   * ones do.
+   */
   #requestAgain(): void {
     if (this.#hasRequested) return;
     this.#hasRequested = true;

@@ -1,5 +1,5 @@
-// Connects to the NATS server that runs and agents share. Login and certificates come from the environment variables
-// of the `nats` tool.
+// Connects to the NATS server that runs and agents share. Credentials and certificates come from the same
+// environment variables that the `nats` CLI uses.
 
 import type { NatsConnection } from '@nats-io/transport-node';
 import { openNatsConnection } from '../../drivers/nats-connection.js';
@@ -7,11 +7,13 @@ import { withMachineLimit } from '../../platform/machine-limits.js';
 import { RkvError } from '../../platform/rkv-error.js';
 
 interface ConnectNatsOptions {
-  /** `nats://HOST:4222`, also `tls://`, with `USER:PASSWORD@`, and several with commas between them. */
+  /**
+   * One or more comma-separated URLs of the form `nats://[USER:PASSWORD@]HOST:4222`. Use `tls://` for TLS.
+   */
   url: string;
-  /** The name of the connection in the server's lists. */
+  /** The connection name that the server shows in its monitoring. */
   name: string;
-  /** Gets each error that the server reports later, once. */
+  /** Receives each distinct error that the server reports after connecting. */
   note(line: string): void;
 }
 
@@ -26,12 +28,12 @@ const reconnectMs = 250;
 
 const leaveMsMax = 1_000;
 
-/** The given URL, or that of the environment, or the local default. */
+/** Returns the given URL, or else `NATS_URL`, or else the local default. */
 export function natsUrl(given: string | undefined): string {
   return given ?? process.env.NATS_URL ?? 'nats://127.0.0.1:4222';
 }
 
-/** Rejects with NatsError. A connection that is lost later is retried without end. */
+/** Rejects with NatsError. If the connection is lost later, the client keeps reconnecting indefinitely. */
 export async function connectNats({ url, name, note }: ConnectNatsOptions): Promise<NatsConnection> {
   const shown = withoutLogin(url);
   let connection: NatsConnection;
@@ -60,7 +62,9 @@ export async function connectNats({ url, name, note }: ConnectNatsOptions): Prom
   return connection;
 }
 
-/** Its error quotes nothing: any part of a wrong URL may be a part of a password. */
+/**
+ * The error message does not quote the URL, because any part of a malformed URL could be part of a password.
+ */
 function serverUrlOf(written: string): URL {
   const text = written.includes('://') ? written.trim() : `nats://${written.trim()}`;
   try {
@@ -68,7 +72,7 @@ function serverUrlOf(written: string): URL {
     decodeURIComponent(`${url.username}:${url.password}`);
     if (url.host !== '' && !`${url.pathname}${url.search}${url.hash}`.includes('@')) return url;
   } catch {
-    // It is said below.
+    // The error is thrown below.
   }
   throw new Error(
     'that is not a URL such as nats://USER:PASSWORD@HOST:4222; in a password, % , / ? # are written as %25 %2C %2F %3F %23',
@@ -85,7 +89,7 @@ function withAdvice(reason: string): string {
   return withMachineLimit(reason);
 }
 
-/** Files with credentials go before it. */
+/** Credential files take precedence over a user name and password. */
 function loginOf(urls: readonly URL[]): { user?: string | undefined; pass?: string | undefined } {
   const { NATS_CREDS, NATS_NKEY } = process.env;
   if (NATS_CREDS || NATS_NKEY) return {};
@@ -94,7 +98,10 @@ function loginOf(urls: readonly URL[]): { user?: string | undefined; pass?: stri
   return { user: decodeURIComponent(username), pass: password ? decodeURIComponent(password) : undefined };
 }
 
-/** The URL without user and password, for messages. A password may have any character, so all before the last @ goes. */
+/**
+ * Redacts the credentials in a URL. A password may contain any character, so everything before the last @ is
+ * removed.
+ */
 export function withoutLogin(url: string): string {
   return url
     .split(/,(?=\s*(?:nats|tls):\/\/)/i)
@@ -102,7 +109,7 @@ export function withoutLogin(url: string): string {
     .join(',');
 }
 
-/** Sends what is waiting, unless the server is gone, and closes the connection. */
+/** Flushes pending messages, unless the server is unreachable, and closes the connection. */
 export async function leaveNats(connection: NatsConnection): Promise<void> {
   const timeout = setTimeout(() => void connection.close(), leaveMsMax);
   await connection.drain().catch(() => {});
@@ -111,8 +118,8 @@ export async function leaveNats(connection: NatsConnection): Promise<void> {
 }
 
 /**
- * Rejects when the server refuses the login, for example because it has expired; resolves when the connection is
- * closed.
+ * Resolves when the connection is closed. Rejects if the server revokes access, for example because the
+ * credentials expired.
  */
 export async function untilShutOut(connection: NatsConnection, url: string): Promise<void> {
   const error = await connection.closed();

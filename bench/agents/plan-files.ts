@@ -1,6 +1,6 @@
-// The files that a load thread reads because its plan names them. An agent only uses files below the folder in which
-// it was started, so that a run cannot make it read or send others, and only files that are identical to the run's
-// own.
+// Checks the files that a plan makes a load thread read. An agent uses only files under its working
+// directory, so that a run cannot make it read or send anything else. The files must also be identical to the
+// run's own copies.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, relative, resolve } from 'node:path';
@@ -9,7 +9,7 @@ import type { LoadPlan } from '../load/load-plan.js';
 
 interface PlanFile {
   path: string;
-  /** Passwords and certificates may differ between agents. */
+  /** True for passwords and certificates, which may differ between agents. */
   isOwn: boolean;
 }
 
@@ -28,13 +28,13 @@ export function filesOfPlan(plan: LoadPlan): PlanFile[] {
   ];
 }
 
-/** SHA-256 of the files that must be the same everywhere, by the plan's names. */
+/** Returns the SHA-256 of each file that must be identical on all machines, keyed by its path in the plan. */
 export function digestsOf(files: readonly PlanFile[]): Record<string, string> {
   const shared = files.filter(({ isOwn }) => !isOwn);
   return Object.fromEntries(shared.map(({ path }) => [path, digestOf(resolve(path))]));
 }
 
-/** Why an agent in `folder` refuses this plan; undefined when it accepts it. */
+/** Returns why an agent in `folder` rejects this plan, or undefined if it accepts it. */
 export function refusalOf(
   plan: LoadPlan,
   digests: Readonly<Record<string, string>>,

@@ -1,6 +1,6 @@
-// The messages between runs and agents. Discovery and reservation use JSON, which every version can read; everything
-// else goes through a channel (channel.ts) in the format of messages between threads, which needs the same build on
-// both sides.
+// The messages between runs and agents. Discovery and reservation use JSON, which every version can read.
+// Everything else goes through a channel (channel.ts) in V8's serialization format, which needs the same
+// build on both sides.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,9 +11,9 @@ import type { FromLoadThread, LoadPlan, ToLoadThread } from '../load/load-plan.j
 import type { ResourceTotals } from '../load/resource-probe.js';
 import type { Measurement } from '../output/index.js';
 
-/** Subjects on NATS; replies go to inboxes. */
+/** The NATS subjects. Replies go to inboxes. */
 export const subjects = {
-  /** A run looks for agents; each replies with its card. */
+  /** A run looks for agents here, and each agent replies with its card. */
   discover: 'rkv.agents',
   /** A run reserves an agent. */
   reserve: (agent: string) => `rkv.agent.${agent}.hire`,
@@ -34,7 +34,7 @@ export const agentCardSchema = z.object({
   version: z.string(),
   build: z.string(),
   node: z.string(),
-  /** The host of the run that it serves; null when it is free. */
+  /** The host of the run that the agent is serving, or null if it is free. */
   worksFor: z.string().nullable(),
 });
 export type AgentCard = z.infer<typeof agentCardSchema>;
@@ -42,16 +42,16 @@ export type AgentCard = z.infer<typeof agentCardSchema>;
 export const reserveRequestSchema = z.object({ run: z.string().regex(/^[\w-]+$/), host: z.string() });
 export const reserveReplySchema = z.object({ isHired: z.boolean() });
 
-/** `thread` is the run's number of a load thread, which is never reused. */
+/** `thread` identifies a load thread within the run and is never reused. */
 export type ToAgent =
-  /** `digests`: SHA-256 of the files that the plan names, as the run has them. */
+  /** `digests` holds the SHA-256 of the run's copy of each file in the plan. */
   | { kind: 'open'; thread: number; plan: LoadPlan; digests: Readonly<Record<string, string>> }
   | { kind: 'tell'; thread: number; message: ToLoadThread }
   | { kind: 'terminate'; thread: number }
   /** Start measuring CPU and memory at `fromUs` on the agent's monotonic clock, until `unwatch`. */
   | { kind: 'watch'; fromUs: number; intervalMs: number }
   | { kind: 'unwatch' }
-  /** The run is over for this agent. */
+  /** The run releases the agent. */
   | { kind: 'dismiss' };
 
 export type FromAgent =
@@ -60,10 +60,10 @@ export type FromAgent =
   | { kind: 'exited'; thread: number }
   | { kind: 'measurements'; measurements: readonly Measurement[] }
   | { kind: 'consumed'; totals: ResourceTotals }
-  /** The agent is being stopped; it still sends what its threads measure. */
+  /** The agent is shutting down, but will still send its remaining measurements. */
   | { kind: 'leaving' };
 
-/** The content of a message; undefined when it is not JSON. */
+/** Returns the parsed message, or undefined if it is not JSON. */
 export function parseJson(message: Msg): unknown {
   try {
     return message.json();
@@ -74,7 +74,9 @@ export function parseJson(message: Msg): unknown {
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A digest of the compiled load generator and drivers: an agent must run the same code as the run itself. */
+/**
+ * Hashes the compiled load generator and drivers. An agent must run the same code as the run that uses it.
+ */
 export function buildDigest(): string {
   const hash = createHash('sha256');
   for (const folder of ['bench', 'drivers']) {
@@ -85,7 +87,7 @@ export function buildDigest(): string {
   return hash.digest('hex').slice(0, 12);
 }
 
-/** Tests are not part of every installation. */
+/** Tests are excluded because not every installation has them. */
 function isProduct(file: string): boolean {
   return file.endsWith('.js') && !file.endsWith('.test.js') && !/(^|[/\\])testing[/\\]/.test(file);
 }

@@ -1,5 +1,5 @@
-// One agent as its run sees it. Its load threads look like those of this process; times in their messages are
-// converted between the two machines' clocks.
+// The run's handle on one agent. Remote load threads have the same interface as local ones, and timestamps in
+// their messages are converted between the two machines' clocks.
 import { EventEmitter } from 'node:events';
 import { hostname } from 'node:os';
 import { relative } from 'node:path';
@@ -31,14 +31,14 @@ interface RemoteAgentOptions {
   connection: NatsConnection;
   run: string;
   card: AgentCard;
-  /** Unique among the agents of the run. */
+  /** The name is unique among the agents of the run. */
   name: string;
   /** Called once when the agent was stopped or cannot be reached. */
   onLost(reason: string): void;
 }
 
 const replyMsMax = 2_000;
-/** Clock readings at the start, and the interval of later ones. */
+/** The number of clock samples taken at the start, and the interval between later ones. */
 const firstExchanges = 20;
 const exchangeEveryMs = 500;
 
@@ -75,7 +75,7 @@ export class RemoteAgent {
     });
   }
 
-  /** Reserves the agent for this run and measures the offset of its clock. False when it is not available. */
+  /** Reserves the agent for this run and measures its clock offset. Returns false if it is not available. */
   async reserve(): Promise<boolean> {
     const { connection, run, card } = this.#options;
     const request = JSON.stringify({ run, host: hostname() });
@@ -111,7 +111,7 @@ export class RemoteAgent {
     }) as LoadThread;
   }
 
-  /** Counts everything from `fromUs` on, on this machine's monotonic clock, for the agent's report. */
+  /** Starts collecting the agent's metrics at `fromUs` on this machine's monotonic clock. */
   watch(fromUs: number, intervalMs: number, onSample: (measurements: readonly Measurement[]) => void): void {
     this.#watchedFromUs = fromUs;
     this.#onMeasurements = onSample;
@@ -119,7 +119,7 @@ export class RemoteAgent {
     this.#channel.post({ kind: 'watch', fromUs: fromUs + this.clock.offsetUs, intervalMs });
   }
 
-  /** The resources that it used; undefined when it was lost. */
+  /** Returns the resources that the agent used, or undefined if it was lost. */
   async unwatch(): Promise<ResourceTotals | undefined> {
     if (this.#lost === undefined) {
       const consumed = new Promise<void>((resolve) => {
@@ -178,7 +178,7 @@ export class RemoteAgent {
         this.#onConsumed?.();
         break;
       case 'leaving':
-        // Its threads still send what they have measured.
+        // Its running threads will still send their measurements.
         this.#lose('it was stopped there', ['opened']);
         break;
       default:
@@ -199,7 +199,10 @@ export class RemoteAgent {
     return isCut ? { ...message, end: 'agent-lost' } : message;
   }
 
-  /** Converts to this machine's clock, and widens each operation by the uncertainty of the offset. */
+  /**
+   * Converts timestamps to this machine's clock, and widens each operation's interval by the uncertainty of
+   * the offset.
+   */
   #convertTimes(records: Float64Array): void {
     const { offsetUs, uncertaintyUs } = this.clock;
     for (let at = 0; at < records.length; at += operationNumbers) {
@@ -215,7 +218,7 @@ export class RemoteAgent {
     thread.events.emit('error', new Error(`agent ${this.name}: ${reason}`));
   }
 
-  /** Ends the threads in these states, since no more messages will come from them. */
+  /** Ends the threads that are in one of the given states, since they will send no more messages. */
   #lose(reason: string, ended: readonly RemoteThread['state'][]): void {
     const isFirst = this.#lost === undefined;
     this.#lost ??= reason;
@@ -240,8 +243,8 @@ export class RemoteAgent {
 }
 
 /**
- * One reading of a remote clock, in microseconds: request and reply on the local monotonic clock, the reading on the
- * remote one.
+ * One sample of a remote clock. `sentUs` and `receivedUs` are on the local monotonic clock, and `remoteUs` on
+ * the remote one.
  */
 export interface ClockExchange {
   sentUs: number;
@@ -254,8 +257,9 @@ const exchangesKept = 32;
 const driftShare = 15e-6;
 
 /**
- * The offset of a remote clock, as in NTP: the reading was taken between request and reply, so the offset is known to
- * half of that time. The best of the last readings counts, and older ones lose precision as clocks drift.
+ * Estimates the offset of a remote clock as NTP does. A sample is taken between request and reply, so the
+ * offset is known to within half the round trip. The most precise recent sample is used, allowing for drift
+ * since it was taken.
  */
 export class ClockOffset {
   readonly #exchanges: ClockExchange[] = [];
@@ -265,7 +269,10 @@ export class ClockOffset {
     if (this.#exchanges.length > exchangesKept) this.#exchanges.shift();
   }
 
-  /** Remote clock minus local clock at local time `nowUs`, with its uncertainty; undefined before the first reading. */
+  /**
+   * Returns remote minus local time at `nowUs`, with its uncertainty. Returns undefined before the first
+   * sample.
+   */
   at(nowUs: number): { offsetUs: number; uncertaintyUs: number } | undefined {
     let best: { offsetUs: number; uncertaintyUs: number } | undefined;
     for (const { sentUs, remoteUs, receivedUs } of this.#exchanges) {

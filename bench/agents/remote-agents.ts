@@ -1,5 +1,5 @@
-// The agents of a run: finds and reserves them, and shares the load threads out among them in turn, so that workers
-// and schedule are split as among the threads of one process.
+// Finds and reserves the agents of a run and assigns load threads to them round-robin. Workers and schedule
+// are therefore split exactly as they are among the threads of one process.
 import { hostname } from 'node:os';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { customAlphabet } from 'nanoid';
@@ -27,12 +27,14 @@ interface ReserveAgentsOptions {
 /** Time for the start message to reach all agents, which may be busy. */
 const startDelayMs = 250;
 
-/** Other runs may reserve an agent first; after this many attempts, something else is wrong. */
+/** Another run may reserve an agent first. After this many attempts, contention is not the likely cause. */
 const attemptsMax = 20;
 
 const newRunId = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz', 12);
 
-/** Waits until enough agents are free; undefined when aborted. Rejects with NatsError after a time limit. */
+/**
+ * Waits until enough agents are free. Returns undefined if aborted, and rejects with NatsError on timeout.
+ */
 export async function reserveAgents(options: ReserveAgentsOptions): Promise<RemoteAgents | undefined> {
   const { count, driver, signal, note } = options;
   if ('object' in driver)
@@ -83,8 +85,8 @@ const discoverEveryMs = 250;
 const waitMsMax = 60_000;
 
 /**
- * Waits for `count` free agents of this build; undefined when aborted. The NatsError after the time limit lists all
- * agents.
+ * Waits for `count` free agents with the same build. Returns undefined if aborted. On timeout, the NatsError
+ * lists every agent and its state.
  */
 async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | undefined> {
   const { connection, count, url, signal, note } = options;
@@ -105,7 +107,8 @@ async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | und
       cards.clear();
       connection.publish(subjects.discover, undefined, { reply: inbox });
       await new Promise((resolve) => setTimeout(resolve, discoverEveryMs));
-      // All runs use the same order: of two that want the same agents, one already fails at the first agent.
+      // All runs reserve in the same order, so if two want the same agents, one of them fails at the first
+      // agent.
       const present = [...cards.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
       const fit = present.filter((card) => unfitness(card, ours) === undefined);
       if (fit.length >= count) return fit.slice(0, count);
@@ -124,7 +127,7 @@ async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | und
   }
 }
 
-/** Why the agent cannot serve this run. */
+/** Returns why the agent cannot serve this run, or undefined if it can. */
 function unfitness(
   { version, build, worksFor }: AgentCard,
   ours: { version: string; build: string },
@@ -153,7 +156,7 @@ export class RemoteAgents implements LoadHost {
     });
   }
 
-  /** False when one of them is no longer available. */
+  /** Returns false if one of the agents is no longer available. */
   async reserve(): Promise<boolean> {
     for (const agent of this.#agents) if (!(await agent.reserve())) return false;
     return true;
@@ -194,7 +197,7 @@ export function agentOf({ thread }: Pick<LoadPlan, 'thread'>, agents: number): n
   return thread % agents;
 }
 
-/** Agents on one machine may have the same name; later ones get a number. */
+/** Agents on one machine may have the same name, so duplicates get a number. */
 function uniqueNames(cards: readonly Pick<AgentCard, 'name'>[]): string[] {
   const seen = new Map<string, number>();
   return cards.map(({ name }) => {
@@ -204,7 +207,7 @@ function uniqueNames(cards: readonly Pick<AgentCard, 'name'>[]): string[] {
   });
 }
 
-/** Sums of CPU time, and maxima of memory and machine load. Lost agents are left out. */
+/** Sums CPU time, and takes the maximum of memory and machine load. Lost agents are left out. */
 function sumOf(totals: readonly (ResourceTotals | undefined)[]): ResourceTotals {
   const known = totals.filter((one) => one !== undefined);
   const sum = (figure: 'cpuUs' | 'cpuCores'): number => known.reduce((all, one) => all + one[figure], 0);

@@ -1,4 +1,5 @@
-// `rkv agent`: offers this machine's load threads to benchmarks that are started elsewhere, one at a time, until it is stopped.
+// `rkv agent` generates load for benchmarks that are started on other machines, one at a time, until it is
+// stopped.
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { CommandModule } from 'yargs';

@@ -1,4 +1,4 @@
-// `rkv ui`: the runs of a results folder on a page, each by itself or several over each other.
+// `rkv ui` serves a page for browsing and comparing the runs in a results folder.
 import { basename, relative } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import type { RunEntry } from '../../charts/page/page-run.js';
@@ -24,28 +24,28 @@ export const uiCommand: CommandModule<object, UiArguments> = {
       .positional('folder', {
         type: 'string',
         default: runFlags.results.default,
-        describe: 'Folder of the runs',
+        describe: 'Results folder',
       })
       .option('port', {
         type: 'string',
         requiresArg: true,
         default: '',
-        defaultDescription: 'any free one',
-        describe: 'Port of 127.0.0.1 for the page',
+        defaultDescription: 'any free port',
+        describe: 'Port to listen on (127.0.0.1 only)',
       })
-      .example('$0 ui', 'the runs in results/')
-      .epilogue('To watch a run while it lasts: rkv bench run --ui') as unknown as Argv<UiArguments>,
+      .example('$0 ui', 'Browse the runs in results/')
+      .epilogue('To watch a run live, use rkv bench run --ui.') as unknown as Argv<UiArguments>,
   handler: ({ folder, port }) => serve(folder, port),
 };
 
 async function serve(folder: string, port: string): Promise<void> {
   const { damaged } = await readRuns(folder, { nested: true });
-  for (const line of damaged) process.stderr.write(`Left out: ${line}\n`);
+  for (const line of damaged) process.stderr.write(`Skipped: ${line}\n`);
   const note = (line: string): void => void process.stderr.write(`${line}\n`);
   const page = await openOnPort({ port, flag: '--port', note }, (free) =>
     openPageServer(free, { runs: runsOf(folder) }),
   );
-  console.log(`Runs in ${folder}: ${page.url} (Ctrl-C ends this)`);
+  console.log(`Runs in ${folder}: ${page.url} (press Ctrl-C to stop)`);
   openBrowser(page.url);
   await untilInterrupted(
     (signal) =>
@@ -61,7 +61,7 @@ async function serve(folder: string, port: string): Promise<void> {
   page.close();
 }
 
-/** The folder is read anew for each list, so that new runs appear. */
+/** The folder is read again for each listing, so that new runs appear. */
 function runsOf(base: string): StoredRuns {
   const folders = new Map<string, string>();
   const find = async (id: string): Promise<string> => {

@@ -1,5 +1,5 @@
-// From `faults` in a configuration to planned faults: checks each by itself, and whether they can follow each other on
-// this cluster. All mistakes are reported at once, each with its place.
+// Validates the `faults` of a configuration, each by itself and as a sequence on the given cluster. All
+// errors are reported at once, each with its path in the configuration.
 import { nearestName } from '../../platform/nearest-name.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';
@@ -23,13 +23,13 @@ const examples = {
 } as const;
 
 interface FaultContext {
-  /** The bundled cluster, or why there is none. */
+  /** The bundled cluster, or the reason why the run has none. */
   cluster: { nodes: number; hasDataDir: boolean } | string;
-  /** Of the whole run; Infinity if only operations end it. */
+  /** The planned duration of the whole run, or Infinity if only an operation limit ends it. */
   plannedMs: number;
 }
 
-/** The faults in the order of their times. Adds what is wrong to `problems`. */
+/** Returns the faults in time order, and adds any errors to `problems`. */
 export function planFaults(
   given: readonly FaultConfig[],
   { cluster, plannedMs }: FaultContext,
@@ -102,7 +102,9 @@ function checkTimes(
   }
 }
 
-/** Numbers from 0 of `2`, `node2`, `node2@127.0.0.1`, or several of these with commas between them. */
+/**
+ * Parses a comma-separated list of nodes such as `2`, `node2` or `node2@127.0.0.1` into zero-based indexes.
+ */
 function nodesOf(target: FaultConfig['target'], path: string, problems: ConfigurationProblem[]): number[] {
   if (target === undefined) return [];
   const texts = [target].flat().flatMap((one) => String(one).split(','));
@@ -139,14 +141,16 @@ function plannedFault(one: FaultConfig, kind: FaultKind, nodes: number[]): Plann
 const nodesMax = 64;
 
 interface NodeState {
-  /** `down`: killed and not to be started again; `gone`: has left for good. */
+  /** A `down` node was killed and not restarted. A `gone` node has left the cluster. */
   state: 'up' | 'down' | 'gone';
   busyUntilMs: number;
-  /** The fault that it was last a target of, as a path. */
+  /** The configuration path of the last fault that targeted this node. */
   with: string;
 }
 
-/** The cluster as each fault leaves it to the next one: refuses a fault that is impossible by then. */
+/**
+ * Simulates the cluster's state from fault to fault, to reject a fault that would be impossible at its time.
+ */
 class FaultedCluster {
   readonly #nodes: NodeState[];
   readonly #started: number;
@@ -158,7 +162,7 @@ class FaultedCluster {
     this.#nodes = Array.from({ length: nodes }, () => ({ state: 'up', busyUntilMs: 0, with: '' }));
   }
 
-  /** Applies the fault at `path`; returns what is wrong with it, if anything is. Faults come in the order of their times. */
+  /** Applies the fault at `path` and returns its problem, if any. Faults must be applied in time order. */
   take(fault: PlannedFault, path: string): ConfigurationProblem | undefined {
     if (fault.kind === 'join') {
       if (this.#nodes.length >= nodesMax)

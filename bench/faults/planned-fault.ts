@@ -1,37 +1,44 @@
-// The kinds of faults that a run can have, and a fault as it is planned. A new kind is an entry here and
-// one in faultActions (bench/run/bundled-cluster.ts); the configuration, --fault and all messages follow from them.
+// Defines the kinds of faults and parses `--fault`. To add a kind, add an entry here and one to
+// `faultActions` in bench/stores/bundled-cluster.ts. The configuration schema, the flag and all messages
+// derive from these.
 import { nearestName } from '../../platform/nearest-name.js';
 
 type FaultKey = 'target' | 'duration' | 'command' | 'undo' | 'timeout';
 
 interface FaultRules {
-  /** Keys of a configuration beside `at` and `label`: those that must be there, and those that may. */
+  /** The required and the optional configuration keys, besides `at` and `label`. */
   needs: readonly FaultKey[];
   takes?: readonly FaultKey[];
-  /** Its targets afterwards, unless a duration ends it: `down` until they are restarted, or `gone` for good. */
+  /** The state of the targets if the fault has no duration: `down` until restarted, or `gone` permanently. */
   leaves?: 'down' | 'gone';
-  /** It starts its targets again; with `leaves`, after its duration. */
+  /** The fault restarts its targets. With `leaves`, it does so after its duration. */
   restarts?: true;
-  /** It changes the members, and waits until earlier such faults are over, as a cluster requires. */
+  /** The fault changes cluster membership, so it must wait for earlier membership changes to finish. */
   changesMembers?: true;
-  /** It cuts links between servers, for which the run needs a network of its own. */
+  /** The fault blocks traffic between servers, which requires a network namespace. */
   cutsLinks?: true;
 }
 
 const rules = {
-  /** SIGKILL; with a duration the server is started again after it, on its data if those are on disk. */
+  /** Sends SIGKILL. With a duration, the server is restarted afterwards, with its data if that is on disk. */
   kill: { needs: ['target'], takes: ['duration'], leaves: 'down', restarts: true },
-  /** SIGSTOP, and SIGCONT after the duration. */
+  /** Sends SIGSTOP, then SIGCONT after the duration. */
   pause: { needs: ['target', 'duration'] },
-  /** SIGKILL, and started again at once. */
+  /** Sends SIGKILL and restarts the server immediately. */
   restart: { needs: ['target'], restarts: true },
-  /** One more server is started and becomes a member; over when handoff to it is complete. */
+  /** Starts a new server and adds it to the cluster. Ends when the handoff is complete. */
   join: { needs: [], changesMembers: true },
-  /** A server hands over its data and stops; over when that is complete. */
+  /** Makes a server hand off its data and stop. Ends when the handoff is complete. */
   leave: { needs: ['target'], leaves: 'gone', changesMembers: true },
-  /** For the duration, nothing passes between these servers and the others; clients reach all of them. */
+  /**
+   * Blocks traffic between the targets and the other servers for the duration. Clients can still reach all of
+   * them.
+   */
   partition: { needs: ['target', 'duration'], cutsLinks: true },
-  /** Runs a program of the user, on any store; `undo` runs after the duration, and however the run ends. */
+  /**
+   * Runs a user's program, with any store. `undo` runs after the duration, or when the run ends for any
+   * reason.
+   */
   command: { needs: ['command'], takes: ['duration', 'undo', 'timeout'] },
 } as const satisfies Record<string, FaultRules>;
 
@@ -42,7 +49,7 @@ export function rulesOf(kind: FaultKind): FaultRules {
   return rules[kind];
 }
 
-/** A fault as a configuration has it, with durations in milliseconds. */
+/** A fault as configured, with durations in milliseconds. */
 export interface FaultConfig {
   readonly at: number;
   readonly kind?: FaultKind | undefined;
@@ -55,10 +62,10 @@ export interface FaultConfig {
 }
 
 interface FaultSpan {
-  /** From the start of the run, warm-up included. */
+  /** Time since the start of the run, including the warm-up. */
   readonly atMs: number;
   readonly label: string;
-  /** Numbers of the target nodes, from 0. */
+  /** Zero-based indexes of the target nodes. */
   readonly nodes: readonly number[];
   readonly durationMs: number | null;
 }
@@ -71,28 +78,31 @@ export interface CommandFault extends FaultSpan {
   readonly kind: 'command';
   readonly command: readonly string[];
   readonly undo: readonly string[] | null;
-  /** Of the command, and of its undo. */
+  /** The timeout applies to the command and to its undo separately. */
   readonly timeoutMs: number;
 }
 
 export type PlannedFault = ClusterFault | CommandFault;
 
-/** Some fault cuts links between servers, so that the run must take place in a network of its own. */
+/** Returns true if any fault requires the run to take place in its own network namespace. */
 export function needOwnNetwork(faults: readonly PlannedFault[]): boolean {
   return faults.some(({ kind }) => rulesOf(kind).cutsLinks === true);
 }
 
-/** `node1`, as people call it, is number 0. */
+/** Returns the name of a node: index 0 is `node1`. */
 export function nodeText(node: number): string {
   return `node${node + 1}`;
 }
 
-/** The file in the results folder with the output of fault `number` (from 1), a command. */
+/**
+ * Returns the name of the file in the results folder that holds the output of command fault `number` (from
+ * 1).
+ */
 export function faultOutputFile(number: number): string {
   return `fault-${number}.txt`;
 }
 
-/** A fault of a configuration as a person writes it. */
+/** A fault as the user writes it, before its durations are parsed. */
 interface FaultInput {
   at: string;
   kind: FaultKind;
@@ -103,7 +113,7 @@ interface FaultInput {
 
 const example = '"10s pause node2 2s", "20s kill node1" or "30s command redis-cli shutdown nosave"';
 
-/** A fault in one line, as `--fault` takes it; or a sentence that says what is wrong with the text. */
+/** Parses the argument of `--fault`. Returns an error message if it is invalid. */
 export function parseFaultText(text: string): FaultInput | string {
   const [at, name, ...words] = wordsOf(text);
   if (at === undefined || name === undefined)
@@ -119,7 +129,7 @@ export function parseFaultText(text: string): FaultInput | string {
   const [target, duration, ...rest] = hasTarget ? words : [undefined, undefined, ...words];
   if (rest.length > 0) {
     const form = hasTarget ? 'KIND TARGET [DURATION], with several nodes as node1,node2' : kind;
-    return `"${text}" has "${rest.join(' ')}" too much; write AT ${form}`;
+    return `"${text}" has the unexpected argument "${rest.join(' ')}"; write AT ${form}`;
   }
   return {
     at,
@@ -130,8 +140,8 @@ export function parseFaultText(text: string): FaultInput | string {
 }
 
 /**
- * Splits at blanks outside of quotes. A quote opens at the start of a word or of a flag's value (`--header='A: b'`). Other
- * quotes, and one that is never closed, are part of their word, as in `{"a":1}`.
+ * Splits at whitespace outside of quotes. A quote opens only at the start of a word or of a flag's value, as
+ * in `--header='A: b'`. Other quotes, including unclosed ones, are literal, as in `{"a":1}`.
  */
 function wordsOf(text: string): string[] {
   return [...text.matchAll(/(-[\w-]+=?)?(["'])(.*?)\2(?!\S)|\S+/gs)].map(([word, flag = '', , quoted]) =>

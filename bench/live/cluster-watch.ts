@@ -1,12 +1,12 @@
-// Follows the ring of the bundled cluster for the page: owners, members that are down, and partitions that move. It asks one
-// member a second, and another one when that does not answer.
+// Polls the ring of the bundled cluster for the live page: partition owners, members that are down, and
+// handoffs. It queries one member every second, and moves on to the next if that one does not respond.
 
 import type { PageCluster } from '../../charts/page/page-run.js';
 import { RkvClient } from '../../server/client/index.js';
 
 const intervalMs = 1000;
 const replyTimeoutMs = 5000;
-/** Partitions are named by their first hash, of 160 bits. */
+/** A partition is identified by the first 160-bit hash that it covers. */
 const hashSpace = 2 ** 160;
 
 interface Endpoint {
@@ -14,7 +14,7 @@ interface Endpoint {
   readonly port: number;
 }
 
-/** What the admin commands ring, ring-status and transfers reply, as far as the page needs it. */
+/** The parts of the replies to the ring, ring-status and transfers commands that the page needs. */
 interface RingFacts {
   readonly owners: readonly string[];
   readonly unreachable: readonly string[];
@@ -55,7 +55,7 @@ export class ClusterWatch {
       if (text !== this.#last) this.#onChange(cluster);
       this.#last = text;
     } catch {
-      // This member is down, paused or not ready; the next one is asked in a second.
+      // This member is down, paused or not ready. The next poll tries another one.
       this.#client?.close();
       this.#client = undefined;
       this.#next++;
@@ -69,7 +69,7 @@ async function readFacts(client: RkvClient): Promise<RingFacts> {
   const ask = async (verb: string) => JSON.parse((await client.administer(verb)).json);
   const { owners } = await ask('ring');
   const { unreachable, transitions } = await ask('ring-status');
-  // All members are asked for their transfers, so only when there are some.
+  // The transfers command queries every member, so it is sent only during a handoff.
   const nodes = transitions.length === 0 ? [] : (await ask('transfers')).nodes;
   return {
     owners,
@@ -103,7 +103,7 @@ export function pageCluster({ owners, unreachable, transitions, transfers }: Rin
   };
 }
 
-/** node2 before node10. */
+/** Sorts node2 before node10. */
 function byNumber(a: string, b: string): number {
   return a.localeCompare(b, 'en', { numeric: true });
 }

@@ -73,7 +73,7 @@ describe.skipIf(!hasBrowser)('the live page', () => {
         );
         expect(overflow).toBe(0);
         run.child.kill('SIGKILL');
-        await page.getByRole('alert').filter({ hasText: 'rkv does not answer' }).waitFor();
+        await page.getByRole('alert').filter({ hasText: 'rkv is not responding' }).waitFor();
         expect(errors).toEqual([]);
       });
     });

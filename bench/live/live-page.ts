@@ -1,4 +1,4 @@
-// The page of a run that lasts: serves it, follows the run and the ring, and does what its buttons say.
+// Serves the page of a live run, follows the run and the cluster's ring, and handles the page's buttons.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../charts/page/page-run.js';
 import type { Verdict } from '../../results/schema.js';
@@ -12,7 +12,7 @@ import { openPageServer, type PageServer } from './page-server.js';
 import type { RunWatch, WatchedRun, WatchedWindow } from './run-watch.js';
 import { readLastRun, readPageRun } from './stored-run.js';
 
-/** A page that is closed or loaded anew is gone for a moment; after this time nobody looks any more. */
+/** A page disconnects briefly when it is reloaded. After this long, it is assumed to be closed. */
 const absentMsMax = 3000;
 
 export class LivePage implements RunWatch {
@@ -25,7 +25,7 @@ export class LivePage implements RunWatch {
   #stop = new AbortController();
   #isWantedAgain = false;
 
-  /** Rejects when the port is taken. */
+  /** Rejects if the port is in use. */
   static async open(port: number): Promise<LivePage> {
     const page = new LivePage();
     page.#server = await openPageServer(port, {
@@ -51,7 +51,7 @@ export class LivePage implements RunWatch {
     return this.#server.url;
   }
 
-  /** Aborted by the button that stops the run. */
+  /** Aborted by the Stop button. */
   get stopSignal(): AbortSignal {
     return this.#stop.signal;
   }
@@ -99,12 +99,12 @@ export class LivePage implements RunWatch {
     this.#live.change({ activity });
   }
 
-  /** A line of the run's progress. */
+  /** Adds a progress message to the page's log. */
   note(text: string): void {
     this.#live.log(text);
   }
 
-  /** Shows the run as its files have it. */
+  /** Replaces the live state with the run as read from its result files. */
   async finish(folder: string): Promise<void> {
     this.#cluster?.end();
     const { log = [], cluster = null, last } = this.#live.run ?? {};
@@ -113,7 +113,7 @@ export class LivePage implements RunWatch {
     this.#live.begin({ ...stored, log, cluster, ...(last === undefined ? {} : { last }) });
   }
 
-  /** True when a reader wants the run again; false when nobody looks at the page any more, or on Ctrl-C. */
+  /** Resolves with true if the user clicks Run again, and with false if the page is closed or on Ctrl-C. */
   async isWantedAgain(signal: AbortSignal, onWait: () => void): Promise<boolean> {
     this.#stop = new AbortController();
     let absentMs = 0;
@@ -144,11 +144,14 @@ export class LivePage implements RunWatch {
     if (last !== undefined && this.#live.run?.id === id) this.#live.change({ last });
   }
 
-  /** `kill node2 2s`, as --fault takes it, but without a time. */
+  /**
+   * Takes the syntax of `--fault` without the time, such as `kill node2 2s`. Returns an error message on
+   * failure.
+   */
   #addFault(text: string): string | undefined {
     const { plan, addFault } = this.#watched ?? {};
     if (plan?.cluster === undefined || addFault === undefined || this.#live.run?.activity !== 'running')
-      return 'Faults can be injected only while a run lasts on the cluster that rkv has started.';
+      return 'Faults can be injected only during a run on the bundled cluster.';
     const problems: ConfigurationProblem[] = [];
     const { config, problems: mistakes } = readLayer({ fault: [`1ms ${text}`] }, '');
     const context = {
@@ -159,14 +162,14 @@ export class LivePage implements RunWatch {
     const [problem] = [...mistakes, ...problems];
     if (problem !== undefined || fault === undefined) return problem?.message ?? `"${text}" is not a fault`;
     if (fault.kind === 'command' || fault.kind === 'partition')
-      return `${fault.kind} can only be planned, with --fault; kill, pause, restart, join and leave work here`;
+      return `${fault.kind} faults must be planned with --fault; this page supports kill, pause, restart, join and leave`;
     const busy = this.#outcomes.find(
       (one) =>
         one.state !== 'not-begun' &&
         one.toMs === null &&
         one.fault.nodes.some((node) => fault.nodes.includes(node)),
     );
-    if (busy !== undefined && fault.kind !== 'restart') return `"${busy.fault.label}" is not over yet`;
+    if (busy !== undefined && fault.kind !== 'restart') return `"${busy.fault.label}" is still in progress`;
     addFault(fault);
     return undefined;
   }

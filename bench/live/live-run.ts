@@ -1,5 +1,5 @@
-// The run that a page shows while it lasts: takes what the run reports, a window at a time, and passes it to every page that
-// is open. Nothing here happens per operation.
+// Holds the state of a live run and broadcasts its updates to every open page. It works per window, never per
+// operation.
 
 import {
   applyUpdate,
@@ -9,13 +9,13 @@ import {
   type PageUpdate,
   untilNow,
 } from '../../charts/page/page-run.js';
-import type { Annotation, Results } from '../../results/schema.js';
+import type { Annotation } from '../../results/schema.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { WatchedWindow } from './run-watch.js';
 
 export class LiveRun {
   #run: PageRun | undefined;
-  /** What is done before the run begins: servers start, records are loaded. */
+  /** The latest progress message from before the run starts, such as starting servers or preloading. */
   #preparation: PageUpdate | undefined;
   readonly #listeners = new Set<(update: PageUpdate) => void>();
 
@@ -59,12 +59,7 @@ export class LiveRun {
     this.change({ annotations: [...phaseSpans(this.#run), ...outcomes.flatMap(faultSpans)] });
   }
 
-  /** `files` are those that the page links. */
-  end({ verdict, annotations }: Results, violations: PageRun['violations'], files: readonly string[]): void {
-    this.change({ activity: 'ended', verdict, annotations, violations, files });
-  }
-
-  /** The listener gets the run as it is now, and then each update; returns what ends that. */
+  /** Sends the current state, then every update. Returns an unsubscribe function. */
   subscribe(listener: (update: PageUpdate) => void): () => void {
     if (this.#run !== undefined) listener({ kind: 'run', run: this.#run });
     else if (this.#preparation !== undefined) listener(this.#preparation);
@@ -88,7 +83,7 @@ function countOperation({ ok, failed, latencies }: WatchedWindow['operations'][n
   return { shown: { ok, failed, p50, p99, max: latencies.maxUs }, counts };
 }
 
-/** Warm-up and cool-down, which do not change. */
+/** Returns the warm-up and cool-down spans, which never change. */
 function phaseSpans(run: PageRun | undefined): Annotation[] {
   return run?.annotations.filter(({ kind }) => kind === 'warm-up' || kind === 'cool-down') ?? [];
 }

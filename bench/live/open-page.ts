@@ -1,15 +1,18 @@
-// Opens a page where a person wants it: on the port that a flag gives, and in the browser of this machine.
+// Opens a page on the requested port, and in the local browser.
 import { spawn } from 'node:child_process';
 import { ConfigurationError } from '../configuration-error.js';
 
 interface PortOptions {
-  /** The text of the flag; without one, any free port. */
+  /** The value of the flag, or an empty string for any free port. */
   port: string;
   flag: string;
   note(line: string): void;
 }
 
-/** On another port, with a sentence, if that one cannot be had. Rejects with a ConfigurationError if it is no port. */
+/**
+ * Falls back to a free port, with a note, if the requested one is unavailable. Rejects if `port` is not a
+ * valid port.
+ */
 export async function openOnPort<Page>(
   { port, flag, note }: PortOptions,
   open: (port: number) => Promise<Page>,
@@ -24,12 +27,12 @@ export async function openOnPort<Page>(
     if (port === '') throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     const reason = code === 'EADDRINUSE' ? 'is in use' : `cannot be used (${message})`;
-    note(`Port ${port} ${reason}, so the page has another one.`);
+    note(`Port ${port} ${reason}; using a free port instead.`);
     return open(0);
   }
 }
 
-/** Where there is a screen. A browser that is missing changes nothing: the address has been printed. */
+/** Opens the URL if there is a display. A missing browser is not an error, since the URL has been printed. */
 export function openBrowser(url: string): void {
   const { platform, env } = process;
   const isLocal = platform !== 'linux' || env.DISPLAY !== undefined || env.WAYLAND_DISPLAY !== undefined;

@@ -1,6 +1,5 @@
-// Serves the page on loopback: its files, the events of a run that lasts, and runs that have been measured. It answers only to
-// the address that it listens on, so that no other web site can reach it by a name of its own, and it takes commands only
-// with the token that stands in the page's address.
+// Serves the page on loopback: static files, the events of a live run, and stored runs. It checks the Host
+// header to prevent DNS rebinding, and accepts commands only with the token from the page's URL.
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -11,23 +10,23 @@ import { nanoid } from 'nanoid';
 import type { PageUpdate } from '../../charts/page/page-run.js';
 import type { LiveRun } from './live-run.js';
 
-/** What the buttons of the page do. A message says why something cannot be done. */
+/** The actions behind the page's buttons. */
 export interface RunControl {
   stop(): void;
-  /** Undefined when it began. */
+  /** Starts the run again. Returns an error message, or undefined on success. */
   again(): string | undefined;
-  /** `kill node2 2s`; undefined when it began. */
+  /** Injects a fault such as `kill node2 2s`. Returns an error message, or undefined on success. */
   addFault(text: string): string | undefined;
 }
 
-/** Runs that have been measured. */
+/** Access to completed runs. */
 export interface StoredRuns {
   list(): Promise<unknown>;
-  /** Rejects with an Error whose message is for people. */
+  /** Rejects with an Error whose message can be shown to the user. */
   read(id: string): Promise<unknown>;
-  /** Undefined where runs are shown, but not compared. */
+  /** Omitted if the page cannot compare runs. */
   compare?(ids: readonly string[]): Promise<unknown>;
-  /** The folder of a run; undefined if there is none. */
+  /** Returns the folder of a run, or undefined if there is no such run. */
   folderOf(id: string): string | undefined;
 }
 
@@ -38,9 +37,9 @@ export interface PageParts {
 }
 
 export interface PageServer {
-  /** With the token. */
+  /** The URL of the page, including the token. */
   readonly url: string;
-  /** Pages that are open. */
+  /** The number of connected pages. */
   readonly readers: number;
   close(): void;
 }
@@ -58,16 +57,19 @@ const contentTypes: Readonly<Record<string, string>> = {
   '.csv': 'text/plain; charset=utf-8',
   '.png': 'image/png',
 };
-/** A reader that is slower than this is closed; the browser comes back and gets the run anew. */
+/**
+ * A client that falls this far behind is disconnected. The browser then reconnects and receives the full
+ * state.
+ */
 const waitingBytesMax = 32 * 1024 * 1024;
 const commandBytesMax = 4096;
 
-/** Rejects when the port is taken; port 0 is any free one. */
+/** Rejects if the port is in use. Port 0 picks any free port. */
 export async function openPageServer(port: number, parts: PageParts): Promise<PageServer> {
   const page = new OpenPage(parts);
   page.server.listen(port, '127.0.0.1');
   await once(page.server, 'listening');
-  // The page alone keeps no run from ending.
+  // The server alone must not keep the process alive.
   page.server.unref();
   return page;
 }
@@ -134,7 +136,7 @@ class OpenPage implements PageServer {
     return sendFile(response, join(pageFolder, 'index.html'));
   }
 
-  /** Each update is written as a text once, however many pages are open. */
+  /** Each update is serialized once, however many pages are connected. */
   #stream(live: LiveRun, response: ServerResponse): void {
     response.writeHead(200, { ...safeHeaders, 'content-type': 'text/event-stream' });
     response.write(
@@ -185,7 +187,7 @@ const safeHeaders = {
   'content-security-policy':
     "default-src 'none'; connect-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; script-src 'self'",
 };
-/** The report has its style and its script in itself, and allows no other script. */
+/** The report has inline styles and an inline script, and its own policy blocks any other script. */
 const reportHeaders = {
   ...safeHeaders,
   'content-security-policy':

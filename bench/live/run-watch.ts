@@ -1,5 +1,4 @@
-// What a run tells a page that watches it: its beginning, each window, its faults, and what it does after its last operation.
-// All calls come from the main thread, at most a few a second.
+// The events that a run sends to a live page. All calls come from the main thread, at most a few per second.
 import type { PageActivity } from '../../charts/page/page-run.js';
 import type { Verdict } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -9,10 +8,10 @@ import type { LatencyHistogram } from '../statistics/index.js';
 
 export interface RunWatch {
   begin(run: WatchedRun): void;
-  /** Valid only within the call. */
+  /** The window is valid only during the call. */
   window(window: WatchedWindow): void;
   faults(outcomes: readonly FaultOutcome[]): void;
-  /** As the run stands; null where it is too early for a verdict. */
+  /** Reports the verdict so far, or null if it is too early for one. */
   verdict(verdict: Verdict | null): void;
   activity(activity: PageActivity): void;
 }
@@ -20,10 +19,10 @@ export interface RunWatch {
 export interface WatchedRun {
   readonly id: string;
   readonly plan: BenchPlan;
-  /** In words. */
+  /** A description of the store. */
   readonly store: string;
   readonly startedAtMs: number;
-  /** Begins a fault now; undefined where rkv has not started the store. */
+  /** Injects a fault now. Undefined if rkv did not start the store. */
   readonly addFault: ((fault: PlannedFault) => void) | undefined;
 }
 

@@ -1,4 +1,4 @@
-// A run that has been measured, as the page shows it: read from its folder.
+// Reads a completed run from its folder for display on the page.
 import { existsSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -7,10 +7,10 @@ import { storedPageRun } from '../../charts/stored-page-run.js';
 import { type HistogramWindow, readHistograms } from '../../results/histogram-windows.js';
 import { readResults, readRun } from '../../results/read-run.js';
 
-/** Files that are shown beside the run; others are only named in its folder. */
+/** The page may link to these types of file. */
 const linkedFiles = /\.(html|png|csv|json)$/;
 
-/** Rejects with a RunFileError when the folder is not that of a run. */
+/** Rejects with a RunFileError if the folder does not contain a run. */
 export async function readPageRun(folder: string): Promise<PageRun> {
   const log = join(folder, 'histograms.hlog');
   const histograms = existsSync(log) ? await readHistograms(log) : new Map<string, HistogramWindow[]>();
@@ -18,10 +18,10 @@ export async function readPageRun(folder: string): Promise<PageRun> {
   return { ...storedPageRun(await readRun(folder), basename(folder), histograms), files };
 }
 
-/** Newer folders are looked into first; among so many there is a run of the same name, or none. */
+/** The search for a previous run covers only this many of the newest folders. */
 const searchedMax = 200;
 
-/** The last run of that name in a folder of runs, except for the one with this id; without its heat map. */
+/** Returns the latest run with this name other than `except`, without its heat map. */
 export async function readLastRun(runs: string, name: string, except: string): Promise<PageRun | undefined> {
   const ids = (await readdir(runs).catch(() => [])).filter((id) => id !== 'current' && id !== except);
   const started = ids.flatMap((id) => {

@@ -1,35 +1,35 @@
-// Waits for the replies of a closed loop without sleeping, where that pays.
+// Busy-polls for the replies of a closed loop when that is faster than sleeping.
 
 /** Spinning for longer costs more than the sleep that it avoids. */
 const spinUsMax = 150;
 
-/** With more operations in flight the thread hardly ever sleeps. */
+/** With more operations in flight than this, the thread rarely sleeps anyway. */
 const inFlightMax = 8;
 
-/** Maximum number of sends without an attempt. */
+/** Maximum number of sends between two polling attempts. */
 const skippedMax = 64;
 
 interface BusyPollOptions {
   nowUs(): number;
-  /** Calls back after the sockets have been looked at once. */
+  /** Calls back after the event loop has polled its sockets once. */
   onNextTurn(callback: () => void): void;
 }
 
 /**
- * Waits for replies without letting the thread sleep. Another processor has to wake a sleeping thread, which takes
- * longer on a virtual machine than many stores need for a reply, and would count as the store's time. So, while few
- * operations are in flight, the event loop keeps turning for a short time after a send. When no reply arrives in that
- * time, twice as many sends are skipped before the next attempt: slower stores cost nothing.
+ * Waits for replies without letting the thread sleep. On a virtual machine, waking a thread from another core
+ * takes longer than many stores need to reply, and that time would count as store latency. While few
+ * operations are in flight, the event loop therefore spins briefly after each send. If no reply arrives in
+ * that time, polling backs off exponentially, so slower stores cost no extra CPU.
  */
 export class BusyPoll {
   readonly #options: BusyPollOptions;
   readonly #turn = (): void => this.#onTurn();
   #isTurning = false;
-  /** Replies have arrived since the last send. */
+  /** Whether a reply has arrived since the last send. */
   #hasArrived = true;
   #startedUs = 0;
   #turnedUs = 0;
-  /** Sends to skip before the next attempt, and the number to skip after the next failure. */
+  /** The number of sends to skip before the next attempt, and the number to skip if that attempt fails. */
   #toSkip = 0;
   #skipNext = 1;
 
@@ -37,7 +37,7 @@ export class BusyPoll {
     this.#options = options;
   }
 
-  /** Microseconds spent turning, during which the thread would have slept. */
+  /** Total time spent spinning instead of sleeping. */
   get turnedUs(): number {
     return this.#turnedUs;
   }
@@ -47,7 +47,7 @@ export class BusyPoll {
     this.#hasArrived = true;
   }
 
-  /** Call it after a send, with the number of operations now in flight. */
+  /** Call this after each send, with the number of operations now in flight. */
   sent(nowUs: number, inFlight: number): void {
     if (inFlight > inFlightMax) return;
     if (this.#toSkip > 0) {

@@ -1,5 +1,5 @@
-// What commands hold besides key and value, drawn for each operation into slots of its worker: numbers, times, and whatever a
-// generator gives. Runs without such commands have none of it.
+// Generates the placeholder values of commands other than key and value, such as numbers and timestamps. Each
+// value is written to a slot of its worker. Runs without such placeholders skip this entirely.
 import type { CommandField, CommandPart, StoreCommand } from '../commands/command-template.js';
 import { firstFieldSlot, keySlot } from '../commands/command-template.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
@@ -16,23 +16,23 @@ import {
 } from '../generators/index.js';
 import type { Random } from '../random/index.js';
 
-/** More than the digits of any integer. */
+/** A slot is large enough for the digits of any integer. */
 const slotBytesMin = 24;
 
-/** The keys of the workers, and the text that all of them begin with. */
+/** The workers' keys and their common prefix. */
 type PrefixedKeys = ByteSlots & { readonly prefix: string };
 
-/** Draws a field for `worker` into its slot. */
+/** Generates one field into the slot of `worker`. */
 type DrawField = (worker: number, random: Random) => void;
 
 export class CommandFields {
-  /** Those of all operations together: each field has slots of its own. */
+  /** The slots of all operations. Every field has its own. */
   readonly slots: ByteSlots[] = [];
   readonly #draws: DrawField[][];
   readonly #firstSlots = new Map<string, number>();
   readonly #keyPrefix: string;
 
-  /** `contexts` are those of the workers; one place more than these is for operations that are skipped. */
+  /** `contexts` has one entry per worker. Each field gets one extra slot, which skipped operations use. */
   constructor(
     operations: readonly PlannedOperation[],
     contexts: readonly GeneratorContext[],
@@ -52,7 +52,7 @@ export class CommandFields {
         }),
       );
     }
-    // The fields of all steps are drawn with their operation.
+    // The fields of all steps are generated together with their operation.
     this.#draws = operations.map(({ name, steps = [] }) =>
       [name, ...steps.flatMap((step) => ('operation' in step ? [step.operation] : []))].flatMap(
         (one) => drawsOf.get(one) ?? [],
@@ -60,7 +60,7 @@ export class CommandFields {
     );
   }
 
-  /** The commands of an operation, by the slots of all operations. */
+  /** Returns the commands of an operation, with each placeholder resolved to its index among all slots. */
   commandsOf({ name, command }: PlannedOperation): readonly StoreCommand[] | undefined {
     const first = this.#firstSlots.get(name) ?? 0;
     return command?.commands.map((words) =>
@@ -78,7 +78,7 @@ export class CommandFields {
   }
 }
 
-/** Where there is a prefix, the first slot has the keys without it. */
+/** With a key prefix, the first field slot holds the keys without that prefix. */
 const bareKeySlot = firstFieldSlot;
 
 function withoutPrefix({ buffers, start, end, prefix }: PrefixedKeys): ByteSlots {
@@ -86,12 +86,12 @@ function withoutPrefix({ buffers, start, end, prefix }: PrefixedKeys): ByteSlots
   return { buffers, start: start.map((at) => at + bytes), end };
 }
 
-/** What the name of a key may begin with: no sentence, no JSON, and no path of a URL. */
+/** Matches text that can start a key name, as opposed to a sentence, JSON or a URL path. */
 export const keyName = /^[^\s"'/][^\s"']*$/;
 
 /**
- * The prefix begins the whole name of a key: `user:{key}` becomes `test:user:42`, and not `user:test:42`, which nobody would
- * find under `test:`. Within any other text, such as JSON or SQL, it belongs to the key alone.
+ * Puts the prefix before the whole key name: `user:{key}` becomes `test:user:42`. As `user:test:42`, a scan
+ * for `test:` would miss it. In any other text, such as JSON or SQL, the prefix goes directly before the key.
  */
 function withPrefix(word: readonly CommandPart[], prefix: string): readonly CommandPart[] {
   const [first = '', ...others] = word;
@@ -140,7 +140,7 @@ function fillValue(slots: ByteSlots, worker: number, values: ValueGenerator, ran
   slots.end[worker] = values.end;
 }
 
-/** A sequence that has ended repeats its last key: only keys end a worker. */
+/** An exhausted sequence repeats its last key, because only the main key generator may stop a worker. */
 function fillKey(slots: ByteSlots, worker: number, keys: KeyGenerator, from: number, random: Random): void {
   const [buffer, start] = [slots.buffers[worker]!, slots.start[worker]!];
   if (keys.kind === 'bytes') {

@@ -1,12 +1,12 @@
-// Ends load threads that do not end by themselves. A thread that a store keeps busy, or that a driver blocks, has no turn for
-// its timers or for messages; without a deadline from outside it would outlive its run, and Ctrl-C as well.
+// Enforces deadlines on load threads. A thread that is saturated, or blocked by a driver, cannot run its
+// timers or read messages. Without an external deadline it would outlive its run and ignore Ctrl-C.
 import type { BenchPlan } from '../config/bench-plan.js';
 import { plannedMs } from './load-plan.js';
 import type { LoadThreads, ThreadEnd } from './load-threads.js';
 
-/** After the end of the run and the timeout of its last operations. A busy machine may need some of it. */
+/** Extra time after the last operations have timed out. A busy machine may need it. */
 const graceMs = 5000;
-/** After Ctrl-C, for the operations in flight. */
+/** How long operations in flight may take after Ctrl-C. */
 const interruptedMsMax = 10_000;
 
 type TimedPlan = Pick<BenchPlan, 'warmUpMs' | 'durationMs' | 'coolDownMs' | 'timeoutMs' | 'retries'>;
@@ -16,7 +16,7 @@ interface Deadlines {
   signal: AbortSignal;
 }
 
-/** False when it was interrupted before all drivers were open; the threads are gone then. */
+/** Waits until all drivers are open. If interrupted first, terminates the threads and returns false. */
 export async function openInTime(threads: LoadThreads, signal: AbortSignal): Promise<boolean> {
   const aborted = untilAborted(signal);
   try {
@@ -29,8 +29,8 @@ export async function openInTime(threads: LoadThreads, signal: AbortSignal): Pro
 }
 
 /**
- * The ends of all threads, as `LoadThreads.finished` gives them. Threads that have not ended when their time and their
- * timeout are over, or ten seconds after an interruption, are terminated and count as crashed.
+ * Like `LoadThreads.finished`, but with a deadline: the planned duration plus the timeout, or ten seconds
+ * after an interruption. Threads that miss it are terminated and count as crashed.
  */
 export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadlines): Promise<ThreadEnd[]> {
   const lastMs = plan.timeoutMs * (1 + plan.retries.max) + graceMs;
@@ -55,11 +55,14 @@ export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadl
   }
 }
 
-/** Timers of Node.js are no longer than 24 days. */
+/** Node.js timers are limited to about 24 days. */
 const timerMsMax = 2 ** 31 - 1;
 const terminateMsMax = 2000;
 
-/** Threads of their own end at once. The load of a driver object shares this thread, and cannot be forced to end. */
+/**
+ * Worker threads exit at once. A driver object runs in this thread and cannot be forced to stop, so the wait
+ * is bounded.
+ */
 export async function terminateInTime(threads: LoadThreads): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const patience = new Promise<void>((resolve) => {

@@ -9,13 +9,14 @@ import { ConfigurationError } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 
 /**
- * A built-in driver's name, the absolute path of a driver module, or a driver object, which cannot leave its thread.
+ * The name of a built-in driver, the absolute path of a driver module, or a driver object. An object cannot
+ * be sent to another thread.
  */
 export type DriverReference = { name: string } | { path: string } | { object: Driver };
 
 export interface FoundDriver {
   driver: Driver;
-  /** For load threads, which load the driver themselves. */
+  /** Load threads use this to load the driver themselves. */
   reference: DriverReference;
 }
 
@@ -49,7 +50,7 @@ export async function findDriver(named: string | Driver): Promise<FoundDriver> {
   return { driver: await loadDriver({ path }), reference: { path } };
 }
 
-/** Loads the driver of a reference from `findDriver`. */
+/** Loads the driver for a reference that `findDriver` returned. */
 export async function loadDriver(reference: DriverReference): Promise<Driver> {
   if ('object' in reference) return reference.object;
   if ('name' in reference) {

@@ -1,4 +1,4 @@
-// Loads what generators need before they are made: files, users' functions, and the positions of sequences.
+// Loads what generators need before they are created: files, user functions and saved sequence positions.
 import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -18,7 +18,7 @@ export interface LoadedResources {
   function(path: string, name: string): GeneratorFunction;
   /** SHA-256 of each file, by path. */
   digests: Readonly<Record<string, string>>;
-  /** Positions of sequences by the worker's index in this thread; undefined when they are not kept. */
+  /** Saved sequence positions, indexed by worker within this thread. Undefined if they are not saved. */
   progress?: readonly GeneratorContext['progress'][] | undefined;
 }
 
@@ -32,7 +32,7 @@ export const noResources: LoadedResources = {
   digests: {},
 };
 
-/** Rejects with a ConfigurationError that names everything missing. */
+/** Rejects with a ConfigurationError that lists every missing resource. */
 export async function loadGeneratorResources(
   wanted: readonly GeneratorResources[],
 ): Promise<LoadedResources> {
@@ -59,7 +59,7 @@ export async function loadGeneratorResources(
   };
 }
 
-/** The resources of all generators of a plan. */
+/** Lists the resources that the generators of a plan need. */
 export function resourcesOfPlan(
   plan: Pick<LoadPlan, 'operations' | 'keyGenerator' | 'valueGenerator'>,
 ): GeneratorResources[] {
@@ -73,7 +73,7 @@ export function resourcesOfPlan(
   ]);
 }
 
-/** The content, or an error message. */
+/** Returns the content of the file, or an error message. */
 async function readWhole(file: string): Promise<Buffer | string> {
   const path = resolve(file);
   try {

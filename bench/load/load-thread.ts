@@ -1,4 +1,5 @@
-// The entry point of a load thread: runs the load of its first message, and communicates over the thread's own port.
+// The entry point of a load thread. It runs the load described by its first message and reports to its
+// parent.
 import { parentPort } from 'node:worker_threads';
 import { type ServedLoad, serveLoad } from './serve-load.js';
 

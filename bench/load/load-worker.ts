@@ -1,4 +1,5 @@
-// Starts the worker thread of a load. One may be started before its load is known, since it takes a while to load its code.
+// Starts the worker thread for a load. Loading its code takes a while, so a spare thread can be started in
+// advance.
 import { Worker } from 'node:worker_threads';
 import { thrownAt } from '../thrown-at.js';
 import type { LoadPlan } from './load-plan.js';
@@ -6,16 +7,17 @@ import type { TimerLine } from './precise-timer.js';
 import type { ServedLoad } from './serve-load.js';
 
 /**
- * V8's young generation in a load thread, which is collected when a third of it is full. Nearly nothing survives, so
- * each collection takes well below a millisecond. A higher value makes collections rarer and costs as much memory.
+ * The size of V8's young generation in a load thread. V8 collects it when it is one-third full. Almost
+ * nothing survives, so a collection takes well under a millisecond. A larger size means fewer collections but
+ * more memory.
  */
 const youngGenerationMb = 12;
 
 let spare: Worker | undefined;
 
 /**
- * Starts a thread for the next load to take. It has a copy of the environment as it is now. The function that is returned
- * ends it, unless it was taken.
+ * Starts a spare thread for the next load, with a copy of the current environment. Returns a function that
+ * terminates the thread if no load has taken it.
  */
 export function startSpareWorker(): () => Promise<void> {
   if (spare !== undefined) return async () => {};
@@ -25,7 +27,7 @@ export function startSpareWorker(): () => Promise<void> {
     spare = undefined;
     await worker.terminate();
   };
-  // The next load then starts a thread of its own, and reports the error.
+  // If the spare fails, the next load starts its own thread and reports the error.
   spare = worker.once('error', end);
   return end;
 }
@@ -40,10 +42,10 @@ export function openWorker(plan: LoadPlan, line: TimerLine | undefined): Worker 
     void worker.terminate();
     throw error;
   }
-  // Before all other listeners, which pass on the message alone.
+  // This listener must come first, because the others forward only the error's message.
   return worker.once('error', (error) => {
     const place = thrownAt(error);
-    // An assignment would throw where the message is read-only.
+    // A plain assignment would throw if the message is read-only.
     if (place !== undefined) Reflect.set(error, 'message', `${error.message} (${place})`);
   });
 }

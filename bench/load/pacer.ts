@@ -1,23 +1,26 @@
-// Starts the operations of a load thread when they are due, and lets the thread sleep until then.
+// Starts the operations of a load thread when they are due, and lets the thread sleep in between.
 import type { LoadClock } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
 
-/** Calls `onWake` shortly after the times that were set last, or lets the thread sleep until then. */
+/** Calls `onWake` shortly after a deadline, or blocks the thread until a given time. */
 export interface WakeTimer {
   onWake: () => void;
   /**
-   * Infinity is for never. The second time is a hint, which saves setting it later. False: `nextUs` has come already, and
-   * no call follows.
+   * Sets the next deadline, or none with Infinity. `laterUs` is a hint for the deadline after that, which
+   * saves a later update. Returns false if `nextUs` has already passed and no callback will follow.
    */
   set(nextUs: number, laterUs: number): boolean;
-  /** Forgets what was set, and blocks the thread. */
+  /** Clears the deadlines and blocks the thread until `us`. */
   sleepUntil(us: number): void;
 }
 
 interface Idling {
-  /** Whether the thread waits for nothing but the next operation. */
+  /** Returns true if the thread is waiting only for the next operation to become due. */
   isIdle(): boolean;
-  /** Calls back after a millisecond, once for the last call. A reply in that time may delay it by another one. */
+  /**
+   * Calls back once, a millisecond after the latest call. A reply in that time can delay it by another
+   * millisecond.
+   */
   onLater(callback: () => void): void;
 }
 
@@ -26,50 +29,55 @@ interface PacerOptions {
   timer: WakeTimer;
   /** Calls back after the event loop has checked its sockets. */
   onNextTurn(callback: () => void): void;
-  /** Called at the time that `arm` set, or just after it. */
+  /** Called at or just after the time passed to `arm`. */
   onDue(): void;
-  /** Time from one wake-up to the next, at least: what is due meanwhile waits for it (default 0). */
+  /**
+   * Minimum time between wake-ups, 0 by default. Operations that become due in between wait for the next one.
+   */
   restUs?: number;
-  /** Only where the thread may be blocked while nothing is in flight. */
+  /** Set only if the thread may be blocked while nothing is in flight. */
   idling?: Idling | undefined;
 }
 
 /**
- * The timer is set earlier by at least this much. Linux alone ends a sleep up to 50 µs late, and two threads have to
- * wake, so after a short sleep the load thread is hardly ever early.
+ * The timer is set at least this much early. Linux ends a sleep up to 50 µs late and two threads have to
+ * wake, so after a short sleep the load thread is still rarely early.
  */
 const leadUsMin = 60;
 
-/** After a longer sleep other programs have the processor's caches, so it takes longer to wake. */
+/** Waking takes longer after a long sleep, because other programs have filled the CPU caches. */
 const leadShare = 0.02;
 const leadUsMax = 500;
 
 /**
- * With a store on the same machine, operations that are due closer together than this start together. The thread would need a
- * processor of its own to meet each moment, and the store would have to do without it.
+ * If the store is on the same machine, operations that are due within this interval start together. Meeting
+ * each deadline exactly would take a whole core away from the store.
  */
 const restUsBesideStore = 100;
 
 /**
- * A thread with nothing to wait for sleeps by itself, which is over sooner than a message from the timer thread: only one
- * thread has to wake. For shorter times that does not pay. Messages and the thread's own timers wait for no more than the
- * longest sleep.
+ * An idle thread blocks itself instead of using the timer thread, which is faster because only one thread has
+ * to wake. That is not worth it for short waits. The maximum bounds how long messages and the thread's own
+ * timers are delayed.
  */
 const sleepUsMin = 200;
 const sleepUsMax = 3000;
 /**
- * How long before its operation such a sleep ends follows how late the machine wakes the thread: with these steps, five of six
- * operations find it awake.
+ * The lead time of such a sleep adapts to how late the machine wakes the thread. With these step sizes, the
+ * thread is awake in time for five out of six operations.
  */
 const stepUsLate = 5;
 const stepUsEarly = 1;
 /**
- * If the next operation is due later than this, the replies in flight have a millisecond to arrive before the timer thread is
- * called, which most stores do not need.
+ * If the next operation is further away than this, replies in flight get a millisecond to arrive before the
+ * timer thread is involved. Most stores reply within that time.
  */
 const graceUsMin = 1500;
 
-/** Starts operations when they are due. If the thread is woken early, the event loop turns for the last microseconds. */
+/**
+ * Starts operations when they are due. If the thread wakes early, the event loop spins for the remaining
+ * microseconds.
+ */
 export class Pacer {
   readonly #options: PacerOptions;
   readonly #turn = (): void => this.#onTurn();
@@ -78,19 +86,19 @@ export class Pacer {
   };
   #dueUs = Number.POSITIVE_INFINITY;
   #laterUs = Number.POSITIVE_INFINITY;
-  /** The time before `#dueUs`. */
+  /** The previous deadline. */
   #lastUs = Number.NEGATIVE_INFINITY;
-  /** Until then the thread rests. */
+  /** The earliest time for the next wake-up. */
   #restsUntilUs = Number.NEGATIVE_INFINITY;
   #isTurning = false;
-  /** The timer is not set yet, since the replies in flight may arrive first. */
+  /** Whether setting the timer is postponed because replies in flight may arrive first. */
   #isInGrace = false;
-  /** When the last turn was requested, and whether the thread has worked since then. */
+  /** When the last event loop turn was requested, and whether the thread has done work since. */
   #turnedAtUs = 0;
   #isInterrupted = false;
   #waitedUs = 0;
   #sleepLeadUs = leadUsMin;
-  /** It has slept until just before `#dueUs`. */
+  /** Whether the thread has already slept until just before `#dueUs`. */
   #hasSlept = false;
   #sleptUsMax = 0;
 
@@ -99,22 +107,25 @@ export class Pacer {
     options.timer.onWake = () => this.#check();
   }
 
-  /** Microseconds spent turning, or blocked, with nothing else to do. */
+  /** Total time spent spinning or blocked with nothing else to do. */
   get waitedUs(): number {
     return this.#waitedUs;
   }
 
-  /** The longest time for which the thread was blocked since the last call, as far as it was meant to be. */
+  /** Returns the longest intentional sleep since the last call. */
   takeSleptMs(): number {
     const sleptMs = this.#sleptUsMax / 1000;
     this.#sleptUsMax = 0;
     return sleptMs;
   }
 
-  /** Calls `onDue` at `dueUs` in place of any earlier setting; Infinity for never. The time after it may be `laterUs`. */
+  /**
+   * Schedules `onDue` for `dueUs`, replacing any earlier deadline. Infinity cancels it. `laterUs` hints at
+   * the next one.
+   */
   arm(dueUs: number, laterUs: number): void {
     const isSet = dueUs === this.#dueUs && !this.#isInGrace;
-    // Even then, the thread may have become idle.
+    // Even if the deadline is unchanged, the thread may have become idle and can now sleep.
     if (isSet && (this.#isTurning || !this.#maySleep(this.#nextUs()))) return;
     if (dueUs !== this.#dueUs) this.#hasSlept = false;
     this.#dueUs = dueUs;
@@ -122,12 +133,12 @@ export class Pacer {
     if (dueUs < Number.POSITIVE_INFINITY) this.#wait();
   }
 
-  /** Call it when the thread has worked since the last turn. */
+  /** Call this when the thread has done work since the last event loop turn. */
   interrupted(): void {
     this.#isInterrupted = true;
   }
 
-  /** When the thread is to wake for the next operation. */
+  /** Returns when the thread should wake for the next operation. */
   #nextUs(leadUs = this.#sleepLeadUs): number {
     return Math.max(this.#restsUntilUs, this.#dueUs - leadAfter(this.#dueUs - this.#lastUs, leadUs));
   }
@@ -153,7 +164,7 @@ export class Pacer {
       );
       if (timer.set(nextUs, laterUs)) return;
     }
-    // What has arrived meanwhile is read before the thread sleeps.
+    // Take one more event loop turn, so that pending replies are read before the thread sleeps.
     if (this.#isTurning) return;
     this.#isTurning = true;
     this.#isInterrupted = false;
@@ -177,7 +188,7 @@ export class Pacer {
     const toUs = nowUs();
     if (this.#hasSlept) this.#adaptLead(toUs);
     this.#waitedUs += toUs - fromUs;
-    // A machine that wakes the thread much later has delayed it.
+    // Oversleeping beyond this limit is a real delay caused by the machine, and must be reported as one.
     this.#sleptUsMax = Math.max(this.#sleptUsMax, Math.min(toUs - fromUs, sleepUsMax + leadUsMax));
   }
 
@@ -227,5 +238,5 @@ export function createPacer(
   });
 }
 
-/** A store without an address runs in the load thread itself, and has no other one to disturb. */
+/** A store without an address runs in the load thread itself, so it does not compete for a core. */
 const ofThisMachine = /^(?:\/|127\.|::1$|localhost$)/;

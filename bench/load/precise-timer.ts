@@ -1,19 +1,23 @@
-// Wakes load threads at given times, to a tenth of a millisecond and without a busy processor. Timers of Node.js count
-// whole milliseconds, and waiting in the event loop takes a processor from a store on the same machine. So one thread for
-// all load threads (timer-thread.ts) sleeps in `Atomics.wait`, which takes fractions, and then sends a message.
+// Wakes load threads to within 0.1 ms without busy-waiting. Node.js timers have millisecond resolution, and
+// spinning would take a core from a store on the same machine. Instead, one shared timer thread
+// (timer-thread.ts) sleeps in `Atomics.wait`, which accepts fractions of a millisecond, and then sends a
+// message.
 //
-// Times are in shared memory, as microseconds of the machine's monotonic clock modulo 2^32. A load thread sets the next
-// two, so the timer thread mostly knows the second one when the first has come, and needs no call for it.
+// Deadlines are in shared memory, as microseconds of the monotonic clock modulo 2^32. A load thread sets its
+// next two deadlines, so the timer thread usually knows the second one without being notified.
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 import type { LoadClock } from './load-loop.js';
 import type { WakeTimer } from './pacer.js';
 
-/** Cells of all lines together: a counter of calls to the timer thread, and the time until which it sleeps. */
+/**
+ * Cells shared by all lines: a counter of notifications to the timer thread, and the time at which it will
+ * wake.
+ */
 export const calls = 0;
 export const sleepsUntil = 1;
 
-/** Cells of one line: two times to wake its load thread at (0 for none), the last two that have come, and two flags. */
+/** Cells of one line: the next two deadlines (0 for none), the last two that fired, and two flags. */
 const next = 0;
 const later = 1;
 const came = 2;
@@ -22,7 +26,7 @@ const isCalled = 4;
 const isClosed = 5;
 const lineCells = 6;
 
-/** Longer waits are cut, since differences of times must fit into 31 bits. */
+/** Longer waits are capped, because time differences must fit into 31 bits. */
 export const waitUsMax = 2 ** 30;
 
 /** The connection of one load thread to the timer thread. */
@@ -37,11 +41,11 @@ export class PreciseTimer implements WakeTimer {
   onWake: () => void = () => {};
   readonly #line: TimerLine;
   readonly #clock: LoadClock;
-  /** By how much the timer thread woke late, which is up to the machine alone. */
+  /** Records how late the timer thread woke, which depends only on the machine. */
   readonly #lateness = new LatencyHistogram();
   readonly #listener = (lateUs: number): void => {
     this.#lateness.record(lateUs);
-    // Before the clock is read: a time that comes from here on causes another message.
+    // Clear the flag before the clock is read, so that any deadline from now on triggers another message.
     Atomics.store(this.#line.cells, isCalled, 0);
     this.onWake();
   };
@@ -57,7 +61,7 @@ export class PreciseTimer implements WakeTimer {
     this.#line.port.off('message', this.#listener);
   }
 
-  /** Only one in a hundred times did the machine wake a sleeping thread later than this. */
+  /** The 99th percentile of how late the machine woke a sleeping thread. */
   get lateP99Ms(): number {
     return latencyStatistics(this.#lateness)?.p99 ?? 0;
   }
@@ -67,7 +71,7 @@ export class PreciseTimer implements WakeTimer {
     const at = this.#cellOf(nextUs);
     Atomics.store(cells, next, at);
     Atomics.store(cells, later, this.#cellOf(laterUs));
-    // A call is under way, or has been heard already.
+    // A wake-up message is in flight or was already handled.
     if (hasCome(cells, at)) return Atomics.load(cells, isCalled) === 1;
     if (((Atomics.load(timer, sleepsUntil) - at) | 0) > 0) {
       Atomics.add(timer, calls, 1);
@@ -80,7 +84,7 @@ export class PreciseTimer implements WakeTimer {
     const { cells } = this.#line;
     Atomics.store(cells, next, 0);
     Atomics.store(cells, later, 0);
-    // Nobody changes this cell before the thread is closed, so the sleep ends with its time.
+    // This cell changes only when the thread is closed, so the wait ends by timeout.
     Atomics.wait(cells, isClosed, 0, (us - this.#clock.nowUs()) / 1000);
     this.#lateness.record(Math.max(0, Math.round(this.#clock.nowUs() - us)));
   }
@@ -95,9 +99,9 @@ function hasCome(cells: Int32Array, at: number): boolean {
   return at === Atomics.load(cells, came) || at === Atomics.load(cells, cameBefore);
 }
 
-/** What the timer thread knows: for how long it may sleep, and whom it wakes. */
+/** The state of the timer thread: how long it may sleep, and which load threads to wake. */
 export class SharedTimer {
-  /** The counter of calls at the last check: a call since then must end the sleep. */
+  /** The notification counter at the last check. Any later notification must end the sleep. */
   called = 0;
   readonly #timer: Int32Array;
   readonly #nowUs: () => number;
@@ -113,9 +117,10 @@ export class SharedTimer {
     this.#lines.push(new SetTimes(line));
   }
 
-  /** Wakes the load threads whose time has come; gives the microseconds to sleep. */
+  /** Wakes the load threads whose deadline has passed. Returns the number of microseconds to sleep. */
   check(): number {
-    // Before the times are read: whoever sets one from here on sees that it may be missed, and calls.
+    // Store this before reading the deadlines. A thread that sets one from now on sees that it may be missed,
+    // and notifies.
     Atomics.store(this.#timer, sleepsUntil, (this.#nowUs() + waitUsMax) | 0);
     this.called = Atomics.load(this.#timer, calls);
     const nowUs = this.#nowUs() | 0;
@@ -126,7 +131,7 @@ export class SharedTimer {
   }
 }
 
-/** The times of one line. */
+/** The deadlines of one line. */
 class SetTimes {
   #lateUs = 0;
   readonly #line: Pick<TimerLine, 'cells' | 'port'>;
@@ -138,18 +143,18 @@ class SetTimes {
     return Atomics.load(this.#line.cells, isClosed) === 1;
   }
 
-  /** Calls the load thread if a time has come; gives the microseconds until the next one. */
+  /** Wakes the load thread if a deadline has passed. Returns the microseconds until the next deadline. */
   check(nowUs: number): number {
     const { cells, port } = this.#line;
     const untilNextUs = this.#untilUs(next, nowUs);
     const untilLaterUs = this.#untilUs(later, nowUs);
     if (untilNextUs > 0 && untilLaterUs > 0) return Math.min(untilNextUs, untilLaterUs);
-    // One message serves all times that come before it is read.
+    // One message covers all deadlines that pass before it is read.
     if (Atomics.exchange(cells, isCalled, 1) === 0) port.postMessage(this.#lateUs);
     return Math.min(untilNextUs || waitUsMax, untilLaterUs || waitUsMax);
   }
 
-  /** 0 when the time has come just now; the longest wait when there is none, or it has come before. */
+  /** Returns 0 if the deadline has just passed, and the maximum wait if it is unset or has already fired. */
   #untilUs(cell: number, nowUs: number): number {
     const { cells } = this.#line;
     const at = Atomics.load(cells, cell);
@@ -163,7 +168,7 @@ class SetTimes {
   }
 }
 
-/** The timer thread as the main thread sees it. It runs while there are lines. */
+/** The main thread's handle on the timer thread, which runs as long as any line is open. */
 class TimerThread {
   #worker: Worker | undefined;
   #timer: Int32Array = new Int32Array(0);

@@ -1,13 +1,14 @@
-// Decides whether a closed loop reads the replies of all its connections before it sends the next requests. That pays while
-// replies wait for the load thread: the store is then woken once per batch instead of once per request. While the load
-// thread waits for the store, replies come one by one, and a batch only costs a callback.
+// Decides whether a closed loop reads the replies on all connections before it sends the next requests.
+// Batching helps when the load thread is the bottleneck, because the store wakes once per batch instead of
+// once per request. When the store is the bottleneck, replies arrive one by one and a batch only adds a
+// callback.
 
-/** With no more operations in flight than this, the store may run out of work during a batch. */
+/** With this few operations in flight, the store could run out of work while a batch is collected. */
 const fewInFlight = 8;
 /** Batching pauses when the mean size of this many batches is below `meanSizeMin`. */
 const judgedBatches = 64;
 const meanSizeMin = 1.5;
-/** The length of that pause, in reads. */
+/** The length of that pause, in socket reads. */
 const unbatchedReads = 512;
 
 export class ReplyBatching {
@@ -15,14 +16,17 @@ export class ReplyBatching {
   #operations = 0;
   #readsLeft = 0;
 
-  /** Call it after a read. True: the next requests wait for the other connections. */
+  /** Call this after each read. Returns true if the next requests should wait for the other connections. */
   waits(inFlight: number): boolean {
     if (this.#readsLeft === 0) return inFlight > fewInFlight;
     this.#readsLeft--;
     return false;
   }
 
-  /** A batch that has waited is sent; `operations` have ended since it began. */
+  /**
+   * Call this when a delayed batch is sent, with the number of operations that completed while it was
+   * collected.
+   */
   sent(operations: number): void {
     this.#operations += operations;
     if (++this.#batches < judgedBatches) return;

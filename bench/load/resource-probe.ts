@@ -1,5 +1,5 @@
-// Measures the load generator and its machine during a run: CPU time and memory of the process, delays of the load
-// threads' event loops, and garbage collection; and describes the machine and the versions for results.json.
+// Measures the load generator and its machine during a run: CPU time, memory, event loop delay and garbage
+// collection. Also describes the machine and the software versions for results.json.
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { cpus, release, totalmem, type } from 'node:os';
@@ -12,9 +12,9 @@ import type { LoadPlan, ThreadReport } from './load-plan.js';
 export interface ResourceTotals {
   /** CPU time of this process in microseconds, user and system. */
   cpuUs: number;
-  /** The same in processors: CPU time per elapsed time. */
+  /** CPU time divided by elapsed time, in cores. */
   cpuCores: number;
-  /** Share of all processors in use by any process; null when the system does not report it. */
+  /** CPU usage of the whole machine from 0 to 1, or null if the system does not report it. */
   machineCpuShare: number | null;
   rssBytesMax: number;
   rssBytesEarly: number;
@@ -50,7 +50,9 @@ export class ResourceProbe {
     this.#options = options;
   }
 
-  /** `startedMs` is the start of the run as a reading of `performance.now()`; it may be a little ahead. */
+  /**
+   * `startedMs` is the start of the run on the `performance.now()` clock. It may be slightly in the future.
+   */
   start(startedMs: number): void {
     this.#startedMs = startedMs;
     this.#cpuAtStart = process.cpuUsage();
@@ -139,10 +141,13 @@ const resolutionMs = 10;
 
 const delayMsMin = 1;
 
-/** Reading one takes some microseconds. This many are more than 1 % of any window of up to 17 minutes. */
+/**
+ * Reading each delay takes a few microseconds. This many cover more than 1% of any window of up to 17
+ * minutes.
+ */
 const delaysMax = 1024;
 
-/** Measures a load thread: how busy it is, the delays of its event loop, and its pauses for garbage collection. */
+/** Measures the utilization, event loop delay and garbage collection pauses of a load thread. */
 export class ThreadProbe {
   #utilization = performance.eventLoopUtilization();
   #waitedUs = 0;
@@ -171,8 +176,8 @@ export class ThreadProbe {
   }
 
   /**
-   * The measurements since the last call. `waitedUs`: time spent in waiting without sleeping, since the start. `sleptMs`: the
-   * longest time since the last call for which the thread was blocked because it had nothing to do.
+   * Returns the measurements since the last call. `waitedUs` is the total time spent busy-waiting since the
+   * start. `sleptMs` is the longest intentional sleep since the last call.
    */
   take(waitedUs: number, sleptMs: number): ThreadReport {
     this.#sleptMs = sleptMs;
@@ -199,14 +204,14 @@ export class ThreadProbe {
 
   #busyShare(waitedUs: number): number {
     const { active, idle } = performance.eventLoopUtilization(this.#utilization);
-    // To the event loop, waiting without sleeping looks like work.
+    // Event loop utilization counts busy-waiting as work, so it is subtracted.
     const workedMs = Math.max(0, active - (waitedUs - this.#waitedUs) / 1000);
     this.#utilization = performance.eventLoopUtilization();
     this.#waitedUs = waitedUs;
     return active + idle > 0 ? workedMs / (active + idle) : 0;
   }
 
-  /** Reads the longest delays one by one, as percentiles of the number of samples. */
+  /** Extracts the longest delays from the histogram by asking for the percentile of each rank. */
   #delaysMs(): number[] {
     const { count } = this.#delay;
     const delays: number[] = [];
@@ -218,7 +223,10 @@ export class ThreadProbe {
     return delays;
   }
 
-  /** Node.js reports the time between two samples, which includes the resolution. A delay that a sleep explains is none. */
+  /**
+   * Node.js reports the time between two samples, which includes the resolution. Intentional sleeps are not
+   * delays.
+   */
   #delayMs(distanceNs: number): number {
     const delayMs = this.#delay.count === 0 ? 0 : Math.max(0, distanceNs / 1e6 - resolutionMs);
     return delayMs > this.#sleptMs ? delayMs : 0;
@@ -228,9 +236,8 @@ export class ThreadProbe {
 type LoopReport = Pick<ThreadReport, 'loopDelaysMs' | 'loopDelayMaxMs'>;
 
 /**
- * The delays of all event loops in relation to the total time, since a delayed loop neither sends nor reads. The
- * percentile of a single window would only be the worst of its hundred samples. Delays are counted by the
- * millisecond.
+ * Weighs event loop delays against the total time, because a delayed loop neither sends nor reads. A
+ * per-window percentile would just be the worst of its hundred samples. Delays are rounded to milliseconds.
  */
 export class LoopDelays {
   readonly #counts = new Map<number, number>();
@@ -252,8 +259,8 @@ export class LoopDelays {
   }
 
   /**
-   * For 99 % of the time no loop was later than this, to the millisecond. 30 delays of 40 ms in a minute are 2 % of
-   * it, so the result is 40; ten of them are less than 1 %, and do not count.
+   * The delay that was not exceeded for 99% of the time. For example, 30 delays of 40 ms in a minute are 2%
+   * of the time, so the result is 40. Ten such delays are less than 1% and do not count.
    */
   get p99Ms(): number {
     let leftMs = this.#watchedMs / 100;
@@ -265,7 +272,7 @@ export class LoopDelays {
   }
 }
 
-/** How busy each load thread was, over windows of different lengths. */
+/** The mean utilization of each load thread, weighted by window length. */
 export class BusyShares {
   readonly #sums = new Map<number, { busyMs: number; watchedMs: number }>();
 
@@ -275,13 +282,16 @@ export class BusyShares {
       this.#sums.set(thread, { busyMs: busyMs + busyShare * spanMs, watchedMs: watchedMs + spanMs });
   }
 
-  /** Of the busiest thread. */
+  /** The utilization of the busiest thread. */
   get max(): number {
     return Math.max(0, ...[...this.#sums.values()].map(({ busyMs, watchedMs }) => busyMs / watchedMs));
   }
 }
 
-/** The share of a window in the measured phase, which without a cool-down lasts until its last operation ends. */
+/**
+ * Returns the fraction of a window that is in the measured phase. Without a cool-down, that phase includes
+ * the final drain.
+ */
 export function measuredShare(
   { warmUpMs, durationMs, coolDownMs }: Pick<LoadPlan, 'warmUpMs' | 'durationMs' | 'coolDownMs'>,
   { fromMs, toMs }: { fromMs: number; toMs: number },
@@ -307,7 +317,7 @@ export function versionFacts(): Results['versions'] {
   return { rkv: version, node: process.version, commit: commitOfFolder() };
 }
 
-/** Starts a process, so never call it while the load lasts. */
+/** This spawns a process, so it must not be called during the load. */
 function commitOfFolder(): string | null {
   const describe = ['describe', '--always', '--dirty', '--abbrev=40', '--exclude=*'];
   try {

@@ -1,4 +1,4 @@
-// Where sequential key generators were when the last run ended.
+// Saves the positions of sequential key generators between runs.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { GeneratorContext } from '../generators/index.js';
@@ -6,8 +6,8 @@ import type { GeneratorContext } from '../generators/index.js';
 const saveEveryMs = 1000;
 
 /**
- * The positions of sequential generators, kept in a folder so that the next run can continue: a file per worker with
- * the number of keys drawn, as in basho_bench. After a crash, the keys of the last second are drawn again.
+ * Stores one file per worker with the number of keys generated so far, as basho_bench does, so that the next
+ * run can continue from there. After a crash, the keys of the last second are generated again.
  */
 export class SequenceProgress {
   readonly workers: readonly NonNullable<GeneratorContext['progress']>[];
@@ -53,7 +53,7 @@ export class SequenceProgress {
   }
 }
 
-/** The number of keys drawn; 0 when the file is missing or damaged. */
+/** Returns the number of keys generated so far, or 0 if the file is missing or corrupt. */
 function readProgress(path: string): number {
   try {
     const reached = Number(readFileSync(path, 'utf8').trim());

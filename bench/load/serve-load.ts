@@ -1,5 +1,6 @@
-// Runs the load of one load thread: opens the driver, starts and stops on messages of the main thread, and reports to
-// it. It usually has a thread of its own (load-thread.ts); the load of a driver object runs in the main thread.
+// Runs the load of one load thread: opens the driver, starts and stops when the main thread says so, and
+// reports back. This normally runs in a worker thread (load-thread.ts), but a driver object runs in the main
+// thread.
 import type { MessagePort } from 'node:worker_threads';
 import { loadDriver } from './find-driver.js';
 import { LoadClock } from './load-loop.js';
@@ -15,17 +16,17 @@ const closeTimeoutMs = 2000;
 export interface ServedLoad {
   plan: LoadPlan;
   port: MessagePort;
-  /** To the timer thread; a load that is not paced needs none. */
+  /** The connection to the timer thread. Only paced loads need one. */
   line: TimerLine | undefined;
-  /** The thread has nothing else to do. */
+  /** Whether the load has the thread to itself. */
   ownsThread: boolean;
-  /** Called when a session does not close: ends the thread, if the load has its own. */
+  /** Called if a session does not close in time. Exits the thread if the load owns it. */
   abandon(): void;
 }
 
 /**
- * Resolves when the driver is open or has failed to open. Everything else goes over the port, which is closed at the
- * end.
+ * Resolves when the driver has opened or failed to open. All further communication uses the port, which is
+ * closed at the end.
  */
 export async function serveLoad({ plan, port, line, ownsThread, abandon }: ServedLoad): Promise<void> {
   const clock = new LoadClock();
@@ -57,7 +58,7 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     }
     isBegun = true;
     clock.startAt(message);
-    // The pacer of an open loop waits for the first operation more exactly than this timer.
+    // In an open loop, the pacer waits for the first operation, and is more precise than this timer.
     const waitMs = plan.mode.kind === 'rate' ? 0 : Math.max(0, -clock.nowUs() / 1000);
     setTimeout(() => {
       probe.start();

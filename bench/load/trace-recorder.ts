@@ -1,11 +1,11 @@
-// Records the operations of a load thread and their times, for replays. It takes tens of nanoseconds and about six
-// bytes per operation. An operation is recorded when it ends, with the time at which it was due.
+// Records the operations of a load thread for replay, at a cost of tens of nanoseconds and about six bytes
+// each. An operation is recorded when it completes, with the time at which it was due.
 import { keysAre } from '../generators/index.js';
 import { integerKeyMax, type RecordedChunk, RecordingWriter, traceEntriesMax } from '../trace/index.js';
 import { type LoadPlan, plannedMs } from './load-plan.js';
 import type { Workload } from './workload.js';
 
-/** Operations that ignore the value drawn for them. */
+/** These operations ignore the value that was generated for them. */
 const valueless = ['get', 'get_own_puts', 'delete'];
 
 /** Maximum number of recorded operations per load thread. */
@@ -17,12 +17,12 @@ export class TraceRecorder {
   readonly #workload: Workload;
   readonly #post: (chunk: RecordedChunk) => void;
   readonly #writer: RecordingWriter;
-  /** By operation: whether its keys are plain integers, and whether it writes a value. */
+  /** For each operation: whether its keys are plain integers, and whether it writes a value. */
   readonly #isPlain: readonly boolean[];
   readonly #hasValue: readonly boolean[];
-  /** The latest start within the run. Later readings of the clock are set to it. */
+  /** The last possible start time within the run. Later times are clamped to it. */
   readonly #latestUs: number;
-  /** Operations that may still be recorded. */
+  /** The number of operations that may still be recorded. */
   #left: number;
 
   constructor(plan: LoadPlan, workload: Workload, post: (chunk: RecordedChunk) => void) {
@@ -52,7 +52,7 @@ export class TraceRecorder {
       this.#writer.addInteger(startUs, operation, valueBytes, integer);
     else {
       this.#workload.encodeKey(worker);
-      // A replay has a prefix of its own.
+      // The prefix is left out, because a replay applies its own.
       const start = keys.start[worker]! + this.#workload.keyPrefixBytes;
       const key = keys.buffers[worker]!.subarray(start, keys.end[worker]!);
       this.#writer.addBytes(startUs, operation, valueBytes, key);

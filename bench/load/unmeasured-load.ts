@@ -1,13 +1,14 @@
-// A load that nothing is measured of, before or after the run: to put its records, and to run single commands.
+// Runs an unmeasured load before or after the benchmark, for example to preload records or run setup
+// commands.
 import { oneLine } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { finishInTime, openInTime, terminateInTime } from './end-in-time.js';
 import type { AuditPlan, LoadPlan, OperationsReport } from './load-plan.js';
 import { type LoadHost, LoadThreads } from './load-threads.js';
 
-/** Longer than any such load, which ends with its keys or its operations. */
+/** An unmeasured load ends when its keys or operations run out, long before this duration. */
 const durationMs = 7 * 24 * 3_600_000;
-/** With more workers, all keys are gone through faster. */
+/** More workers get through the keys faster. */
 const workersMin = 64;
 
 export interface LoadContext {
@@ -15,7 +16,7 @@ export interface LoadContext {
   driver: LoadPlan['driver'];
   host: LoadHost;
   signal: AbortSignal;
-  /** Takes what was read and written, if the load has `verify`. */
+  /** Receives the history of reads and writes if the load has `verify` set. */
   onOperations?(report: OperationsReport): void;
   /** Keys to read in place of generated ones. */
   audit?: AuditPlan;
@@ -23,22 +24,22 @@ export interface LoadContext {
 
 export interface LoadOutcome {
   ok: number;
-  /** The part of `ok` that found nothing. */
+  /** The number of successful operations that found nothing. */
   missing: number;
-  /** The first failure, which ended the load: the name of its operation, and the reason. */
+  /** The first failure, which stopped the load. */
   failure?: { operation: string; reason: string };
-  /** Why the driver ended the load. */
+  /** The reason that the driver gave for aborting the load. */
   abortReason?: string | undefined;
 }
 
-/** Workers that keep a store busy which is to go through many keys. */
+/** Returns enough workers to keep a store busy while many keys are processed. */
 export function busyWorkers({ concurrentWorkers }: BenchPlan): number {
   return Math.max(workersMin, concurrentWorkers);
 }
 
 /**
- * Runs `load` on the store of the plan, as fast as it goes, until an operation fails. Undefined when it was interrupted before
- * it began; rejects with the driver's error when the store cannot be used.
+ * Runs `load` against the plan's store at maximum speed, and stops at the first failure. Returns undefined if
+ * interrupted before the start. Rejects with the driver's error if the driver cannot be opened.
  */
 export async function runUnmeasured(
   { plan, driver, host, signal, onOperations, audit }: LoadContext,

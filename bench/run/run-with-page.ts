@@ -1,17 +1,17 @@
-// `rkv bench run --ui`: shows the run in a browser while it lasts, and runs it again as often as the reader of the page wants.
+// `rkv bench run --ui` shows the run live in a browser, and repeats it whenever the user asks for that on the
+// page.
 import type { LivePage } from '../live/live-page.js';
 import { openBrowser, openOnPort } from '../live/open-page.js';
 import type { RunOutcome } from './measured-run.js';
 
 export interface PageOptions {
-  /** As --ui gives it: a port, or nothing for any free one. */
+  /** The value of `--ui`: a port, or an empty string for any free port. */
   port: string;
   /** Aborted by Ctrl-C. */
   signal: AbortSignal;
   note(line: string): void;
 }
 
-/** What a run needs to know of the page. */
 export interface RunOnPage {
   page: LivePage;
   /** Aborted by Ctrl-C, or by the page's button. */
@@ -19,7 +19,7 @@ export interface RunOnPage {
   note(line: string): void;
 }
 
-/** Resolves with the outcome of the last run. Rejects with a ConfigurationError when the port is none. */
+/** Resolves with the outcome of the last run. Rejects with a ConfigurationError if the port is invalid. */
 export async function runWithPage(
   { port, signal, note }: PageOptions,
   run: (on: RunOnPage) => Promise<RunOutcome | undefined>,

@@ -1,23 +1,23 @@
-// When operations of an open loop are due: a pure function of seed and schedule, whatever the store does and however
-// many threads there are.
+// Computes when the operations of an open loop are due. The times depend only on the seed and the schedule,
+// not on the store or the number of threads. This is what avoids coordinated omission.
 import { type Random, type Seed, workerStreams } from '../random/index.js';
 import { RateCurve, type RateProfile } from './rate-profile.js';
 
-/** Arrivals one after the other, as a dispatch reads them. */
+/** A cursor over arrival times. */
 export interface Arrivals {
-  /** The time of the current arrival in microseconds since the start; Infinity after the last one. */
+  /** The time of the current arrival since the start of the run, or Infinity after the last one. */
   readonly atUs: number;
-  /** Its number, from 0. */
+  /** The zero-based index of the current arrival. */
   readonly index: number;
   advance(): void;
 }
 
 /**
- * How arrivals are spread over time.
- * - constant: at equal distances.
- * - uniform: one at a random time in each interval. The rate is exact, without a rhythm that could match one of the
- *   store.
- * - poisson: as from many independent users, with exponential distances.
+ * How arrivals are distributed over time.
+ * - constant: evenly spaced.
+ * - uniform: one at a random time in each interval. The rate is exact, but cannot resonate with periodic work
+ * in the store.
+ * - poisson: exponentially distributed gaps, as from many independent users.
  */
 export const arrivalModels = ['constant', 'poisson', 'uniform'] as const;
 
@@ -47,23 +47,26 @@ export interface ArrivalSource {
   schedule: OpenSchedule;
   randomAlgorithm: string;
   randomSeed: Seed;
-  /** All workers of the run. */
+  /** The number of workers across all threads. */
   workers: number;
   operationsMax: number;
-  /** The times of a trace, in place of the schedule. */
+  /** Arrival times from a trace, which replace the schedule. */
   listed?: { offsetUs: Float64Array; speed: number } | undefined;
 }
 
 /**
- * The arrivals of a schedule for the whole run; their random stream is that of worker 0, which does not exist
- * otherwise.
+ * Returns the arrivals of a run-wide schedule. They use the random stream of worker 0, which no real worker
+ * has.
  */
 export function runArrivals(source: ArrivalSource): Arrivals {
   if (source.listed !== undefined) return new ListedArrivals(source.listed.offsetUs, source.listed.speed);
   return sequence(source, streamOf(source, 0), 0, source.operationsMax);
 }
 
-/** The arrivals of worker `id` (from 1) of a schedule per worker. With equal distances, the workers take turns. */
+/**
+ * Returns the arrivals of worker `id` (from 1) in a per-worker schedule. With constant arrivals, the workers
+ * are staggered.
+ */
 export function workerArrivals(source: ArrivalSource, id: number): ArrivalSequence {
   const { workers, operationsMax } = source;
   const share = Math.floor(operationsMax / workers) + (id <= operationsMax % workers ? 1 : 0);
@@ -88,7 +91,7 @@ function sequence(
   );
 }
 
-/** The arrivals of the whole run, or of one worker, up to `limit` of them. */
+/** Generates up to `limit` arrivals for the whole run or for one worker. */
 export class ArrivalSequence implements Arrivals {
   atUs: number;
   index = 0;
@@ -114,7 +117,7 @@ export class ArrivalSequence implements Arrivals {
   }
 }
 
-/** The arrivals of a trace; at `speed` 2 they take half of the time. */
+/** Reads arrivals from a trace. A `speed` of 2 replays them twice as fast. */
 class ListedArrivals implements Arrivals {
   index = 0;
   readonly #offsetUs: Float64Array;
@@ -148,7 +151,7 @@ function unitArrivals(model: ArrivalModel, random: Random, offset: number): Unit
 
 /** Arrivals at a rate of one per second; `RateCurve` converts them to the schedule's rate. */
 interface UnitArrivals {
-  /** The position of the next arrival; positions never fall. */
+  /** Returns the position of the next arrival. Positions never decrease. */
   next(): number;
 }
 

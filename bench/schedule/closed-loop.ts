@@ -1,9 +1,9 @@
-// The closed loop with think time: a worker starts its next operation some time after its last one has ended, like a
-// user who reads a reply first. Nothing is due in advance, so nothing can be late.
+// A closed loop with think time: each worker pauses between operations, like a user who reads a reply before
+// acting. Nothing is scheduled in advance, so nothing can be late.
 import type { Random } from '../random/index.js';
 import { type Dispatch, type DispatchCounts, DueHeap } from './dispatch.js';
 
-/** A pause between operations: constant, or exponential with this mean. */
+/** The pause between operations, either constant or exponentially distributed. */
 export interface ThinkTime {
   kind: 'constant' | 'exponential';
   meanMs: number;
@@ -13,9 +13,11 @@ const noThinkTime: ThinkTime = { kind: 'constant', meanMs: 0 };
 
 interface ClosedLoopDispatchOptions {
   thinkTime: ThinkTime | null;
-  /** The think time of the operation that this worker has just ended, if the operation has its own. */
+  /**
+   * Returns the think time of the operation that the worker has just completed, if it overrides the default.
+   */
   ownThinkTime?(worker: number): ThinkTime | undefined;
-  /** A random stream for each worker of this thread. */
+  /** One random stream per worker of this thread. */
   streams: readonly Random[];
   /** Maximum number of operations of this thread. */
   operationsMax: number;
@@ -80,7 +82,7 @@ export class ClosedLoopDispatch implements Dispatch {
     return this.#counts;
   }
 
-  /** The next think time. A first constant one is cut at random, so that the workers spread out. */
+  /** Returns the next think time. The first constant one is shortened at random to stagger the workers. */
   #thinkMs(worker: number): number {
     const { thinkTime, ownThinkTime } = this.#options;
     const hasBegun = this.#hasBegun[worker] === 1;

@@ -1,7 +1,7 @@
-// The contract between a load loop and its dispatch, which decides when a worker starts which operation. There is one
-// for closed loops with think time (closed-loop.ts) and two for open loops (open-loop.ts).
+// A dispatch tells a load loop which worker starts an operation, and when. There is one implementation for
+// closed loops with think time (closed-loop.ts), and there are two for open loops (open-loop.ts).
 
-/** Counts of one load thread since the start. */
+/** Cumulative counts of one load thread. */
 export interface DispatchCounts {
   /** Operations that were due. */
   offered: number;
@@ -9,43 +9,49 @@ export interface DispatchCounts {
   /** Operations that will never start: dropped at the limit, or skipped because they were late. */
   dropped: number;
   /**
-   * Microseconds during which a due operation waited for a worker; with a schedule per worker, the mean over the
-   * workers.
+   * Time during which a due operation was waiting for a free worker. With per-worker schedules, this is the
+   * mean per worker.
    */
   limitedUs: number;
 }
 
 export interface Dispatch {
-  /** About the operation from `take`: the worker whose random streams draw it, by index within this thread. */
+  /**
+   * The worker whose random streams generate the operation last returned by `take`, as an index within this
+   * thread.
+   */
   readonly owner: number;
-  /** When it was due, and since when it could have started, because it was due and a worker was free. */
+  /** When that operation was due, and the earliest time at which it was due and a worker was free. */
   readonly intendedUs: number;
   readonly eligibleUs: number;
   /**
-   * The next time at which `take` can return a worker; Infinity when a worker has to be released first, or at the
-   * end.
+   * The next time at which `take` can return a worker. Infinity if a worker must be released first, or if
+   * nothing is left.
    */
   readonly nextUs: number;
-  /** A hint: the time after `nextUs` at which the next operation is due, so that a timer can be set ahead. */
+  /** The due time after `nextUs`. This is only a hint that lets a timer be set in advance. */
   readonly laterUs: number;
-  /** No operation will start any more. */
+  /** Whether all operations have been started or dropped. */
   readonly isExhausted: boolean;
-  /** The worker that starts an operation now, or -1. Operations that are due at `endUs` or later never start. */
+  /**
+   * Returns the worker that should start an operation now, or -1. Operations due at or after `endUs` never
+   * start.
+   */
   take(nowUs: number, endUs: number): number;
-  /** The worker is free: its operation has ended, or it is new. */
+  /** Marks a worker as free, either initially or after its operation has completed. */
   release(worker: number, nowUs: number): void;
-  /** The operation from `take` cannot be drawn, as its owner has no more keys; the worker starts nothing now. */
+  /** Returns a worker from `take` unused, because the operation's owner has run out of keys. */
   giveBack(worker: number, nowUs: number): void;
-  /** The worker starts no further operations. */
+  /** Removes a worker permanently. */
   retire(worker: number): void;
-  /** The counts up to `untilUs`, which must never decrease. */
+  /** Returns the counts up to `untilUs`, which must not decrease between calls. */
   counts(untilUs: number): DispatchCounts;
 }
 
-/** Called for each dropped operation, so that its draws are skipped and it is counted. */
+/** Called for each dropped operation, so that it is counted and its random values are consumed. */
 export type OnDropped = (owner: number, intendedUs: number) => void;
 
-/** Idle workers by the time at which each is due, earliest first: a binary heap in typed arrays. */
+/** A binary min-heap of idle workers, ordered by due time and stored in typed arrays. */
 export class DueHeap {
   readonly #workers: Int32Array;
   readonly #dueUs: Float64Array;
@@ -56,18 +62,18 @@ export class DueHeap {
     this.#dueUs = new Float64Array(workers);
   }
 
-  /** The earliest time; Infinity when the heap is empty. */
+  /** The earliest due time, or Infinity if the heap is empty. */
   get nextUs(): number {
     return this.#count === 0 ? Number.POSITIVE_INFINITY : this.#dueUs[0]!;
   }
 
-  /** The time after the earliest one; Infinity when there is none. */
+  /** The second-earliest due time, or Infinity if there is none. */
   get laterUs(): number {
     const second = this.#count > 1 ? this.#dueUs[1]! : Number.POSITIVE_INFINITY;
     return this.#count > 2 ? Math.min(second, this.#dueUs[2]!) : second;
   }
 
-  /** The earliest worker; there must be one. */
+  /** The worker that is due first. The heap must not be empty. */
   get first(): number {
     return this.#workers[0]!;
   }
@@ -84,7 +90,7 @@ export class DueHeap {
     this.#dueUs[at] = dueUs;
   }
 
-  /** Removes and returns the earliest worker; there must be one. */
+  /** Removes and returns the worker that is due first. The heap must not be empty. */
   pop(): number {
     const first = this.#workers[0]!;
     const last = --this.#count;

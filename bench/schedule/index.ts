@@ -22,7 +22,10 @@ export {
   withLead,
 } from './rate-profile.js';
 
-/** When operations start: after the last one has ended (closed loop, `max`), or by a schedule (open loop, `rate`). */
+/**
+ * Operations start either when the previous one completes (closed loop, `max`) or on a schedule (open loop,
+ * `rate`).
+ */
 export type LoadMode =
-  /** During `rampUpMs`, the workers start one after the other. */
+  /** Workers start one after another over `rampUpMs`. */
   { kind: 'max'; thinkTime: ThinkTime | null; rampUpMs?: number } | { kind: 'rate'; schedule: OpenSchedule };

@@ -1,5 +1,5 @@
-// Open loops: operations are due by a schedule, whether the store keeps up or not. Operations that wait for a worker
-// take no memory: the schedule is simply not read further.
+// In an open loop, operations are due on a schedule whether or not the store keeps up. A backlog takes no
+// memory, because the schedule is simply not read any further while all workers are busy.
 import {
   type ArrivalSequence,
   type ArrivalSource,
@@ -18,9 +18,9 @@ interface OpenLoopDispatchOptions {
 }
 
 /**
- * One schedule for all workers. Operation k of the run is drawn from the streams of worker k modulo their number, and
- * started by any free worker of the same thread. So its data depend only on the seed and k, and a slow operation
- * delays no other while a worker is free.
+ * Shares one schedule among all workers. Operation k is generated from the random streams of worker k modulo
+ * the worker count, but any free worker of that thread runs it. Its data therefore depend only on the seed
+ * and k, and a slow operation delays no other while a worker is free.
  */
 export class OpenLoopDispatch implements Dispatch {
   owner = 0;
@@ -28,15 +28,15 @@ export class OpenLoopDispatch implements Dispatch {
   eligibleUs = 0;
   readonly #options: OpenLoopDispatchOptions;
   readonly #arrivals: ThreadArrivals;
-  /** A second copy of the schedule, which counts due operations. */
+  /** A second cursor over the schedule, used to count the operations that are due. */
   readonly #due: ThreadArrivals;
   readonly #workers: number;
-  /** Free workers in a ring, the longest free first. */
+  /** A ring buffer of free workers, in the order in which they became free. */
   readonly #free: Int32Array;
   #freeHead = 0;
   #freeCount = 0;
   #working: number;
-  /** When the first worker became free, and when the last free one became busy. */
+  /** When a worker last became available after all were busy, and when all workers last became busy. */
   #availableSinceUs = 0;
   #busySinceUs = 0;
   readonly #counts: DispatchCounts = { offered: 0, started: 0, dropped: 0, limitedUs: 0 };
@@ -131,7 +131,7 @@ export class OpenLoopDispatch implements Dispatch {
   }
 }
 
-/** The arrivals of one load thread, read one ahead. */
+/** The arrivals of one load thread, with a lookahead of one. */
 class ThreadArrivals implements Arrivals {
   atUs = 0;
   index = 0;
@@ -149,7 +149,7 @@ class ThreadArrivals implements Arrivals {
     this.advance();
   }
 
-  /** The time of the arrival after the current one; Infinity when there is none. */
+  /** The time of the following arrival, or Infinity if there is none. */
   get laterUs(): number {
     return this.#ahead.atUs;
   }
@@ -175,15 +175,15 @@ class ThreadArrivals implements Arrivals {
 
 interface PerWorkerDispatchOptions {
   source: ArrivalSource;
-  /** Numbers of this thread's workers, from 1. */
+  /** The IDs of this thread's workers, starting at 1. */
   workerIds: readonly number[];
   onDropped: OnDropped;
 }
 
 /**
- * A schedule for each worker: operations that are due while their worker is busy wait for it, even if others are
- * free. This is the mode `{rate, N}` of basho_bench without its defect: the length of an operation does not move the
- * next one.
+ * Gives each worker its own schedule. An operation waits for its own worker even if others are free. This is
+ * basho_bench's `{rate, N}` mode without its coordinated omission: a slow operation does not shift the
+ * schedule.
  */
 export class PerWorkerDispatch implements Dispatch {
   owner = 0;
@@ -191,11 +191,11 @@ export class PerWorkerDispatch implements Dispatch {
   eligibleUs = 0;
   readonly #options: PerWorkerDispatchOptions;
   readonly #arrivals: ArrivalSequence[];
-  /** A second copy of each schedule, which counts due operations. */
+  /** A second cursor over each schedule, used to count the operations that are due. */
   readonly #due: ArrivalSequence[];
   readonly #idle: DueHeap;
   readonly #freeSinceUs: Float64Array;
-  /** Start of each worker's last operation; NaN before the first. */
+  /** When each worker's last operation started, or NaN before its first. */
   readonly #startedUs: Float64Array;
   readonly #isRetired: Uint8Array;
   readonly #counts: DispatchCounts = { offered: 0, started: 0, dropped: 0, limitedUs: 0 };
@@ -250,7 +250,7 @@ export class PerWorkerDispatch implements Dispatch {
   release(worker: number, nowUs: number): void {
     const arrivals = this.#arrivals[worker]!;
     const startedUs = this.#startedUs[worker]!;
-    // Before its first operation, a worker has not delayed any.
+    // A worker that has not run an operation yet cannot have delayed one.
     if (startedUs >= 0 && arrivals.atUs <= nowUs) {
       this.#counts.limitedUs += (nowUs - Math.max(arrivals.atUs, startedUs)) / this.#arrivals.length;
       while (this.#options.source.schedule.atLimit === 'drop' && arrivals.atUs <= nowUs) {

@@ -1,15 +1,19 @@
-// The offered rate of an open loop over time: spans of constant, rising and oscillating rate. A profile is plain
-// data, for load threads and results; `RateCurve` turns it into arrival times.
+// Describes the offered rate of an open loop over time as spans of constant, ramping or oscillating rate. A
+// profile is plain data, so it can be sent to load threads and saved in results. `RateCurve` turns it into
+// arrival times.
 
-/** Rates are operations per second; spans are seconds. */
+/** Rates are in operations per second. */
 export type RateSpan =
   | { kind: 'hold'; seconds: number; rate: number }
-  /** Linear from one rate to the other. */
+  /** The rate changes linearly. */
   | { kind: 'ramp'; seconds: number; fromRate: number; toRate: number }
   /** One period of mean + amplitude * sin; it starts at the mean and rises first. */
   | { kind: 'sine'; seconds: number; meanRate: number; amplitude: number };
 
-/** First `lead`, then `spans`: again and again if the profile repeats, otherwise once, followed by the last rate. */
+/**
+ * `lead` runs once, followed by `spans`. If the profile repeats, `spans` loop. Otherwise the final rate
+ * continues.
+ */
 export interface RateProfile {
   lead: RateSpan[];
   spans: RateSpan[];
@@ -39,7 +43,7 @@ export function arrivalsOf(span: RateSpan): number {
   return startRate(span) * span.seconds;
 }
 
-/** The same profile after `seconds` at its initial rate. */
+/** Returns the profile with `seconds` at its initial rate added in front. */
 export function withLead(profile: RateProfile, seconds: number): RateProfile {
   if (seconds <= 0) return profile;
   const rate = startRate(profile.lead[0] ?? profile.spans[0]!);
@@ -56,18 +60,18 @@ function unreachable(span: never): never {
   throw new Error(`no such span: ${JSON.stringify(span)}`);
 }
 
-/** Steps of Newton's method, bounded by bisection; a period needs about five. */
+/** Maximum iterations of Newton's method, which falls back to bisection. About five are typical. */
 const newtonStepsMax = 60;
 
 /**
- * The time at which a profile has offered a number of operations: the inverse of the integral of the rate. It
- * converts arrivals at one per second to arrivals of the profile; for a Poisson process, this is the time change to a
- * varying rate (Cinlar, Introduction to Stochastic Processes, 1975, section 4.7). Example: a rate that rises from 0
- * to 10/s within 10 s offers 50 operations, and number 12.5 is at 5 s.
+ * Computes when a profile has offered a given number of operations, by inverting the integral of the rate.
+ * This maps unit-rate arrivals to the profile. For a Poisson process it is the standard time change to a
+ * varying rate (Cinlar, Introduction to Stochastic Processes, 1975, section 4.7). For example, a ramp from 0
+ * to 10/s over 10 s offers 50 operations, and has offered 12.5 of them at 5 s.
  */
 export class RateCurve {
   readonly #profile: RateProfile;
-  /** For one round of a repeating profile. */
+  /** The arrivals and duration of one round of a repeating profile. */
   readonly #roundArrivals: number;
   readonly #roundSeconds: number;
   #index = 0;
@@ -85,7 +89,10 @@ export class RateCurve {
     this.#arrivals = this.#arrivalsOf(this.#span);
   }
 
-  /** Seconds since the start at which `arrivals` are reached; Infinity when never. Arguments must never decrease. */
+  /**
+   * Returns when `arrivals` have been offered, or Infinity if never. The argument must not decrease between
+   * calls.
+   */
   secondsAt(arrivals: number): number {
     while (arrivals - this.#fromArrivals >= this.#arrivals) {
       if (!this.#next(arrivals)) return Number.POSITIVE_INFINITY;
@@ -93,7 +100,7 @@ export class RateCurve {
     return this.#fromSeconds + secondsWithin(this.#span, arrivals - this.#fromArrivals);
   }
 
-  /** Moves to the next span; false when no further span has arrivals. */
+  /** Moves to the next span. Returns false if no later span has arrivals. */
   #next(arrivals: number): boolean {
     const { lead, spans, repeats } = this.#profile;
     const isLast = !Number.isFinite(this.#span.seconds);
@@ -109,7 +116,9 @@ export class RateCurve {
     return true;
   }
 
-  /** Skips the rounds that end before `arrivals`; there are many when a round has far less than one arrival. */
+  /**
+   * Skips whole rounds that end before `arrivals`. There are many if a round has far less than one arrival.
+   */
   #skipRounds(arrivals: number): void {
     const rounds = Math.floor((arrivals - this.#fromArrivals) / this.#roundArrivals);
     if (rounds < 2) return;
@@ -117,7 +126,7 @@ export class RateCurve {
     this.#fromSeconds += (rounds - 1) * this.#roundSeconds;
   }
 
-  /** After the last span, its rate continues without end. */
+  /** After the last span, its final rate continues indefinitely. */
   #spanAt(index: number): RateSpan {
     const { lead, spans } = this.#profile;
     const span = lead[index] ?? spans[index - lead.length];
@@ -130,13 +139,13 @@ export class RateCurve {
   }
 }
 
-/** Seconds into `span` at which `arrivals`, fewer than it has in all, are reached. */
+/** Returns how many seconds into `span` it has offered `arrivals`, which must be less than its total. */
 function secondsWithin(span: RateSpan, arrivals: number): number {
   switch (span.kind) {
     case 'hold':
       return arrivals / span.rate;
     case 'ramp': {
-      // The stable form of the root of a t + b t^2 / 2 = arrivals.
+      // This is the numerically stable root of a t + b t^2 / 2 = arrivals.
       const slope = (span.toRate - span.fromRate) / span.seconds;
       const root = Math.sqrt(Math.max(0, span.fromRate * span.fromRate + 2 * slope * arrivals));
       return arrivals === 0 ? 0 : (2 * arrivals) / (span.fromRate + root);
@@ -156,7 +165,7 @@ function secondsWithinSine(span: Extract<RateSpan, { kind: 'sine' }>, arrivals: 
     const excess = meanRate * at + (amplitude / turn) * (1 - Math.cos(turn * at)) - arrivals;
     if (excess > 0) high = at;
     else low = at;
-    // A millionth of an operation is far below a microsecond of any rate that matters.
+    // At any realistic rate, a millionth of an operation is a negligible error in time.
     if (Math.abs(excess) < 1e-6 || high - low < 1e-9) break;
     const rate = meanRate + amplitude * Math.sin(turn * at);
     const next = at - excess / rate;

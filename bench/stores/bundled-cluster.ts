@@ -1,6 +1,6 @@
-// The cluster that rkv starts for a run when no endpoint is set: real server processes on free loopback ports, and the
-// faults that are done to them. They end with the run, however it ends. Nothing else in bench/ knows the server, and this
-// file is loaded only when a run needs it: the server's code takes 15 MB of memory.
+// Starts the cluster that a run uses when no endpoint is set, and injects faults into it. The servers are
+// real processes on free loopback ports, and they exit with the run however it ends. This file is loaded on
+// demand, because the server's code takes 15 MB of memory.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { type LocalCluster, startLocalCluster } from '../../server/process/local-cluster.js';
 import { ServerError } from '../../server/server-error.js';
@@ -13,19 +13,22 @@ import { cutOff } from './own-network.js';
 export interface BundledCluster {
   endpoints: { host: string; port: number }[];
   description: string;
-  /** Names of the servers that ended by themselves, not by a fault. */
+  /** Names of the servers that exited unexpectedly, as opposed to being stopped by a fault. */
   readonly lost: readonly string[];
-  /** Processor time of all servers so far; null where the system does not tell. */
+  /** Total CPU time of all servers so far, or null if the system does not report it. */
   cpuMs(): number | null;
   stop(): Promise<void>;
-  /** Resolves when the fault is done, with what undoes it. Rejects with an Error that says why it cannot be done. */
+  /**
+   * Injects the fault and resolves with a function that undoes it. Rejects with the reason if it cannot be
+   * injected.
+   */
   perform(fault: ClusterFault): Promise<Undo | undefined>;
 }
 
 interface ClusterRequest {
   cluster: PlannedCluster;
   faults: readonly PlannedFault[];
-  /** Faults may be added while the run lasts. */
+  /** Whether faults may be injected during the run. */
   mayGetFaults: boolean;
 }
 
@@ -72,8 +75,8 @@ function durabilityOf(kind: PlannedCluster['durability']) {
 }
 
 /**
- * Servers that will be started again keep their ports below those that systems assign by themselves, so that nobody else
- * gets them in the meantime.
+ * Servers that may be restarted use ports below the ephemeral range, so that no other process gets them in
+ * the meantime.
  */
 const basePorts = { from: 10_000, to: 30_000 };
 const attemptsMax = 20;
@@ -85,7 +88,7 @@ async function startSomewhere<T>(isNumbered: boolean, start: (basePort: number) 
     try {
       return await start(basePort);
     } catch (error) {
-      // The code depends on which of the servers failed first.
+      // The error code depends on which server failed first, so the message is checked instead.
       const isTaken = error instanceof ServerError && /in use/.test(error.message);
       if (!isTaken || attempt === attemptsMax) throw error;
     }
@@ -97,7 +100,7 @@ interface FaultTarget {
   killed: Set<number>;
 }
 
-/** Each kind of fault: resolves when it is done, with what undoes it. */
+/** Each action injects one kind of fault and resolves with a function that undoes it. */
 const faultActions: Readonly<
   Record<ClusterFault['kind'], (target: FaultTarget, fault: ClusterFault) => Promise<Undo | undefined>>
 > = {
@@ -144,8 +147,8 @@ async function restart({ cluster, killed }: FaultTarget, nodes: readonly number[
 }
 
 /**
- * A stopped server does not notice that its launcher is gone. This small process does, however the launcher ends, since its
- * standard input closes then, and continues the servers; those find their launcher gone and end.
+ * A paused server cannot notice that its parent has exited. This helper process can, because its standard
+ * input closes. It then resumes the servers, which see that their parent is gone and exit.
  */
 class PauseGuard {
   readonly #process: ChildProcess;
@@ -157,7 +160,7 @@ class PauseGuard {
     this.#process.stdin?.on('error', () => {});
   }
 
-  /** The servers have been continued already. */
+  /** Call this after the servers have been resumed. */
   end(): void {
     this.#process.kill('SIGKILL');
   }

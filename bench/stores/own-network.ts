@@ -1,14 +1,17 @@
-// The network of a run with partitions: rkv starts itself again in a Linux network namespace that has only rkv and its
-// servers, and separates servers there with packet filters. The machine's own network is never changed, and the kernel
-// removes the namespace with its last process, however that ends.
+// Isolates a run that has network partitions. rkv re-executes itself in a Linux network namespace that
+// contains only rkv and its servers, and separates the servers there with packet filters. The host's network
+// is never changed, and the kernel removes the namespace when its last process exits.
 import { spawn, spawnSync } from 'node:child_process';
 import type { Undo } from '../faults/fault-runner.js';
 
-/** Set in the process that runs in a network of its own. */
+/** This environment variable is set in the process inside the namespace. */
 const mark = 'RKV_OWN_NETWORK';
 const table = 'rkv';
 
-/** The command in a new namespace that has only a loopback interface; a user who is not root becomes root in it. */
+/**
+ * Wraps a command so that it runs in a new namespace with only a loopback interface. A non-root user is root
+ * inside it.
+ */
 function inNamespace(command: readonly string[]): string[] {
   const asRoot = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
   return [
@@ -28,7 +31,7 @@ export function isInOwnNetwork(): boolean {
   return process.env[mark] === '1';
 }
 
-/** Why this machine cannot have such a network, as words that follow a colon; undefined if it can. */
+/** Returns why this machine cannot create a network namespace, or undefined if it can. */
 export function ownNetworkMissing(): string | undefined {
   if (process.platform !== 'linux') return 'only Linux has network namespaces';
   for (const [program, flag] of [
@@ -46,7 +49,7 @@ export function ownNetworkMissing(): string | undefined {
   return `this user or container is not permitted to create a network namespace (${why === '' ? 'unshare failed' : why})`;
 }
 
-/** Runs this command again in a network of its own; resolves with its exit code. */
+/** Re-executes the current command in a new network namespace, and resolves with its exit code. */
 export async function runInOwnNetwork(): Promise<number> {
   const [program = '', ...words] = inNamespace([
     process.execPath,
@@ -55,7 +58,7 @@ export async function runInOwnNetwork(): Promise<number> {
   ]);
   const child = spawn(program, words, {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
-    // A terminal's Ctrl-C comes to this process alone, and is passed on, once.
+    // Detach the child so that Ctrl-C reaches only this process, which forwards it exactly once.
     detached: true,
     env: { ...process.env, [mark]: '1' },
   });
@@ -73,7 +76,7 @@ export async function runInOwnNetwork(): Promise<number> {
   }
 }
 
-/** In the inner process: ends it when the outer one is gone. */
+/** Makes the process inside the namespace exit when the outer process does. */
 export function endWithOuterProcess(): void {
   if (!isInOwnNetwork() || process.send === undefined) return;
   process.on('disconnect', () => process.exit(130));
@@ -81,7 +84,7 @@ export function endWithOuterProcess(): void {
   process.channel?.unref();
 }
 
-/** Drops all packets between these addresses and those; resolves with what undoes it. */
+/** Drops all packets between the two groups of addresses. Resolves with a function that undoes it. */
 export async function cutOff(these: readonly string[], those: readonly string[]): Promise<Undo> {
   const [a, b] = [these.join(', '), those.join(', ')];
   nft(

@@ -1,8 +1,12 @@
-// Makes elements of the page. Texts are always texts: nothing that a run, an operation or a store is called can become markup.
+// Creates DOM elements. Strings always become text nodes, so names of runs, operations and stores cannot
+// inject markup.
 
 type Child = Node | string | null;
 
-/** `className`, `onclick` and other properties, and attributes such as `aria-label`. */
+/**
+ * `properties` may hold DOM properties such as `className` and `onclick`, and attributes such as
+ * `aria-label`.
+ */
 export function element<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
   properties: Partial<HTMLElementTagNameMap[Tag]> & Record<`aria-${string}`, string> = {},

@@ -1,6 +1,6 @@
-// The heat map of latencies: a column for each window, a cell for each step of latency, darker the more operations ended there.
-// Each column is one pixel wide in a picture of its own, which is stretched over the plot, so that an hour can be zoomed
-// without counting anew.
+// The latency heat map has one column per window and one cell per latency bucket. Darker cells hold more
+// operations. It is rendered to an offscreen image with one pixel per column and then scaled, so that zooming
+// needs no recount.
 import type uPlot from 'uplot';
 import { stepUs } from '../../results/latency-steps.js';
 import { channelsOf, heatChannels } from '../heat-color.js';
@@ -14,7 +14,10 @@ export class HeatPicture {
   #lowest = 0;
   #rows = 0;
 
-  /** Of one operation, or of all together. Returns the shortest and the longest latencies, which span the axis. */
+  /**
+   * Shows one operation, or all if `operation` is undefined. Returns the minimum and maximum latencies for
+   * the axis.
+   */
   update(columns: readonly HeatColumn[], operation: number | undefined): Line[] {
     const counted = columns.map(({ counts }) =>
       cellsOf(operation === undefined ? counts : [counts[operation] ?? []]),
@@ -79,7 +82,7 @@ export class HeatPicture {
   }
 }
 
-/** Neighbouring columns of the same length, which are drawn at once. */
+/** A run of adjacent columns with equal duration, which can be drawn in one call. */
 interface EvenSpan {
   first: number;
   count: number;
@@ -87,7 +90,7 @@ interface EvenSpan {
   to: number;
 }
 
-/** Windows differ in length by a little: each may be off by so much of its length. */
+/** Windows whose durations differ by at most this fraction count as equal. */
 const unevenMax = 0.1;
 
 function evenSpans(columns: readonly HeatColumn[]): EvenSpan[] {

@@ -1,4 +1,5 @@
-// The colours and number formats of the page: those of the pictures (charts/theme.ts), and lighter ones on a dark page.
+// Colors and number formats of the page. The colors match the PNG charts (charts/theme.ts), with lighter ones
+// in dark mode.
 import { heatColors, inkColors } from '../theme.js';
 
 export interface Ink {
@@ -7,9 +8,9 @@ export interface Ink {
   readonly grid: string;
   readonly paper: string;
   readonly warning: string;
-  /** From few to many. */
+  /** The heat map's colors, from the lowest count to the highest. */
   readonly heat: readonly string[];
-  /** What is black on paper. */
+  /** The color with the highest contrast, which is black in light mode. */
   readonly strong: string;
 }
 
@@ -38,19 +39,19 @@ export function ink(): Ink {
   return darkQuery.matches ? dark : light;
 }
 
-/** Calls back when the reader changes from light to dark. */
+/** Calls back when the user switches between light and dark mode. */
 export function onInkChange(change: () => void): void {
   darkQuery.addEventListener('change', change);
 }
 
-/** `12,345`, `0.42`. */
+/** Formats a rate, for example `12,345` or `0.42`. */
 export function formatRate(value: number): string {
   if (value === 0) return '0';
   const digits = value < 10 ? 2 : value < 100 ? 1 : 0;
   return value.toLocaleString('en-US', { maximumFractionDigits: digits });
 }
 
-/** `42 s`, `3 min 05 s`, `2 h 10 min`. */
+/** Formats a duration, for example `42 s`, `3 min 05 s` or `2 h 10 min`. */
 export function formatSpan(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds));
   const two = (value: number): string => String(value).padStart(2, '0');

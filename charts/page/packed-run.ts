@@ -1,5 +1,5 @@
-// A run for the report, in a tenth of the bytes: numbers by column in place of objects, with three figures, and a heat map no finer
-// than a screen. A report of an hour has to fit into a mail. Pure.
+// Packs a run to about a tenth of its size, so that the report of a one-hour run fits in an email. Numbers
+// are stored in columns with three significant digits, and the heat map is reduced to screen resolution.
 import {
   type HeatColumn,
   mergedHeat,
@@ -8,7 +8,7 @@ import {
   type PageWindow,
 } from './page-run.js';
 
-/** More columns than this are narrower than a pixel of a laptop. */
+/** Any more columns would be narrower than a pixel on a laptop screen. */
 const heatColumnsMax = 900;
 const figures = ['ok', 'failed', 'p50', 'p99', 'max'] as const;
 
@@ -20,7 +20,10 @@ export interface PackedRun {
   readonly to: readonly number[];
   readonly offered: readonly (number | null)[];
   readonly operations: readonly Packed<(typeof figures)[number]>[];
-  /** For each column its span, and for each operation the lowest step and the counts from there on. */
+  /**
+   * Each column has its time range and, per operation, the lowest latency bucket followed by the counts from
+   * that bucket up.
+   */
   readonly heat: readonly (readonly [from: number, to: number, ...counts: number[][]])[];
 }
 

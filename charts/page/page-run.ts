@@ -1,45 +1,44 @@
-// A run as the page shows it, live or stored: plain JSON, and the updates by which a live one grows. Server and browser
-// apply the same updates, so both have the same run, and a page that is opened late misses nothing. Pure, and free of
-// anything that only a browser or only Node.js has. Times are seconds since the start of the run, latencies µs.
+// The page's data model for a live or stored run, and the updates that extend a live one. Server and browser
+// apply the same updates, so a page that is opened late misses nothing. This file must work in both Node.js
+// and the browser. Times are in seconds since the start of the run, and latencies in microseconds.
 import type { Annotation } from '../../results/schema.js';
 
 export interface PageRun {
   readonly id: string;
-  /** Its name, or else its id. */
+  /** The run's name, or its ID if it has none. */
   readonly title: string;
-  /** Workers, operations and schedule in words, and the store. */
+  /** Descriptions of the load and of the store. */
   readonly load: string;
   readonly store: string;
-  /** ISO 8601. */
+  /** The start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly operations: readonly string[];
   readonly phases: PagePhases;
-  /** What the run does now. */
   readonly activity: PageActivity;
   readonly windows: readonly PageWindow[];
   readonly heat: readonly HeatColumn[];
-  /** Warm-up, faults and recoveries, which are shaded. */
+  /** The spans to shade: warm-up, faults and recoveries. */
   readonly annotations: readonly Annotation[];
   readonly violations: readonly PageViolation[];
   readonly log: readonly LogLine[];
-  /** As far as it can be told; null before the first window. */
+  /** The verdict so far, or null if it is too early for one. */
   readonly verdict: { readonly kind: string; readonly reasons: readonly string[] } | null;
-  /** The bundled cluster; null on other stores. */
+  /** The state of the bundled cluster, or null for other stores. */
   readonly cluster: PageCluster | null;
-  /** The last run of the same name, without its own last one. */
+  /** The previous run with the same name. */
   readonly last?: PageRun;
-  /** Files of the run that the page links: `report.html`; empty while it lasts. */
+  /** The result files that the page can link to. Empty until the run has ended. */
   readonly files: readonly string[];
 }
 
 export interface PagePhases {
   readonly warmUpSeconds: number;
-  /** null: until the planned operations are done. */
+  /** Null if the run ends at an operation limit instead of after a duration. */
   readonly measuredSeconds: number | null;
   readonly coolDownSeconds: number;
 }
 
-/** The end of a shaded span that has not ended yet. */
+/** The end time of a span that is still open. */
 export const untilNow = Number.MAX_SAFE_INTEGER;
 
 export type PageActivity = 'preparing' | 'running' | 'verifying' | 'drawing' | 'ended';
@@ -47,13 +46,13 @@ export type PageActivity = 'preparing' | 'running' | 'verifying' | 'drawing' | '
 export interface PageWindow {
   readonly from: number;
   readonly to: number;
-  /** Operations due per second; null in a closed loop. */
+  /** Operations due per second, or null in a closed loop. */
   readonly offered: number | null;
-  /** In the order of `PageRun.operations`. */
+  /** The entries are in the order of `PageRun.operations`. */
   readonly operations: readonly PageOperation[];
 }
 
-/** Latencies are null where nothing succeeded. */
+/** The latencies are null if no operation succeeded. */
 export interface PageOperation {
   readonly ok: number;
   readonly failed: number;
@@ -66,7 +65,7 @@ export interface PageOperation {
 export interface HeatColumn {
   readonly from: number;
   readonly to: number;
-  /** For each operation: step of latency (results/latency-steps.ts) and count, in turn. */
+  /** For each operation, alternating latency bucket (results/latency-steps.ts) and count. */
   readonly counts: readonly (readonly number[])[];
 }
 
@@ -83,36 +82,36 @@ export interface LogLine {
 
 export interface PageCluster {
   readonly members: readonly { readonly name: string; readonly isUp: boolean }[];
-  /** The owner of each partition, as a place in `members`, in the order of the ring. */
+  /** The owner of each partition in ring order, as an index into `members`. */
   readonly owners: readonly number[];
-  /** Partitions that move: to whom, and which share of their records has arrived. */
+  /** The partitions in handoff, each with its new owner and the fraction of its records transferred. */
   readonly moves: readonly { readonly partition: number; readonly to: number; readonly share: number }[];
 }
 
-/** A line in the list of runs. */
+/** A row in the list of runs. */
 export interface RunEntry {
   readonly id: string;
   readonly name: string | null;
   readonly tags: readonly string[];
-  /** ISO 8601. */
+  /** The start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly store: string;
   readonly load: string;
   readonly opsPerSecond: number;
-  /** Of the slowest operation; null where none succeeded. */
+  /** The p99 response time of all operations together, or null if none succeeded. */
   readonly p99Ms: number | null;
   readonly failed: number;
   readonly verdict: string;
 }
 
-/** How a live run grows. */
+/** An incremental update to a live run. */
 export type PageUpdate =
   | { readonly kind: 'run'; readonly run: PageRun }
   | { readonly kind: 'window'; readonly window: PageWindow; readonly heat: HeatColumn }
   | { readonly kind: 'log'; readonly line: LogLine }
   | { readonly kind: 'change'; readonly change: Partial<PageRun> };
 
-/** Older windows are in the files of the run; of the heat map, older columns are put together. */
+/** Beyond these limits, the page drops old windows and log lines, and merges heat map columns. */
 export const windowsMax = 20_000;
 export const heatColumnsMax = 3600;
 export const logLinesMax = 500;
@@ -129,7 +128,7 @@ export function applyUpdate(run: PageRun | undefined, update: PageUpdate): PageR
   };
 }
 
-/** The same latencies in at most so many columns: two neighbours become one until it fits. */
+/** Merges adjacent columns pairwise until at most `columnsMax` remain. */
 export function mergedHeat(
   columns: readonly HeatColumn[],
   columnsMax = heatColumnsMax,

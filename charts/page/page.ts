@@ -1,4 +1,5 @@
-// The page: a run while it lasts, runs that have been measured, and several over each other. Which of them is said by the address.
+// The page's entry point. Depending on the URL, it shows a live run, the list of stored runs, one of them, or
+// a comparison.
 import { element } from './dom.js';
 import { onInkChange } from './ink.js';
 import { applyUpdate, type PageRun, type PageUpdate, type RunEntry } from './page-run.js';
@@ -7,7 +8,7 @@ import { type Command, RunHeader } from './run-header.js';
 import { RunSide } from './run-side.js';
 import { RunsList } from './runs-list.js';
 
-/** From the part of the address behind #, which browsers send to nobody. */
+/** The token is in the URL fragment, which browsers never send to a server. */
 const token = location.hash.slice(1);
 
 class RunPage {
@@ -48,11 +49,14 @@ async function fetchJson<Answer>(path: string): Promise<Answer> {
 const command: Command = async (path, text = '') => {
   const sent = fetch(`/api/${path}`, { method: 'POST', headers: { 'x-rkv-token': token }, body: text });
   const response = await sent.catch(() => undefined);
-  if (response === undefined) return 'rkv does not answer: has it ended?';
+  if (response === undefined) return 'rkv is not responding. It may have exited.';
   return ((await response.json()) as { problem?: string }).problem;
 };
 
-/** The run that lasts, as its events arrive. After a broken connection the browser comes back and gets the whole run. */
+/**
+ * Shows the live run from its event stream. After a disconnect, the browser reconnects and receives the full
+ * state.
+ */
 function showLiveRun(): void {
   let run: PageRun | undefined;
   let page: RunPage | undefined;
@@ -79,7 +83,7 @@ function showLiveRun(): void {
   };
   events.onerror = () => {
     if (run?.activity === 'ended') events.close();
-    else page?.header.warn('rkv does not answer. These are the last figures that it sent.');
+    else page?.header.warn('rkv is not responding. These are the last results that it sent.');
   };
 }
 
@@ -102,7 +106,7 @@ async function showRuns(ids: readonly string[]): Promise<void> {
   document.querySelector('main > header')?.after(element('pre', { className: 'comparison' }, text));
 }
 
-/** Runs of one name are told apart by their starts. */
+/** Appends the start time to the titles of runs that share a name. */
 function withOwnTitles(runs: readonly PageRun[]): PageRun[] {
   return runs.map((run) => {
     const isAlone = runs.filter(({ title }) => title === run.title).length === 1;

@@ -1,5 +1,5 @@
-// What the report can do in a browser with scripts: panels that can be zoomed take the place of the pictures over time, and a click
-// on a heading sorts its table. Without this script the report is complete all the same.
+// Enhances the HTML report: zoomable panels replace the static time series charts, and tables become
+// sortable. The report is complete without this script.
 import { element } from './dom.js';
 import { onInkChange } from './ink.js';
 import { type PackedRun, unpackRun } from './packed-run.js';
@@ -17,7 +17,7 @@ function showPanels(place: Element, data: Element): void {
   });
 }
 
-/** By the first number of a cell with its unit, or else by its text. */
+/** Sorts by the first number in each cell, taking its unit into account, or else by the text. */
 function sortable(table: HTMLTableElement): void {
   const headings = [...(table.tHead?.rows[0]?.cells ?? [])];
   const body = table.tBodies[0];

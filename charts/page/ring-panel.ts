@@ -1,11 +1,14 @@
-// The ring of the bundled cluster: an arc for each partition in its owner's colour, filling with the next owner's colour while
-// it moves. Members that are down are hatched.
+// Draws the ring of the bundled cluster. Each partition is an arc in its owner's color, which fills with the
+// new owner's color during a handoff. Members that are down are hatched.
 import { element } from './dom.js';
 import { ink } from './ink.js';
 import type { PageCluster } from './page-run.js';
 
 const sizePx = 260;
-/** Neighbours differ in lightness as well as in hue; more members share them, and their letters tell them apart. */
+/**
+ * Adjacent colors differ in lightness as well as hue. In larger clusters the colors repeat, and labels tell
+ * members apart.
+ */
 const memberColors = ['#0072b2', '#e69f00', '#009e73', '#cc79a7', '#56b4e9', '#d55e00', '#8c6bb1', '#a6a600'];
 
 export function memberColor(member: number): string {
@@ -60,7 +63,7 @@ export class RingPanel {
       };
       fillArc(context, span, [0.62, 1], fillOf(context, owner, members[owner]?.isUp !== false));
       const move = moves.find((one) => one.partition === partition);
-      // What has arrived grows from the middle outwards.
+      // The transferred fraction grows outwards from the inner edge.
       if (move !== undefined)
         fillArc(context, span, [0.62, 0.62 + 0.38 * Math.max(0.08, move.share)], memberColor(move.to));
     }

@@ -1,5 +1,5 @@
-// The panels of one run over time, for all operations or for one: throughput, errors, latencies and the heat map. Other runs may
-// stand behind it, such as the last one of the same name or those that it is compared with.
+// The time series panels of one run: throughput, errors, latency and the heat map, for all operations or for
+// one. Other runs can be overlaid, such as the previous run with the same name or the runs of a comparison.
 import type uPlot from 'uplot';
 import { latencySeries, offeredColor, outcomeColors, runColors } from '../theme.js';
 import { element } from './dom.js';
@@ -27,7 +27,7 @@ export class RunCharts {
   readonly #behind: readonly RunBehind[];
   #panels: OpenPanel[] = [];
   #run: PageRun;
-  /** Undefined: all operations. */
+  /** The selected operation, or undefined for all of them. */
   #chosen: number | undefined;
 
   constructor(run: PageRun, behind: readonly RunBehind[]) {
@@ -38,7 +38,10 @@ export class RunCharts {
     this.element = element('div', { className: 'panels' }, this.#choice, this.#charts);
   }
 
-  /** To be called when the element is in the page, which gives the panels their width; and when colours change. */
+  /**
+   * Call this once the element is in the document, which gives the panels their width, and again when the
+   * colors change.
+   */
   build(): void {
     this.#group.clear();
     this.#panels = [];
@@ -62,7 +65,7 @@ export class RunCharts {
     this.#group.resize();
   }
 
-  /** False for a key that means nothing here. */
+  /** Handles a key press. Returns false if the key has no function here. */
   press(key: string): boolean {
     if (key === 'ArrowLeft') this.#group.step(-1);
     else if (key === 'ArrowRight') this.#group.step(1);
@@ -117,7 +120,7 @@ export class RunCharts {
     if (hasHeat)
       planned.push([
         {
-          ...{ title: 'Latency of every operation', heightPx: 240, unit: 'latency', place: 'bottom' },
+          ...{ title: 'Latency heat map', heightPx: 240, unit: 'latency', place: 'bottom' },
           paint: (plot) => this.#heat.draw(plot),
         },
         () => this.#heat.update(this.#run.heat, chosen),
@@ -127,7 +130,7 @@ export class RunCharts {
 
   #content(lines: readonly Line[]) {
     const { windows, violations } = this.#run;
-    // What has not ended yet lasts until now.
+    // A span that is still open is drawn up to the latest window.
     const now = windows.at(-1)?.to ?? 0;
     const annotations = this.#run.annotations.map((one) =>
       one.toSeconds === untilNow ? { ...one, toSeconds: Math.max(now, one.fromSeconds) } : one,
@@ -150,7 +153,10 @@ export class RunCharts {
     return [...behind, ...offered, lineOf(name, color, windows, (window) => rateOf(window, chosen))];
   }
 
-  /** Of one operation its percentiles; of all, the 99th of each, since percentiles cannot be added. */
+  /**
+   * Shows several percentiles for one operation, or the p99 of each operation, since percentiles cannot be
+   * added.
+   */
   #latencies(): Line[] {
     const chosen = this.#chosen;
     const { windows, operations } = this.#run;
@@ -180,7 +186,7 @@ export class RunCharts {
   }
 }
 
-/** The planned end of a run that lasts, or the last window. */
+/** Returns the planned end of a live run, or the end of the last window. */
 function endOf({ phases, windows, activity }: PageRun): number {
   const reached = windows.at(-1)?.to ?? 0;
   const { warmUpSeconds, measuredSeconds, coolDownSeconds } = phases;
@@ -204,7 +210,7 @@ function operationColor(index: number): string {
   return colors[index % colors.length]!.color;
 }
 
-/** At the middle of each window, where what it tells of took place. */
+/** Plots each value at the midpoint of its window. */
 function lineOf(
   name: string,
   color: string,
@@ -216,7 +222,7 @@ function lineOf(
 
 const middles = new WeakMap<readonly PageWindow[], readonly number[]>();
 
-/** One list for all lines of a run: lines that share it need not be brought together. */
+/** All lines of a run share one array of times, so that they need no alignment. */
 function middlesOf(windows: readonly PageWindow[]): readonly number[] {
   const known = middles.get(windows);
   if (known !== undefined) return known;
@@ -255,7 +261,7 @@ function errorLine(windows: readonly PageWindow[], chosen: number | undefined): 
   return lineOf('errors', 'transparent', windows, (window) => failuresOf(window, chosen));
 }
 
-/** Bars, of which the lowest is still seen: one failed operation among a million matters. */
+/** Draws bars with a minimum height, so that one failure in a million operations is still visible. */
 function paintErrors(plot: uPlot, windows: readonly PageWindow[], chosen: number | undefined): void {
   const { ctx, bbox } = plot;
   const lowest = 4 * devicePixelRatio;

@@ -1,11 +1,11 @@
-// The top of the page of a run: what it does now and how long that lasts, the figures of the last window, the verdict, and the
-// buttons of a run that can be controlled.
+// The header of a run's page: status, progress, key metrics, conclusion, verdict, and the controls of a live
+// run.
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
 import { formatRate, formatSpan } from './ink.js';
 import type { PageRun } from './page-run.js';
 
-/** Sends a command to the run; resolves with what prevents it, or undefined. */
+/** Sends a command to the run. Resolves with an error message, or undefined on success. */
 export type Command = (path: 'stop' | 'again' | 'fault', text?: string) => Promise<string | undefined>;
 
 export class RunHeader {
@@ -49,7 +49,7 @@ export class RunHeader {
     );
   }
 
-  /** Something that concerns the whole page, such as a server that is gone. */
+  /** Shows a page-wide warning, for example that the server is unreachable. */
   warn(text: string): void {
     this.#problem.textContent = text;
   }
@@ -82,7 +82,7 @@ export class RunHeader {
     this.#verdict.hidden = verdict === null && activity !== 'running';
     if (verdict === null) {
       this.#verdict.className = 'verdict';
-      this.#verdict.replaceChildren('No verdict yet: too little is measured');
+      this.#verdict.replaceChildren('No verdict yet: not enough data');
       return;
     }
     this.#verdict.className = `verdict ${verdict.kind === 'VALID' ? 'good' : 'bad'}`;

@@ -1,4 +1,4 @@
-// Beside the panels: the ring of the bundled cluster and the log of events, the newest first.
+// The sidebar, with the ring of the bundled cluster and the event log, newest first.
 import { element } from './dom.js';
 import type { LogLine, PageRun } from './page-run.js';
 import { RingPanel } from './ring-panel.js';

@@ -1,5 +1,4 @@
-// The list of runs that have been measured: filtered as one types, sorted by a click on a heading, and two or more of them chosen to
-// be compared.
+// The list of stored runs. Users can filter it, sort it by a column, and select two or more runs to compare.
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
 import { formatRate } from './ink.js';
@@ -50,7 +49,7 @@ export class RunsList {
   #sortedBy = headings[0]!;
   #isDescending = true;
 
-  /** `open` shows one run, or several over each other. */
+  /** `open` navigates to one run, or to a comparison of several. */
   constructor(runs: readonly RunEntry[], open: (ids: readonly string[]) => void) {
     this.#runs = runs;
     this.#filter.oninput = () => this.#show();
@@ -66,7 +65,7 @@ export class RunsList {
         element('div', { className: 'controls' }, this.#filter, this.#compare),
       ),
       runs.length === 0
-        ? element('p', {}, 'There are no runs in this folder yet. rkv bench run leaves one here.')
+        ? element('p', {}, 'There are no runs in this folder yet. Create one with rkv bench run.')
         : element('div', { className: 'scrolls' }, table),
     );
     this.#show();

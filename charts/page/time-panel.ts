@@ -1,6 +1,6 @@
-// Lines over the time of a run, in one panel. All panels of a view share the crosshair and the zoom: drag to zoom, Escape or a
-// double click for the whole run, arrow keys for the next window. uPlot draws; axes, colours and texts are those of the
-// pictures.
+// A time series panel, drawn with uPlot in the style of the PNG charts. All panels of a view share the
+// crosshair and the zoom. Dragging zooms in, Escape or a double click resets the zoom, and the arrow keys
+// step through the windows.
 import uPlot from 'uplot';
 import type { Annotation } from '../../results/schema.js';
 import { countAxis, formatLatency, latencyAxis } from '../axes.js';
@@ -11,7 +11,7 @@ import type { PageViolation } from './page-run.js';
 export interface Line {
   readonly name: string;
   readonly color: string;
-  /** Seconds, ascending, and a value for each; null is a gap. */
+  /** The times in ascending order, with one value each. A null value leaves a gap. */
   readonly seconds: readonly number[];
   readonly values: readonly (number | null)[];
   readonly isFaint?: boolean;
@@ -27,16 +27,16 @@ export interface PanelOptions {
   readonly title: string;
   readonly heightPx: number;
   readonly unit: 'rate' | 'latency';
-  /** Draws over or in place of the lines, in the pixels of the canvas. */
+  /** Draws on top of the lines or instead of them, in canvas pixels. */
   paint?(plot: uPlot): void;
-  /** The highest panel names the shaded spans and the moment under the crosshair, the lowest has the time axis. */
+  /** The top panel labels the shaded spans and the crosshair's time. The bottom panel has the time axis. */
   readonly place?: 'top' | 'bottom';
 }
 
-/** Left edge of all plots, so that they stand under each other. */
+/** All axes have the same width, so that the plots line up. */
 const axisWidthPx = 72;
 
-/** The panels of one view: what is done to one of them is done to all. */
+/** Keeps the zoom and crosshair of several panels in sync. */
 export class PanelGroup {
   readonly #panels: TimePanel[] = [];
   #zoom: { min: number; max: number } | undefined;
@@ -50,7 +50,7 @@ export class PanelGroup {
     this.#panels.push(panel);
   }
 
-  /** Of the run, as far as it is planned or has come. */
+  /** Sets the end of the time axis. */
   setEnd(seconds: number): void {
     this.#end = Math.max(seconds, 0.001);
   }
@@ -64,7 +64,7 @@ export class PanelGroup {
     for (const panel of this.#panels) panel.resize();
   }
 
-  /** Moves the crosshair by windows. */
+  /** Moves the crosshair by the given number of windows. */
   step(by: number): void {
     for (const panel of this.#panels) panel.step(by);
   }
@@ -94,7 +94,7 @@ export class TimePanel {
     group.add(this);
   }
 
-  /** The same lines with more points; other lines need a new panel. */
+  /** Updates the points of the existing lines. A different set of lines needs a new panel. */
   update(content: PanelContent): void {
     this.#content = content;
     this.#axis = valueAxis(content.lines, this.#options.unit);
@@ -227,7 +227,7 @@ function timeText(seconds: number): string {
   return `${Number(seconds.toFixed(2)).toLocaleString('en-US')} s`;
 }
 
-/** One list of moments for all lines, as uPlot wants it. Lines of one run share theirs already. */
+/** Aligns all lines on one list of times, as uPlot requires. Lines of the same run already share theirs. */
 function alignedData(lines: readonly Line[]): uPlot.AlignedData {
   const [first] = lines;
   if (first === undefined) return [[], []];
@@ -240,7 +240,7 @@ function alignedData(lines: readonly Line[]): uPlot.AlignedData {
 const labelHeightPx = 14;
 const labelLanes = 3;
 
-/** Bands of warm-up, faults and recoveries, under the lines, with their names where `isNamed`. */
+/** Shades warm-up, faults and recoveries behind the lines, and labels them if `isNamed` is set. */
 function shade(plot: uPlot, annotations: readonly Annotation[], isNamed: boolean): void {
   const { ctx, bbox } = plot;
   ctx.save();
@@ -268,7 +268,7 @@ function shade(plot: uPlot, annotations: readonly Annotation[], isNamed: boolean
   ctx.restore();
 }
 
-/** A red mark above the plot where a wrong read or a lost write was found. */
+/** Draws a red mark above the plot for each consistency violation. */
 function markViolations(plot: uPlot, violations: readonly PageViolation[]): void {
   if (violations.length === 0) return;
   const { ctx, bbox } = plot;
