@@ -127,7 +127,7 @@ test('a wrong placeholder, and a driver without commands, are refused before any
   await withFolder(async (folder) => {
     const wrong = await runRkv(['bench', 'run', '--driver', 'redis', '--command', 'x=GET {ky}'], folder);
     expect(wrong.code).toBe(3);
-    expect(wrong.stderr).toContain('{ky} is no placeholder; did you mean {key}?');
+    expect(wrong.stderr).toContain('{ky} is not a placeholder; did you mean {key}?');
     expect(wrong.stderr).not.toContain('has no operation');
     const other = await runRkv(['bench', 'run', '--driver', 'etcd', '--command', 'x=GET {key}'], folder);
     expect(other.stderr).toContain('driver "etcd" sends no commands of your own');

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseCommand } from './command-template.js';
+import { bytesOfText, textOfBytes } from './raw-bytes.js';
 
 describe('a command', () => {
-  test('has words, and slots where something is drawn', () => {
+  test('is parsed into words and slots', () => {
     expect(parseCommand('HSET user:{key} seen {value}')).toEqual({
       commands: [[['HSET'], ['user:', 0], ['seen'], [1]]],
       fields: [],
@@ -29,7 +30,7 @@ describe('a command', () => {
     expect(parseCommand(text, 'sql').isQuery).toBe(isQuery);
   });
 
-  test('uses what was drawn under a name again', () => {
+  test('reuses the value of a named placeholder', () => {
     expect(parseCommand('ZADD board {id=int:1:9} m{id} {int:1:9}')).toEqual({
       commands: [[['ZADD'], ['board'], [2], ['m', 2], [3]]],
       fields: [
@@ -39,9 +40,7 @@ describe('a command', () => {
     });
     const both = parseCommand('UPDATE a SET n = 1 WHERE id = {id=int:1:9}; SELECT {id}', 'sql');
     expect(both.commands.flat(2).filter((part) => typeof part === 'number')).toEqual([2, 2]);
-    expect(() => parseCommand(`SELECT {id=int:1:9}, '{id}'`, 'sql')).toThrow(
-      /\{id\} stands inside of quotes/,
-    );
+    expect(() => parseCommand(`SELECT {id=int:1:9}, '{id}'`, 'sql')).toThrow(/\{id\} is inside quotes/);
   });
 
   test('may be a list of words, or several commands that are sent together', () => {
@@ -59,7 +58,7 @@ describe('a command', () => {
     ).toEqual(both);
   });
 
-  test('is one text for a store that reads it itself', () => {
+  test('stays one string for a store that parses it', () => {
     const text = `SELECT 'a  b' FROM users WHERE id = {key}; -- "`;
     expect(parseCommand(text, 'text').commands).toEqual([
       [[`SELECT 'a  b' FROM users WHERE id = `, 0, `; -- "`]],
@@ -70,7 +69,7 @@ describe('a command', () => {
     ]);
   });
 
-  test('is statements for a database, with parameters only where they can stand', () => {
+  test('is split into SQL statements, with parameters only outside quotes', () => {
     const statements = (text: string | string[]) => parseCommand(text, 'sql').commands.flat();
     const cast = `SELECT '{"a":1}'::jsonb, 'it''s; {admin}', $$;$$, "odd:name"[1:2] FROM t WHERE id = {key}::int`;
     expect(statements(cast)).toEqual([[cast.slice(0, cast.indexOf('{key}')), 0, '::int']]);
@@ -89,11 +88,8 @@ describe('a command', () => {
   });
 
   test.each([
-    [
-      `SELECT * FROM t WHERE k = 'user:{key}'`,
-      /^\{key\} stands inside of quotes.* write WHERE name = \{key\}/,
-    ],
-    ['SELECT "{int:1:9}"', /^\{int:1:9\} stands inside of quotes/],
+    [`SELECT * FROM t WHERE k = 'user:{key}'`, /^\{key\} is inside quotes.* write WHERE name = \{key\}/],
+    ['SELECT "{int:1:9}"', /^\{int:1:9\} is inside quotes/],
     [
       'SELECT * FROM t WHERE aid = :aid',
       /^:aid is a pgbench variable; write \{aid=int:1:100000\} .*, and \{aid\} after that/,
@@ -102,11 +98,11 @@ describe('a command', () => {
     [`SELECT 'it\\'s {key}'`, /not closed; to put a quote inside a string, double it: 'it''s'/],
     [' ; -- nothing', /^the command is empty; write for example SELECT/],
     ['SELECT {ky}', /did you mean \{key\}/],
-  ])('refuses %j as a statement, and says what to write', (text, message) => {
+  ])('rejects the statement %j with advice', (text, message) => {
     expect(() => parseCommand(text, 'sql')).toThrow(message);
   });
 
-  test('lets nothing in quotes become a part of the code around it', () => {
+  test('never treats quoted text as SQL code', () => {
     const quoted = fc.oneof(
       fc.string().map((text) => `'${text.replaceAll("'", "''")}'`),
       fc.string().map((text) => `E'${text.replace(/['\\]/g, '\\$&')}'`),
@@ -126,7 +122,7 @@ describe('a command', () => {
     );
   });
 
-  test('reads any statement or says what is wrong with it, in little time', () => {
+  test('quickly parses or rejects any statement', () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...`ae {}"'\\$;:-/*\n`), maxLength: 200 }), (text) => {
         try {
@@ -140,29 +136,54 @@ describe('a command', () => {
     expect(() => parseCommand(`SELECT '${"''a".repeat(100_000)}`, 'sql')).toThrow(/not closed/);
   });
 
-  test('keeps quotes, braces and JSON as they are meant', () => {
+  test('keeps quotes, braces and JSON intact', () => {
     const [words] = parseCommand(`SET "a b\\n" '{"id":{int:1:9},"x":{}}' {{key}`).commands;
     expect(words).toEqual([['SET'], ['a b\n'], ['{"id":', 2, ',"x":{}}'], ['{key}']]);
   });
 
-  test('knows what other tools write', () => {
+  test.each([
+    [String.raw`"\x41\a\b\x4"`, 'A\x07\bx4'],
+    [String.raw`"\x7bkey}"`, '{key}'],
+    [String.raw`'\x41\\n\''`, String.raw`\x41\\n'`],
+    ['user:"a b"', 'user:a b'],
+    ['";"', ';'],
+    ['a\u00a0b', 'a\u00a0b'],
+    ['{"a":1}', '{"a":1}'],
+  ])('reads %s as one word', (word, text) => {
+    expect(parseCommand(`ECHO ${word} `).commands).toEqual([[['ECHO'], [text]]]);
+  });
+
+  test('carries any bytes, also through JSON', () => {
+    fc.assert(
+      fc.property(fc.uint8Array(), (array) => {
+        const bytes = Buffer.from(array);
+        const { commands } = parseCommand(`ECHO "😀${bytes.toString('hex').replace(/../g, '\\x$&')}"`);
+        const [[, [text]]] = JSON.parse(JSON.stringify(commands));
+        expect(bytesOfText(text)).toEqual(Buffer.concat([Buffer.from('😀'), bytes]));
+        expect(bytesOfText(textOfBytes(bytes))).toEqual(bytes);
+      }),
+      { seed: 1 },
+    );
+  });
+
+  test('accepts the placeholders of other tools', () => {
     expect(parseCommand('SET key:__rand_int__ __data__').commands).toEqual([[['SET'], ['key:', 0], [1]]]);
   });
 
   test.each([
-    ['GET {ky}', '{ky} is no placeholder; did you mean {key}?'],
-    ['GET {a1}', '{a1} is no placeholder. There are {key}, {value}'],
+    ['GET {ky}', '{ky} is not a placeholder; did you mean {key}?'],
+    ['GET {a1}', '{a1} is not a placeholder. Use {key}, {value}'],
     ['GET "a', 'a quote is not closed'],
     ['   ', 'the command is empty'],
     ['GET a ; ', 'the command is empty'],
-    ['GET {int:9:1}', 'has its greater number first; write {int:1:9}'],
-    ['GET {key=int:1:9}', '{key=int:1:9} gives a name that has a meaning already'],
+    ['GET {int:9:1}', 'is reversed; write {int:1:9}'],
+    ['GET {key=int:1:9}', 'the name key in {key=int:1:9} is already in use'],
     ['SET {a=int:1:9} {a=int:1:9}', 'choose another one'],
-  ])('refuses %j in one sentence', (text, message) => {
+  ])('rejects %j', (text, message) => {
     expect(() => parseCommand(text)).toThrow(message);
   });
 
-  test('reads any text or says what is wrong with it', () => {
+  test('parses or rejects any text', () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...`ab {}"'\\;:_1\n`) }), (text) => {
         try {
@@ -176,7 +197,7 @@ describe('a command', () => {
   });
 
   test('keeps any words that have no braces', () => {
-    // fast-check's own unit for this takes seconds to be made.
+    // fast-check's built-in unit for this takes seconds to construct.
     const character = fc
       .integer({ min: 0, max: 0x10ffff })
       .filter((code) => code < 0xd800 || code > 0xdfff)

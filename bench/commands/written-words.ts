@@ -1,4 +1,4 @@
-// Which words of a command name the keys that it writes, for the common commands of Redis, memcached and HTTP. Pure.
+// Finds the keys that a command writes, for the common Redis, memcached and HTTP commands.
 import type { CommandTemplate, StoreCommand } from './command-template.js';
 
 function names(text: string): ReadonlySet<string> {
@@ -8,22 +8,25 @@ function names(text: string): ReadonlySet<string> {
 const writesNothing = names(
   'get gets mget getrange getbit strlen exists ttl pttl type hget hmget hgetall hlen hkeys hvals hexists llen lrange lindex ' +
     'scard smembers sismember smismember srandmember zcard zcount zrange zrevrange zrangebyscore zscore zmscore zrank xlen ' +
-    'xrange xrevrange bitcount pfcount dbsize ping echo time scan hscan sscan zscan head options multi exec',
+    'xrange xrevrange bitcount pfcount dbsize ping echo time scan hscan sscan zscan head options multi exec discard watch unwatch wait waitaof',
 );
 const writesFirst = names(
   'set setex psetex setnx setrange setbit getset getdel getex append incr incrby incrbyfloat decr decrby expire pexpire ' +
     'expireat persist hset hsetnx hmset hdel hincrby hincrbyfloat lpush rpush lpop rpop lset ltrim lrem linsert sadd srem ' +
     'spop zadd zincrby zrem zpopmin zpopmax zremrangebyrank zremrangebyscore xadd xtrim xdel pfadd geoadd ' +
-    'add replace prepend cas delete',
+    'add replace prepend cas delete touch ms md ma',
 );
 const writesFirstTwo = names('rename renamenx smove lmove rpoplpush');
 const writesAll = names('del unlink');
 const writesPairs = names('mset msetnx');
 
-/** Empty for a command that changes nothing; undefined for one that is not known, and may write anything. */
+/**
+ * Returns the words that name written keys: none for a read, and undefined for an unknown command, which may
+ * write anything.
+ */
 export function writtenWords([command, ...rest]: StoreCommand): StoreCommand | undefined {
   const first = command?.[0];
-  // For some drivers, the whole command is one word.
+  // For some drivers, the whole command is a single word.
   const [name = ''] = typeof first === 'string' ? first.trim().toLowerCase().split(/\s/) : [];
   if (writesNothing.has(name)) return [];
   if (rest.length === 0) return undefined;
@@ -33,7 +36,7 @@ export function writtenWords([command, ...rest]: StoreCommand): StoreCommand | u
   return writesAll.has(name) ? rest : undefined;
 }
 
-/** Whether the commands are known to change nothing. */
+/** Whether all commands are known to be read-only. */
 export function onlyReads({ isQuery, commands }: CommandTemplate): boolean {
   return isQuery === true || commands.every((words) => writtenWords(words)?.length === 0);
 }
