@@ -132,7 +132,8 @@ export class TicketedLoop implements TicketedContext {
     this.operations = workload.operations;
     this.keys = workload.keys;
     this.values = workload.values;
-    this.slots = workload.fields && [workload.keys, workload.values, ...workload.fields.slots];
+    const fields = workload.traced ?? workload.fields;
+    this.slots = fields && [workload.keys, workload.values, ...fields.slots];
     this.keyIntegers = workload.keyIntegers;
     this.#workload = workload;
     this.#recorder = recorder;
@@ -432,7 +433,8 @@ export class TicketedLoop implements TicketedContext {
   #submit(ticket: number, operation: number): void {
     this.#unsent[this.#unsentCount++] = ticket;
     const steps = this.#workload.steps[operation];
-    if (steps === undefined) this.#session!.submit(ticket, operation);
+    if (steps === undefined)
+      this.#session!.submit(ticket, this.#workload.tracedOperation?.[ticket] ?? operation);
     else {
       this.#step[ticket] = 0;
       this.#startStep(ticket, steps[0]!);

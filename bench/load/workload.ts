@@ -21,7 +21,7 @@ import {
   writeDecimal,
 } from '../generators/index.js';
 import { type Random, type WorkerStreams, workerStreams } from '../random/index.js';
-import { keyStart, type Trace } from '../trace/index.js';
+import { keyStart, type Trace, TraceCommandSlots } from '../trace/index.js';
 import { CommandFields } from './command-fields.js';
 import { type LoadedResources, noResources } from './generator-resources.js';
 import type { AuditPlan, LoadPlan } from './load-plan.js';
@@ -46,6 +46,10 @@ export class Workload {
   readonly values: ByteSlots;
   /** What the commands of operations hold besides key and value; undefined where none of them does. */
   readonly fields: CommandFields | undefined;
+  /** The arguments of the commands in a trace. If present, its slots replace those of `fields`. */
+  readonly traced: TraceCommandSlots | undefined;
+  /** If the trace has commands, the index in `operations` that the driver gets for each worker's current entry. */
+  readonly tracedOperation: Int32Array | undefined;
   /**
    * Size of the text that every key begins with. It is written once, in front of the room for each worker's key, so that it
    * costs an operation nothing.
@@ -117,6 +121,11 @@ export class Workload {
         return { operation: operations.push(ticketed) - 1 };
       });
     });
+    const commands = trace?.entries.commands;
+    this.traced = commands && new TraceCommandSlots(commands, workers + 1, plan.keyPrefix ?? '');
+    this.tracedOperation = commands && new Int32Array(workers + 1);
+    for (const { operation, words } of this.traced?.commands ?? [])
+      operations.push({ ...operations[operation]!, commands: [words] });
     this.operations = operations;
     this.#isOwn = Uint8Array.from(names, (name) => (name === 'get_own_puts' ? 1 : 0));
     this.remembersPuts = this.#isOwn.includes(1);
@@ -224,6 +233,11 @@ export class Workload {
     this.values.start[worker] = start;
     this.values.end[worker] = start + listed.valueBytes(entry);
     this.fields?.draw(worker, operation, this.#streams[owner]!.value);
+    if (this.traced !== undefined) {
+      const shape = this.traced.load(worker, entry);
+      const firstShape = this.operations.length - this.traced.commands.length;
+      this.tracedOperation![worker] = shape < 0 ? operation : firstShape + shape;
+    }
     return operation;
   }
 
