@@ -54,7 +54,9 @@ test('nothing is asked before an endpoint or a region is named', async () => {
   // Whatever is sent by mistake stays on this machine.
   vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${store.port}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  await expect(openDriver(dynamodbDriver, [])).rejects.toThrow(/^DynamoDB needs a region, as in AWS_REGION=/);
+  await expect(openDriver(dynamodbDriver, [])).rejects.toThrow(
+    /^DynamoDB needs a region or an address; set AWS_REGION/,
+  );
 });
 
 test('the keys of a table in a region are named before they are written', async () => {

@@ -1,25 +1,35 @@
-// The dynamodb driver: items of a table in DynamoDB, or in a server that speaks its protocol, through the package
-// `@aws-sdk/client-dynamodb`, which is installed beside rkv.
-// Semantics: GetItem, PutItem and DeleteItem, each sent once: retries are the load generator's. Reads are eventually
-// consistent, as by default in DynamoDB, or strongly with `consistent: true`. A 4xx status is a definite failure under its
-// name, throttling too; 5xx and a lost connection leave open whether a write took effect.
-// The table has a key of one attribute, whose name and type are read from it, and the value in `value`. Nothing is sent before
-// the user has named an endpoint or a region.
+// The dynamodb driver: GetItem, PutItem and DeleteItem on DynamoDB or a compatible server, through the optional package
+// `@aws-sdk/client-dynamodb`. Each request is sent once. Nothing is sent until the user has set an endpoint or a region.
+// See docs/reference/drivers/dynamodb.md.
+import { isUtf8 } from 'node:buffer';
 import { Agent } from 'node:https';
-import type { DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AttributeValue, DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
+import { RkvError } from '../platform/rkv-error.js';
+import { isConnectError } from './definite-failures.js';
+import { Failover } from './failover.js';
 import {
+  badKey,
   createOnce,
-  endpointOf,
+  type Endpoint,
+  type Failed,
   importPackage,
   type KeyValueStore,
   keyValueDriver,
-  pauseBeforeReconnect,
   readSettings,
+  reconnectPauseMs,
 } from './key-value.js';
 import { sharedStores } from './shared-store.js';
-import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
+import {
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  tlsMessage,
+  unreachableMessage,
+} from './wire/connect-errors.js';
+import { UnreachableError } from './wire/connection.js';
 import { loginOf, loginSettings, secureOptionsOf, serverNameOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -32,58 +42,95 @@ const settingsSchema = loginSettings.extend({
 });
 type Settings = z.output<typeof settingsSchema>;
 type Sdk = typeof import('@aws-sdk/client-dynamodb');
-type Endpoint = DriverOptions['endpoints'][number];
+type SdkError = Error & { code?: string; $metadata?: { httpStatusCode?: number } };
 
-const share = sharedStores();
+/** The table's partition key. */
+interface KeyAttribute {
+  name: string;
+  /** Binary, string or number. */
+  type: 'B' | 'S' | 'N';
+}
+
+/** The open table, which all workers of a load thread share. */
+interface Table {
+  readonly sdk: Sdk;
+  readonly settings: Settings;
+  /** One client per endpoint, or a single client for the region. */
+  readonly clients: readonly DynamoDBClient[];
+  readonly failover: Failover;
+  readonly key: KeyAttribute;
+  /** The table's name for messages. */
+  readonly place: string;
+  close(): Promise<void>;
+}
+
+const share = sharedStores<Table>();
 const ok: Outcome = { kind: 'ok' };
 
 export const dynamodbDriver = keyValueDriver({
   name: 'dynamodb',
-  description: 'items of a table in DynamoDB; needs the package @aws-sdk/client-dynamodb',
+  description: 'items in a DynamoDB table; needs the package @aws-sdk/client-dynamodb',
   operations: ['get', 'put', 'delete', 'get_own_puts'],
   logsIn: true,
-  connect(workerId, options) {
-    const endpoint = options.endpoints.length === 0 ? undefined : endpointOf(workerId, options);
-    const place = endpoint === undefined ? 'region' : placeOf(endpoint);
-    return share(place, options, () => openStore(endpoint, workerId, options));
+  async connect(workerId, options) {
+    const table = await share(options.endpoints.map(placeOf).join(), options, () =>
+      openTable(workerId, options),
+    );
+    return {
+      ...operationsOn(table, workerId - 1),
+      maintenance: { place: table.place, countKeys: () => countItems(table) },
+      close: table.close,
+    };
   },
 });
 
-async function openStore(
-  endpoint: Endpoint | undefined,
-  workerId: number,
-  options: DriverOptions,
-): Promise<KeyValueStore> {
+async function openTable(workerId: number, options: DriverOptions): Promise<Table> {
   const settings = readSettings('dynamodb', settingsSchema, options);
-  // Its warning is about later versions of itself, and would stand above each error and each report.
+  const { table } = settings;
+  // The warning concerns future SDK versions, and would be printed above every error and report.
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
   const sdk = await importPackage<Sdk>('dynamodb', '@aws-sdk/client-dynamodb@3');
-  const client = new sdk.DynamoDBClient(await configOf(endpoint, settings, options));
+  const endpoints = options.endpoints.length === 0 ? [undefined] : options.endpoints;
+  const configs = await Promise.all(endpoints.map((endpoint) => configOf(endpoint, settings, options)));
+  const clients = configs.map((config) => new sdk.DynamoDBClient(config));
+  const failover = new Failover(clients.length, (index) =>
+    clients[index]!.send(new sdk.DescribeTableCommand({ TableName: table })).then(() => true, isServing),
+  );
+  const close = async (): Promise<void> => {
+    failover.close();
+    for (const client of clients) client.destroy();
+  };
   try {
-    const region = await client.config.region().catch(() => {
+    const region = await clients[0]!.config.region().catch(() => {
       throw new Error(
-        'DynamoDB needs a region, as in AWS_REGION=eu-west-1, or the address of a server with --endpoint HOST:PORT',
+        'DynamoDB needs a region or an address; set AWS_REGION (for example eu-west-1), or pass --endpoint HOST:PORT',
       );
     });
-    const place = endpoint === undefined ? region : placeOf(endpoint);
-    const key = await openTable({ sdk, client, place, workerId, table: settings.table }).catch((error) => {
-      throw refusalOf(error as SdkError, place, endpoint);
+    const key = await failover.open(workerId - 1, (index) => {
+      const endpoint = endpoints[index];
+      const place = endpoint === undefined ? region : placeOf(endpoint);
+      return prepareTable({ sdk, client: clients[index]!, place, workerId, table }).catch((error) => {
+        throw openError(error, place, endpoint);
+      });
     });
-    return {
-      operations: operationsOn({ sdk, client, settings, key }),
-      maintenance: {
-        place: `table ${settings.table}${endpoint === undefined ? ` in ${region}` : ''}`,
-        countKeys: async () => {
-          const { Table } = await client.send(new sdk.DescribeTableCommand({ TableName: settings.table }));
-          return Table?.ItemCount;
-        },
-      },
-      close: async () => client.destroy(),
-    };
+    const place = `table ${table}${endpoints[0] === undefined ? ` in ${region}` : ''}`;
+    return { sdk, settings, clients, failover, key, place, close };
   } catch (error) {
-    client.destroy();
+    await close();
     throw error;
   }
+}
+
+/** Returns undefined if the table has items that DynamoDB has not counted yet; it updates its count about every six hours. */
+async function countItems({ sdk, settings, clients, failover }: Table): Promise<number | undefined> {
+  const client = clients[failover.pick(0)]!;
+  const TableName = settings.table;
+  const { Table: description } = await client.send(new sdk.DescribeTableCommand({ TableName }));
+  if (description?.ItemCount !== 0) return description?.ItemCount;
+  const scan = await client
+    .send(new sdk.ScanCommand({ TableName, Limit: 1, Select: 'COUNT' }))
+    .catch(() => undefined);
+  return scan?.Count === 0 ? 0 : undefined;
 }
 
 async function configOf(
@@ -92,21 +139,23 @@ async function configOf(
   { timeoutMs, concurrentWorkers }: DriverOptions,
 ): Promise<DynamoDBClientConfig> {
   const { AWS_ACCESS_KEY_ID, AWS_PROFILE, AWS_REGION, AWS_DEFAULT_REGION } = process.env;
+  if (settings.user === undefined && (settings.password ?? settings.passwordFile) !== undefined)
+    throw new Error('DynamoDB needs an access key ID with the secret key; pass it with --user');
   const login = settings.user && (await loginOf(settings, { password: 'AWS_SECRET_ACCESS_KEY' }));
   const secure = await secureOptionsOf(settings.tls);
   const { ca, cert, key } = secure ?? {};
   const httpsAgent = new Agent({
     keepAlive: true,
     maxSockets: concurrentWorkers,
-    ...(secure === undefined || endpoint === undefined
-      ? {}
-      : { ca, cert, key, ...serverNameOf(endpoint.host, secure) }),
+    ...(secure && { ca, cert, key, ...serverNameOf(endpoint?.host ?? '', secure) }),
   });
   const common = {
     maxAttempts: 1,
+    // Overrides AWS_RETRY_MODE=adaptive, whose client-side throttling would count as the store's latency.
+    retryMode: 'standard',
     requestHandler: {
       requestTimeout: timeoutMs,
-      // Without it, the client only warns of a request that takes longer, and waits for ever.
+      // By default, the client only logs a warning on timeout and keeps waiting.
       throwOnRequestTimeout: true,
       connectionTimeout: timeoutMs,
       httpAgent: { keepAlive: true, maxSockets: concurrentWorkers },
@@ -119,33 +168,43 @@ async function configOf(
   const hasOwnKeys = Boolean(login || AWS_ACCESS_KEY_ID || AWS_PROFILE);
   return {
     region: AWS_REGION || AWS_DEFAULT_REGION || 'local',
-    // A server for tests wants any key. Without one, the client would ask for the machine's own.
+    // Local emulators accept any key. Without one, the client would look up the machine's instance credentials.
     ...(hasOwnKeys ? {} : { credentials: { accessKeyId: 'rkv', secretAccessKey: 'rkv' } }),
     ...common,
     endpoint: `${secure === undefined ? 'http' : 'https'}://${placeOf(endpoint)}`,
   };
 }
 
-type SdkError = Error & { code?: string; $metadata?: { httpStatusCode?: number } };
+function isServing({ $metadata }: SdkError): boolean {
+  return ($metadata?.httpStatusCode ?? 500) < 500;
+}
 
-function refusalOf(error: SdkError, place: string, endpoint: Endpoint | undefined): Error {
-  const { name, message, $metadata } = error;
+/** Returns an `UnreachableError` if another endpoint might work. */
+function openError(error: SdkError, place: string, endpoint: Endpoint | undefined): Error {
+  if (error instanceof RkvError) return error;
+  const { name, message, code, $metadata } = error;
   if (/credentials/i.test(`${name} ${message}`))
     return new Error(
-      `DynamoDB in ${place} wants a login (${message}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE`,
+      `DynamoDB in ${place} requires credentials (${message}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE`,
     );
   const status = $metadata?.httpStatusCode;
-  // A page, a redirect and any other reply that is not DynamoDB's has no name of an error.
+  if (status !== undefined && !isServing(error))
+    return new UnreachableError(`DynamoDB in ${place} is unavailable (status ${status}); try again later`);
+  // The SDK has no error name for an HTML page, a redirect or any other reply that is not DynamoDB's.
   if (endpoint !== undefined && status !== undefined && /^(SyntaxError|Unknown(Error)?)$/.test(name))
-    return new Error(foreignMessage(endpoint, 'DynamoDB', `status ${status}, and no reply in its format`));
+    return new Error(foreignMessage(endpoint, 'DynamoDB', `status ${status} with a body in another format`));
   if (status !== undefined)
-    return new Error(`DynamoDB in ${place} refuses (${name}: ${message}); check login, region and table`);
-  if (name === 'TableError') return error;
-  if (endpoint === undefined)
-    return new Error(`cannot reach DynamoDB in ${place} (${message || error.code})`);
+    return new Error(
+      `DynamoDB in ${place} rejected the request (${name}: ${message}); check the credentials, region and table`,
+    );
+  const reason = message || code || name;
+  if (endpoint === undefined) return new Error(`cannot reach DynamoDB in ${place} (${reason})`);
   if (/requestTimeout/.test(message))
-    return new Error(silenceMessage(endpoint, 'sends no reply', 'DynamoDB'));
-  return new Error(unreachableMessage(endpoint, message || error.code || name));
+    return new UnreachableError(silenceMessage(endpoint, 'sends no reply', 'DynamoDB'));
+  const tlsProblem = tlsMessage(endpoint, reason, code);
+  return tlsProblem === undefined
+    ? new UnreachableError(unreachableMessage(endpoint, reason))
+    : new Error(tlsProblem);
 }
 
 interface TableOptions {
@@ -156,22 +215,19 @@ interface TableOptions {
   table: string;
 }
 
-/** The attribute that holds the key. */
-interface KeyAttribute {
-  name: string;
-  /** Binary, a string or a number. */
-  type: 'B' | 'S' | 'N';
-}
-
-/** Creates the table where it is missing, and waits until it can be used. */
-async function openTable({ sdk, client, place, workerId, table }: TableOptions): Promise<KeyAttribute> {
+/** Creates the table if it is missing, waits until it serves requests, and returns its key. */
+async function prepareTable({ sdk, client, place, workerId, table }: TableOptions): Promise<KeyAttribute> {
   const describe = async () => {
     const { Table } = await client.send(new sdk.DescribeTableCommand({ TableName: table }));
     return Table;
   };
+  const untilActive = () =>
+    sdk.waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1 }, { TableName: table });
   const exists = async (): Promise<boolean> => {
     try {
-      return (await describe())?.TableStatus === 'ACTIVE';
+      // A table serves requests in its other states, such as UPDATING.
+      if ((await describe())?.TableStatus === 'CREATING') await untilActive();
+      return true;
     } catch (error) {
       if ((error as Error).name !== 'ResourceNotFoundException') throw error;
       return false;
@@ -189,75 +245,120 @@ async function openTable({ sdk, client, place, workerId, table }: TableOptions):
         }),
       )
       .catch((error: Error) => {
-        // It is being created already.
+        // Another load thread is already creating it.
         if (error.name !== 'ResourceInUseException') throw error;
       });
-    await sdk.waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1 }, { TableName: table });
+    await untilActive();
   };
   await createOnce(workerId, exists, create);
   const { KeySchema = [], AttributeDefinitions = [] } = (await describe()) ?? {};
   const [first, second] = KeySchema;
-  if (first === undefined || second !== undefined) {
-    const error = new Error(
-      `the table ${table} has a sort key, which this driver cannot fill; name another table`,
+  if (first === undefined || second !== undefined)
+    throw new RkvError(
+      `the table ${table} has a sort key, which this driver does not support; use another table`,
     );
-    error.name = 'TableError';
-    throw error;
-  }
+  if (first.AttributeName === 'value')
+    throw new RkvError(
+      `the key of the table ${table} is named "value", the attribute that this driver stores values in; use another table`,
+    );
   const definition = AttributeDefinitions.find(({ AttributeName }) => AttributeName === first.AttributeName);
   return { name: first.AttributeName!, type: definition!.AttributeType as KeyAttribute['type'] };
 }
 
-interface Parts {
-  sdk: Sdk;
-  client: DynamoDBClient;
-  settings: Settings;
-  key: KeyAttribute;
+/** DynamoDB compares numbers by value, so "007" and "7.0" would be the same item as "7". */
+const canonicalNumber = /^(?!-0$)-?(?:0|[1-9]\d*)(?:\.\d*[1-9])?$/;
+
+/** Returns undefined for a key that would collide with another one in the attribute's type. */
+function encodeKey(key: Buffer, type: KeyAttribute['type']): AttributeValue | undefined {
+  if (type === 'B') return { B: key };
+  const text = key.toString();
+  if (type === 'S') return isUtf8(key) ? { S: text } : undefined;
+  return canonicalNumber.test(text) ? { N: text } : undefined;
 }
 
-function operationsOn({ sdk, client, settings, key: attribute }: Parts): KeyValueStore['operations'] {
+function operationsOn(
+  { sdk, clients, failover, settings, key: attribute }: Table,
+  worker: number,
+): Pick<KeyValueStore, 'operations' | 'cancel'> {
   const { table: TableName, consistent: ConsistentRead } = settings;
-  const keyOf = (key: Buffer) =>
-    attribute.type === 'B'
-      ? { [attribute.name]: { B: key } }
-      : { [attribute.name]: attribute.type === 'S' ? { S: key.toString() } : { N: key.toString() } };
-  const attempt = async (run: () => Promise<Outcome>): Promise<Outcome> => {
+  const unusableKey = badKey(
+    `the table's key must be ${attribute.type === 'S' ? 'valid UTF-8' : 'a number without padding'}; use another key generator, or a table with a binary key`,
+  );
+  // The SDK's own timeout stops counting when the response headers arrive.
+  let timeout = new AbortController();
+  const attempt = async (
+    key: Buffer,
+    send: (
+      client: DynamoDBClient,
+      Key: Record<string, AttributeValue>,
+      options: { abortSignal: AbortSignal },
+    ) => Promise<Outcome>,
+  ): Promise<Outcome> => {
+    const encoded = encodeKey(key, attribute.type);
+    if (encoded === undefined) return unusableKey;
+    const endpoint = failover.pick(worker);
+    timeout = new AbortController();
     try {
-      return await run();
+      return await send(clients[endpoint]!, { [attribute.name]: encoded }, { abortSignal: timeout.signal });
     } catch (error) {
+      if (!isServing(error as SdkError)) failover.markDown(endpoint);
+      if (isConnectError(error)) await sleep(reconnectPauseMs);
       return failureOf(error as SdkError);
     }
   };
   return {
-    get: (key) =>
-      attempt(async () => {
-        const { Item } = await client.send(
-          new sdk.GetItemCommand({ TableName, Key: keyOf(key), ConsistentRead }),
-        );
-        if (Item === undefined) return { kind: 'missing' };
-        const value = Item.value?.B;
-        return value === undefined ? ok : { kind: 'ok', value: Buffer.from(value) };
-      }),
-    put: (key, drawValue) =>
-      attempt(async () => {
-        await client.send(
-          new sdk.PutItemCommand({ TableName, Item: { ...keyOf(key), value: { B: drawValue() } } }),
-        );
-        return ok;
-      }),
-    delete: (key) =>
-      attempt(async () => {
-        await client.send(new sdk.DeleteItemCommand({ TableName, Key: keyOf(key) }));
-        return ok;
-      }),
+    cancel: () => timeout.abort(),
+    operations: {
+      get: (key) =>
+        attempt(key, async (client, Key, options) => {
+          const { Item } = await client.send(
+            new sdk.GetItemCommand({ TableName, Key, ConsistentRead }),
+            options,
+          );
+          if (Item === undefined) return { kind: 'missing' };
+          const value = Item.value?.B;
+          return value === undefined ? ok : { kind: 'ok', value: Buffer.from(value) };
+        }),
+      put: (key, drawValue) =>
+        attempt(key, async (client, Key, options) => {
+          await client.send(
+            new sdk.PutItemCommand({ TableName, Item: { ...Key, value: { B: drawValue() } } }),
+            options,
+          );
+          return ok;
+        }),
+      delete: (key) =>
+        attempt(key, async (client, Key, options) => {
+          await client.send(new sdk.DeleteItemCommand({ TableName, Key }), options);
+          return ok;
+        }),
+    },
   };
 }
 
-async function failureOf({ name, code, message, $metadata }: SdkError): Promise<Outcome> {
-  const status = $metadata?.httpStatusCode;
-  if (status !== undefined)
-    return { kind: 'failed', code: name, definite: status >= 400 && status < 500, message };
-  const definite = code === 'ECONNREFUSED' || code === 'ENOTFOUND';
-  if (definite) await pauseBeforeReconnect();
-  return { kind: 'failed', code: code ?? name, definite, message: message || (code ?? name) };
+/** Errors with which DynamoDB rejects a request without running it: throttling, validation and authentication. */
+const definiteErrors = new Set([
+  'ProvisionedThroughputExceededException',
+  'RequestLimitExceeded',
+  'ThrottlingException',
+  'ValidationException',
+  'ResourceNotFoundException',
+  'TransactionConflictException',
+  'AccessDeniedException',
+  'ExpiredTokenException',
+  'IncompleteSignatureException',
+  'InvalidSignatureException',
+  'MissingAuthenticationTokenException',
+  'UnrecognizedClientException',
+]);
+
+function failureOf(error: SdkError): Failed {
+  const { name, message, $metadata } = error;
+  const code = $metadata?.httpStatusCode === undefined ? (error.code ?? name) : name;
+  return {
+    kind: 'failed',
+    code,
+    definite: definiteErrors.has(name) || isConnectError(error),
+    message: message || code,
+  };
 }

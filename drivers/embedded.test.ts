@@ -87,7 +87,7 @@ describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable 
     expect(refusals[0]).toMatch(/^cannot open .*below \(.+\); name another path with --endpoint$/);
     expect(refusals[1]).toMatch(/which needs a path; write --endpoint \w+:\/var\/tmp\/benchmark$/);
     await expect(openDriver(driver, at('x'), { sink: 1 })).rejects.toThrow(
-      new RegExp(`driverOptions of driver ${driver.name}: .*sink`),
+      new RegExp(`driverOptions for the ${driver.name} driver: .*sink`),
     );
   });
 });

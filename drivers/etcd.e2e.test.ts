@@ -19,7 +19,7 @@ function open(url: string, settings = {}) {
 }
 
 test.each([
-  ['HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n<!DOCTYPE html>', 'a page in HTML'],
+  ['HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n<!DOCTYPE html>', 'the reply is an HTML page'],
   ['SSH-2.0-OpenSSH_9.2\r\n', '.*HTTP.*'],
 ])('a server that is none is named: %j', async (reply, reason) => {
   const server = createServer((socket) => {
@@ -30,7 +30,7 @@ test.each([
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   await expect(open(`etcd://127.0.0.1:${port}`)).rejects.toThrow(
-    new RegExp(`^127.0.0.1:${port} does not answer as etcd does: ${reason}; name the store with --endpoint`),
+    new RegExp(`^127.0.0.1:${port} does not respond like etcd: ${reason}; pass`),
   );
 });
 
@@ -91,15 +91,18 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
     onTestFinished(() => guest.close());
     await expect(guest.findKeys!(Buffer.from('a'))).rejects.toThrow(/denies .*; choose a --key-prefix/);
     const place = `127.0.0.1:${store.port}`;
-    await expect(open(`etcd://${place}`)).rejects.toThrow(/wants a login; name the user with --user/);
-    await expect(open(`etcd://root:wrong@${place}`)).rejects.toThrow(/refuses the login .*; check user/);
-    await expect(open(`etcd://:p%40ss@${place}`)).rejects.toThrow(/name one with --user/);
+    await expect(open(`etcd://${place}`)).rejects.toThrow(/requires authentication; pass --user/);
+    await expect(open(`etcd://root:wrong@${place}`)).rejects.toThrow(
+      /rejected the credentials .*; check the user/,
+    );
+    await expect(open(`etcd://:p%40ss@${place}`)).rejects.toThrow(/pass one with --user/);
     const { run, close } = await open(`etcd://root:p%40ss@${place}`);
     onTestFinished(close);
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
     // That ends every token, as time does.
     await ask('disable', {}, await ask('authenticate', { name: 'root', password: 'p@ss' }));
     await ask('enable', {});
+    expect(await run('put', 1, Buffer.from('y'))).toMatchObject({ code: 'http_401', definite: true });
     expect(await run('put', 1, Buffer.from('y'))).toEqual({ kind: 'ok' });
     expect(await run('get', 1)).toEqual({ kind: 'ok', value: Buffer.from('y') });
   });
@@ -122,9 +125,9 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     const { run, close } = await open(`etcds://${place}`, { tls: { ca: authority.ca } });
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
     await close();
-    await expect(open(`etcd://${place}`)).rejects.toThrow(/as etcd does with TLS; add --tls/);
+    await expect(open(`etcd://${place}`)).rejects.toThrow(/if it uses TLS, add --tls/);
     await expect(open(`etcds://${place}`)).rejects.toThrow(
-      /is not trusted .*; name its authority with --tls-ca/,
+      /is not trusted .*; pass its CA certificate with --tls-ca/,
     );
   });
 
@@ -133,7 +136,7 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     const strict = await startEtcd({ tls: authority.sign('strict', 'IP:127.0.0.1'), flags });
     onTestFinished(() => strict.stop());
     const [url, { ca }] = [`etcds://127.0.0.1:${strict.port}`, authority];
-    await expect(open(url, { tls: { ca } })).rejects.toThrow('name a client certificate');
+    await expect(open(url, { tls: { ca } })).rejects.toThrow('pass a client certificate');
     const { run, close } = await open(url, { tls: { ca, ...authority.sign('client', 'DNS:client') } });
     onTestFinished(close);
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
@@ -143,7 +146,7 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     const plain = await startEtcd();
     onTestFinished(() => plain.stop());
     await expect(open(`etcd://127.0.0.1:${plain.port}?tls=true`)).rejects.toThrow(
-      /without TLS.*; leave out --tls/,
+      /does not use TLS.* remove --tls/,
     );
   });
 });

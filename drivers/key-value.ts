@@ -1,6 +1,6 @@
-// Drivers from functions on the bytes of a key, one for each operation; etcd, dynamodb and sqlite are made so.
-// Here stands what they share: keys drawn and encoded, own puts remembered, `driverOptions` checked. A worker has one
-// connection, to one endpoint. No operation is retried here: retries are the load generator's.
+// Builds a driver from one function per operation. It generates and encodes keys, tracks `get_own_puts` and validates
+// `driverOptions`. It never retries an operation, because retries must show in the results.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { z } from 'zod';
 import type {
   DrawValue,
@@ -12,28 +12,32 @@ import type {
   WorkerOptions,
 } from '../bench/driver.js';
 
+export type Endpoint = DriverOptions['endpoints'][number];
+export type Failed = Extract<Outcome, { kind: 'failed' }>;
+
 /**
- * Does one operation on one key. `drawValue` gives the value to put, or another argument that the operation takes. A store
- * that needs no waiting returns the outcome itself, which costs less than a promise.
+ * Runs one operation on one key. `drawValue` generates the value to put, or the operation's other argument. A synchronous
+ * store should return the outcome directly, which is cheaper than a promise.
  */
 type KeyValueOperation = (key: Buffer, drawValue: DrawValue) => Outcome | Promise<Outcome>;
 
 /** One worker's connection to a store. */
 export interface KeyValueStore {
-  /** By name: all that the driver lists, but for `get_own_puts`, which is a `get`. */
+  /** Every operation that the driver lists, except `get_own_puts`, which runs `get`. */
   readonly operations: Readonly<Record<string, KeyValueOperation>>;
-  /** What the store holds, and its keys by prefix. */
   readonly maintenance?: Omit<StoreMaintenance, 'close'> | undefined;
+  /** Cancels this worker's request after a timeout. Omit it if the client enforces the timeout itself. */
+  cancel?(): void;
   close(): Promise<void>;
 }
 
 interface KeyValueDriver extends Omit<Driver, 'open' | 'openTicketed' | 'openMaintenance'> {
   readonly operations: readonly string[];
-  /** Connects worker `workerId` (1 to N); throws an error of one sentence where that fails. */
+  /** Connects worker `workerId` (1 to N); rejects with a message for the user if that fails. */
   connect(workerId: number, options: DriverOptions): KeyValueStore | Promise<KeyValueStore>;
 }
 
-/** The driver; it refuses to open when it lists an operation that its store does not implement. */
+/** Creates the driver. Opening it fails if it lists an operation that its store does not implement. */
 export function keyValueDriver({ connect, ...driver }: KeyValueDriver): Driver {
   return {
     ...driver,
@@ -62,7 +66,7 @@ function openSession(driver: string, store: KeyValueStore, ownPuts: WorkerOption
         const own = ownPuts.pick();
         return own === undefined
           ? { kind: 'silent' }
-          : after(run(Buffer.from(String(own)), drawValue), ownPutMustBeThere);
+          : after(run(Buffer.from(String(own)), drawValue), failIfMissing);
       }
       const drawn = drawKey();
       if (typeof drawn !== 'number') return run(drawn, drawValue);
@@ -73,6 +77,7 @@ function openSession(driver: string, store: KeyValueStore, ownPuts: WorkerOption
         return outcome;
       });
     },
+    cancel: () => store.cancel?.(),
     close: () => store.close(),
   };
 }
@@ -84,7 +89,7 @@ function after(
   return ended instanceof Promise ? ended.then(next) : next(ended);
 }
 
-function ownPutMustBeThere(found: Outcome): Outcome {
+function failIfMissing(found: Outcome): Outcome {
   return found.kind === 'missing' ? { kind: 'failed', code: 'own_put_missing', definite: true } : found;
 }
 
@@ -95,27 +100,25 @@ function implementation(operation: string, driver: string, { operations }: KeyVa
   throw new Error(`driver ${driver} does not implement operation "${operation}"; it implements ${known}`);
 }
 
-/** The endpoint of a worker: worker i has endpoint i modulo their number, as in basho_bench. */
-export function endpointOf(
-  workerId: number,
-  { endpoints }: DriverOptions,
-): DriverOptions['endpoints'][number] {
+/** Assigns endpoints to workers round-robin, as basho_bench does. */
+export function endpointOf(workerId: number, { endpoints }: DriverOptions): Endpoint {
   return endpoints[(workerId - 1) % endpoints.length]!;
 }
 
-/** How long a worker waits after it could not connect, so that it does not try thousands of times a second. */
-const reconnectPauseMs = 20;
+/** A worker waits this long after it fails to connect, so that it does not try thousands of times a second. */
+export const reconnectPauseMs = 20;
 
-export async function pauseBeforeReconnect(): Promise<void> {
-  await new Promise<void>((resolve) => setTimeout(resolve, reconnectPauseMs));
+/** A key that the store cannot represent. The request is never sent. */
+export function badKey(message: string): Failed {
+  return { kind: 'failed', code: 'bad_key', definite: true, message };
 }
 
 const createTries = 50;
 const createPauseMs = 100;
 
 /**
- * Makes what a run needs in a store, such as a bucket: worker 1 creates it where it is missing, so that people read of it
- * once, and the others wait for that.
+ * Creates a missing bucket or table. Worker 1 creates it, so that the announcement is printed once. The other workers wait,
+ * and create it themselves only if it does not appear.
  */
 export async function createOnce(
   workerId: number,
@@ -124,17 +127,17 @@ export async function createOnce(
 ): Promise<void> {
   for (let tries = 0; !(await exists()); tries++) {
     if (workerId === 1 || tries === createTries) return create();
-    await new Promise<void>((resolve) => setTimeout(resolve, createPauseMs));
+    await sleep(createPauseMs);
   }
 }
 
-/** The number of records that a `scan` reads: its value in digits, as `uniform_int` draws it, or else 100. */
+/** Returns how many records a `scan` reads: the generated value if it is a positive decimal number, otherwise 100. */
 export function scanLength(value: Buffer): number {
   const count = Number(value.toString('latin1', 0, 10));
   return Number.isSafeInteger(count) && count > 0 ? count : 100;
 }
 
-/** `driverOptions`, checked; throws an error of one sentence that names each mistake and the settings that there are. */
+/** Validates `driverOptions`. The error lists every problem and the supported settings. */
 export function readSettings<T extends z.ZodObject>(
   driver: string,
   schema: T,
@@ -144,13 +147,15 @@ export function readSettings<T extends z.ZodObject>(
   if (parsed.success) return parsed.data;
   const wrong = parsed.error.issues.map(({ path, message }) => [...path, message].join(': '));
   const known = Object.keys(schema.shape).join(', ');
-  throw new Error(`driverOptions of driver ${driver}: ${wrong.join('; ')}. It takes: ${known}`);
+  throw new Error(
+    `invalid driverOptions for the ${driver} driver: ${wrong.join('; ')}. Supported settings: ${known}`,
+  );
 }
 
-/** Keys that a refusal may name; see `findKeys`. */
+/** The maximum number of example keys that `findKeys` returns. */
 export const foundKeysMax = 3;
 
-/** The first key, in the order of bytes, behind all that begin with `prefix`; undefined when there is none. */
+/** Returns the first key in byte order after all keys that start with `prefix`, or undefined if there is none. */
 export function endOfPrefix(prefix: Buffer): Buffer | undefined {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   if (last < 0) return undefined;
@@ -159,7 +164,7 @@ export function endOfPrefix(prefix: Buffer): Buffer | undefined {
   return end;
 }
 
-/** Imports a client that is installed beside rkv, for example `mysql2@3`; rejects with an error that says how to install it. */
+/** Imports an optional client library such as `mysql2@3`. If that fails, the error says how to install it. */
 export async function importPackage<T>(driver: string, wanted: string): Promise<T> {
   const name = wanted.replace(/(?<=.)@.*$/, '');
   try {
@@ -167,8 +172,6 @@ export async function importPackage<T>(driver: string, wanted: string): Promise<
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const reason = code === 'ERR_MODULE_NOT_FOUND' ? '' : ` (${message.split('\n')[0]})`;
-    throw new Error(
-      `the ${driver} driver needs the package ${name} beside rkv${reason}; run npm install -D ${wanted}`,
-    );
+    throw new Error(`the ${driver} driver needs the package ${name}${reason}; run npm install -D ${wanted}`);
   }
 }

@@ -1,5 +1,5 @@
-// Connects to NATS servers, for the nats driver and for agents: their greeting, logins and TLS. What is not given comes from
-// the environment variables of the `nats` tool.
+// Connects to NATS for the nats driver and for agents. Credentials and TLS settings default to the environment variables of
+// the `nats` CLI.
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
@@ -7,19 +7,19 @@ import type { NatsConnection, NodeConnectionOptions, TlsOptions } from '@nats-io
 import { decodeText, TextEncodingError } from '../platform/decode-text.js';
 import type { SecureOptions } from './wire/login.js';
 
-export interface NatsServers extends Omit<NodeConnectionOptions, 'user' | 'pass' | 'tls'> {
-  /** `host:port`, with IPv6 in brackets; tried one after the other. */
+interface NatsServers extends Omit<NodeConnectionOptions, 'user' | 'pass' | 'tls'> {
+  /** Addresses as `host:port`, with IPv6 hosts in brackets. */
   readonly servers: string[];
-  /** How long to wait for a greeting, and for the login. */
+  /** Milliseconds to wait for the server's greeting, and again for authentication. */
   readonly timeout: number;
-  /** A name without a password is a token, as in the `nats` tool. */
+  /** A user without a password is sent as a token, as the `nats` CLI does. */
   readonly user?: string | undefined;
   readonly pass?: string | undefined;
-  /** Undefined: without TLS, unless the environment names certificates. */
+  /** If omitted, TLS settings come from the environment. */
   readonly secure?: SecureOptions | undefined;
 }
 
-/** Rejects with an error for people, whose message does not name the server. */
+/** Rejects with a message for the user. The caller adds the server's address to it. */
 export async function openNatsConnection({
   secure,
   user,
@@ -45,29 +45,50 @@ export async function openNatsConnection({
 
 const portDefault = 4222;
 
+/** Something accepted the connection, but stayed silent or did not greet like a NATS server. */
+export class GreetingError extends Error {
+  override readonly name = 'GreetingError';
+  readonly kind: 'silent' | 'foreign';
+
+  constructor(kind: 'silent' | 'foreign', message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
 /**
- * Checks that a NATS server is at `host`, which may have a port. Without this check, the client would keep a silent
- * connection open, and with it the process. Rejects with an Error for people.
+ * Checks that a NATS server listens at `host`, which may include a port. Without this check, the client would leave a
+ * connection to a silent server open, and the process could not exit.
  */
 export function untilGreeted(host: string, timeoutMs: number): Promise<void> {
   const { hostname, port } = new URL(`nats://${host}`);
   return new Promise((resolve, reject) => {
     const socket = connect(Number(port) || portDefault, hostname.replace(/^\[|\]$/g, ''));
-    const end = (problem?: string): void => {
+    const end = (error?: Error): void => {
       socket.destroy();
-      if (problem === undefined) resolve();
-      else reject(new Error(problem));
+      if (error === undefined) resolve();
+      else reject(error);
     };
-    socket.setTimeout(timeoutMs, () => end(`no greeting within ${timeoutMs / 1000} s; is it a NATS server?`));
-    socket.once('data', (data) =>
-      end(data.toString('latin1', 0, 5) === 'INFO ' ? undefined : 'it is not a NATS server'),
+    socket.setTimeout(timeoutMs, () =>
+      end(new GreetingError('silent', `no greeting within ${timeoutMs / 1000} s; is it a NATS server?`)),
     );
-    socket.once('close', () => end('the connection was closed; is it a NATS server?'));
+    socket.once('data', (data) =>
+      end(
+        data.toString('latin1', 0, 5) === 'INFO '
+          ? undefined
+          : new GreetingError('foreign', 'it is not a NATS server'),
+      ),
+    );
+    socket.once('close', () =>
+      end(new GreetingError('foreign', 'the connection was closed; is it a NATS server?')),
+    );
     socket.once('error', ({ code, message }: NodeJS.ErrnoException) =>
       end(
-        code === 'ECONNREFUSED'
-          ? 'the connection was refused; start nats-server there, or check the address'
-          : message,
+        new Error(
+          code === 'ECONNREFUSED'
+            ? 'the connection was refused; start nats-server there, or check the address'
+            : message,
+        ),
       ),
     );
   });
@@ -87,7 +108,7 @@ async function loginOptions(
     const seed = nkeySeedOf(await readLoginFile('NATS_NKEY', NATS_NKEY));
     if (seed === undefined)
       throw new Error(
-        `the file ${NATS_NKEY} of NATS_NKEY has no seed, a line that begins with SU; create one with nk -gen user`,
+        `the NATS_NKEY file ${NATS_NKEY} has no seed (a line that starts with SU); create one with nk -gen user`,
       );
     return { authenticator: nats.nkeyAuthenticator(Buffer.from(seed)) };
   }
@@ -104,11 +125,11 @@ async function readLoginFile(variable: string, path: string): Promise<string> {
   } catch (error) {
     const { message } = error as Error;
     const problem = error instanceof TextEncodingError ? message : `cannot be read: ${message}`;
-    throw new Error(`the file ${path} of ${variable} ${problem}`);
+    throw new Error(`the ${variable} file ${path} ${problem}`);
   }
 }
 
-/** The seed alone, beside the public key, or between lines of dashes, as the tools of NATS write it. */
+/** Finds the seed in any layout that NATS tools write: alone, next to the public key, or between lines of dashes. */
 export function nkeySeedOf(text: string): string | undefined {
   return /\bS[A-Z][A-Z2-7]{56}\b/.exec(text)?.[0];
 }
@@ -126,7 +147,7 @@ function tlsOptions(
     ...(ca ? { ca: ca.toString() } : NATS_CA ? { caFile: NATS_CA } : {}),
     ...(cert ? { cert: cert.toString() } : NATS_CERT ? { certFile: NATS_CERT } : {}),
     ...(key ? { key: key.toString() } : NATS_KEY ? { keyFile: NATS_KEY } : {}),
-    // For a server that is given by IP address, the client would look for "localhost" in the certificate.
+    // If the server is an IP address, the client's own check would look for "localhost" in the certificate.
     checkServerIdentity: (_, certificate) => {
       const problems = names.map((name) => checkServerIdentity(name, certificate));
       return problems.includes(undefined) ? undefined : problems[0];

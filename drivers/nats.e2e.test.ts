@@ -73,10 +73,8 @@ describe.skipIf(missing !== undefined)(
 
     test('names a login that is missing or wrong', async () => {
       const place = `127.0.0.1:${store.port}`;
-      await expect(open(`nats://${place}`)).rejects.toThrow(
-        /refuses the login .*; name the user with --user/,
-      );
-      await expect(open(`nats://wrong@${place}`)).rejects.toThrow(/refuses the login/);
+      await expect(open(`nats://${place}`)).rejects.toThrow(/rejected the credentials .*; pass --user/);
+      await expect(open(`nats://wrong@${place}`)).rejects.toThrow(/rejected the credentials/);
     });
 
     test('names a server without JetStream', async () => {
@@ -84,7 +82,7 @@ describe.skipIf(missing !== undefined)(
       const plain = await startStore(port, 'nats-server', ['--addr', '127.0.0.1', '--port', String(port)]);
       onTestFinished(() => plain.stop());
       await expect(open(`nats://127.0.0.1:${port}`)).rejects.toThrow(
-        /has no JetStream.*start nats-server with -js/,
+        /JetStream is not enabled.*start nats-server with -js/,
       );
     });
 

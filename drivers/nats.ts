@@ -1,28 +1,29 @@
-// The nats driver: a bucket of NATS KV, through the packages `@nats-io/kv`, which is installed beside rkv, and
-// `@nats-io/transport-node`.
-// Semantics: `put` has succeeded when the bucket's stream has stored the value. A delete leaves a marker in place of the
-// value, which takes room until the bucket drops it; a get that finds a marker is `missing`. Any replica may answer a read
-// where the bucket allows it, as new ones do, so a read may be stale with several. A refusal of the server is a definite
-// failure under its number; a timeout and a lost connection leave open whether a write took effect.
-// NATS allows letters, digits and - / _ . in a key, with no dot at an end or beside another. Any other byte becomes `=` and
-// its two hexadecimal digits: `user:7` is kept as `user=3A7`.
+// The nats driver: a NATS KV bucket, through the optional package `@nats-io/kv`. A put succeeds when the bucket's stream has
+// stored it. See docs/reference/drivers/nats.md.
+import { createRequire } from 'node:module';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { KV, Kvm } from '@nats-io/kv';
 import type { NatsConnection } from '@nats-io/transport-node';
 import * as z from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
+import { RkvError } from '../platform/rkv-error.js';
+import { warnUnreachable } from './failover.js';
 import {
+  badKey,
   createOnce,
+  type Endpoint,
   endpointOf,
+  type Failed,
   foundKeysMax,
   importPackage,
   type KeyValueStore,
   keyValueDriver,
-  pauseBeforeReconnect,
   readSettings,
+  reconnectPauseMs,
 } from './key-value.js';
-import { openNatsConnection } from './nats-connection.js';
+import { GreetingError, openNatsConnection, untilGreeted } from './nats-connection.js';
 import { sharedStores } from './shared-store.js';
-import { foreignMessage, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 const settingsSchema = loginSettings.extend({
@@ -30,9 +31,9 @@ const settingsSchema = loginSettings.extend({
     .string()
     .regex(/^[-\w]+$/)
     .default('rkv_bench'),
-  /** Of a bucket that is created. */
-  storage: z.enum(['file', 'memory']).default('file'),
-  replicas: z.number().int().min(1).max(5).default(1),
+  /** These apply to a new bucket, and must match an existing one. */
+  storage: z.enum(['file', 'memory']).optional(),
+  replicas: z.number().int().min(1).max(5).optional(),
 });
 type Settings = z.output<typeof settingsSchema>;
 
@@ -41,80 +42,122 @@ const ok: Outcome = { kind: 'ok' };
 
 export const natsDriver = keyValueDriver({
   name: 'nats',
-  description: 'get, put and delete on a bucket of NATS KV; needs the package @nats-io/kv',
+  description: 'get, put and delete on a NATS KV bucket; needs the package @nats-io/kv',
   operations: ['get', 'put', 'delete', 'get_own_puts'],
   defaultEndpoint: '127.0.0.1:4222',
   logsIn: true,
   connect(workerId, options) {
-    const { host, port } = endpointOf(workerId, options);
-    const server = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-    const place = options.connections === 'per-worker' ? `worker ${workerId}` : server;
-    return share(place, options, () => openStore(server, workerId, options));
+    const place =
+      options.connections === 'per-worker' ? `worker ${workerId}` : placeOf(endpointOf(workerId, options));
+    return share(place, options, () => openStore(workerId, options));
   },
 });
 
-async function openStore(server: string, workerId: number, options: DriverOptions): Promise<KeyValueStore> {
+async function openStore(workerId: number, options: DriverOptions): Promise<KeyValueStore> {
   const settings = readSettings('nats', settingsSchema, options);
   const { Kvm } = await importPackage<typeof import('@nats-io/kv')>('nats', '@nats-io/kv@3');
-  const connection = await connect(server, settings, options);
+  const endpoints = await liveEndpointFirst(workerId, options);
+  const endpoint = endpoints[0]!;
+  let connection: NatsConnection | undefined;
   try {
-    const kvm = new Kvm(connection);
-    const bucket = await openBucket(kvm, { server, workerId, settings });
+    const opened = await connect(endpoints, settings, options);
+    connection = opened;
+    const admin = new Kvm(opened);
+    const allow_direct = await prepareBucket(admin, { server: placeOf(endpoint), workerId, settings });
+    const measured = new Kvm(jetstreamWithTimeout(opened, options.timeoutMs));
     return {
-      operations: operationsOn(bucket, connection),
-      maintenance: maintenanceOf(kvm, bucket, settings.bucket),
-      close: () => connection.close(),
+      operations: operationsOn(await measured.open(settings.bucket, { allow_direct }), opened),
+      maintenance: maintenanceOf(admin, await admin.open(settings.bucket, { allow_direct }), settings.bucket),
+      close: () => opened.close(),
     };
   } catch (error) {
-    await connection.close();
-    throw refusalOf(server, error as Error);
+    await connection?.close();
+    throw openError(endpoint, error as Error);
   }
 }
 
+/** Orders the endpoints for the client to try, starting with the worker's own or the next one that responds. */
+async function liveEndpointFirst(workerId: number, options: DriverOptions): Promise<Endpoint[]> {
+  const { endpoints, timeoutMs } = options;
+  const startingAt = (offset: number) =>
+    endpoints.map((_, index) => endpointOf(workerId + offset + index, options));
+  if (endpoints.length === 1) return startingAt(0);
+  const errors: Error[] = [];
+  for (const endpoint of startingAt(0)) {
+    try {
+      await untilGreeted(placeOf(endpoint), timeoutMs);
+      for (const error of errors) warnUnreachable(error);
+      return startingAt(errors.length);
+    } catch (error) {
+      errors.push(openError(endpoint, error as Error));
+    }
+  }
+  throw errors[0];
+}
+
 async function connect(
-  server: string,
+  endpoints: Endpoint[],
   settings: Settings,
   { timeoutMs }: DriverOptions,
 ): Promise<NatsConnection> {
   const hasPassword = settings.password !== undefined || settings.passwordFile !== undefined;
-  const login = hasPassword ? await loginOf(settings, { password: 'NATS_PASSWORD' }) : undefined;
-  const secure = await secureOptionsOf(settings.tls);
+  // Errors in these files already say what to do.
+  const [login, secure] = await Promise.all([
+    hasPassword ? loginOf(settings, { password: 'NATS_PASSWORD' }) : undefined,
+    secureOptionsOf(settings.tls),
+  ]).catch(({ message }: Error) => {
+    throw new RkvError(message);
+  });
   return openNatsConnection({
     name: 'rkv bench',
-    servers: [server],
+    servers: endpoints.map(placeOf),
+    noRandomize: true,
     timeout: timeoutMs,
     user: settings.user,
     pass: login?.password,
     secure,
-    // Other members of a cluster may be elsewhere in the network than the server that is measured.
+    // Fail over only to the user's endpoints: other members of the cluster may be elsewhere in the network.
     ignoreClusterUpdates: true,
     reconnectTimeWait: 250,
     maxReconnectAttempts: -1,
-  }).catch((error: Error) => {
-    throw refusalOf(server, error);
+    // The client leaves a server after two unanswered pings. By default, it would stay with a stalled one for minutes.
+    ...(endpoints.length > 1 && { pingInterval: Math.min(120_000, Math.max(1000, timeoutMs / 2)) }),
   });
 }
 
-/** Why the server cannot be used, and what to do. */
-function refusalOf(server: string, error: Error): Error {
+/** The longest delay that `setTimeout` accepts. */
+const timerMsMax = 2 ** 31 - 1;
+
+/** Replaces the client's default request timeout of 5 s, which can only be set on a JetStream client. */
+function jetstreamWithTimeout(connection: NatsConnection, timeoutMs: number): Kvm['js'] {
+  // `@nats-io/jetstream` is a dependency of `@nats-io/kv`, so strict package managers resolve it only from there.
+  const requireFromKv = createRequire(createRequire(import.meta.url).resolve('@nats-io/kv'));
+  const { jetstream } = requireFromKv('@nats-io/jetstream') as {
+    jetstream(connection: NatsConnection, options: { timeout: number }): Kvm['js'];
+  };
+  return jetstream(connection, { timeout: Math.min(Math.ceil(timeoutMs), timerMsMax) });
+}
+
+function openError(endpoint: Endpoint, error: Error): Error {
+  if (error instanceof RkvError) return error;
   const { message } = error;
+  const server = placeOf(endpoint);
   if (/authorization violation|authentication/i.test(message))
     return new Error(
-      `NATS on ${server} refuses the login (${message}); name the user with --user and --password-file, or a file with NATS_CREDS or NATS_NKEY`,
+      `NATS on ${server} rejected the credentials (${message}); pass --user and --password-file, or set NATS_CREDS or NATS_NKEY`,
     );
   if (/jetstream.*not enabled|no responders/i.test(message))
     return new Error(
-      `NATS on ${server} has no JetStream, which keeps the buckets; start nats-server with -js`,
+      `JetStream is not enabled on ${server}, and KV buckets need it; start nats-server with -js`,
     );
-  const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(server) ?? [];
-  const endpoint = { host, port: Number(port) };
-  // What to do stands behind it.
+  // The messages below give their own advice, which replaces the text after the semicolon.
   const reason = message.split(';')[0]!;
-  if (reason.startsWith('no greeting'))
-    return new Error(silenceMessage(endpoint, `sends ${reason}`, 'a NATS server'));
-  if (/not a NATS server|connection was closed/.test(reason))
-    return new Error(foreignMessage(endpoint, 'a NATS server'));
-  return new Error(unreachableMessage(endpoint, reason));
+  if (!(error instanceof GreetingError)) return new Error(unreachableMessage(endpoint, reason));
+  return new Error(
+    error.kind === 'silent'
+      ? silenceMessage(endpoint, `sends ${reason}`, 'a NATS server')
+      : foreignMessage(endpoint, 'a NATS server'),
+  );
 }
 
 interface BucketOptions {
@@ -123,49 +166,66 @@ interface BucketOptions {
   settings: Settings;
 }
 
-async function openBucket(kvm: Kvm, { server, workerId, settings }: BucketOptions): Promise<KV> {
+const streamNotFound = 10_059;
+
+/** Creates the bucket if it is missing. Returns whether it allows direct reads, which any replica may answer. */
+async function prepareBucket(kvm: Kvm, { server, workerId, settings }: BucketOptions): Promise<boolean> {
   const { bucket: name, storage, replicas } = settings;
-  let allowsDirect = false;
-  const exists = async (): Promise<boolean> => {
-    try {
-      const { streamInfo } = await (await kvm.open(name)).status();
-      allowsDirect = streamInfo.config.allow_direct === true;
-      return true;
-    } catch (error) {
-      if ((error as { code?: number }).code !== streamNotFound) throw error;
-      return false;
-    }
-  };
+  const status = async () => (await kvm.open(name)).status();
+  const exists = (): Promise<boolean> =>
+    status().then(
+      () => true,
+      (error: { code?: number }) => (error.code === streamNotFound ? false : Promise.reject(error)),
+    );
   const create = async (): Promise<void> => {
-    await kvm.create(name, { history: 1, storage: storage as never, replicas });
+    await kvm.create(name, { history: 1, storage: storage ?? 'file', replicas: replicas ?? 1 });
     console.error(`Created the bucket ${name} on ${server}.`);
   };
   await createOnce(workerId, exists, create);
-  return kvm.open(name, { allow_direct: allowsDirect });
+  const actual = await status();
+  for (const setting of ['storage', 'replicas'] as const) {
+    const wanted = settings[setting];
+    if (wanted !== undefined && wanted !== actual[setting])
+      throw new RkvError(
+        `the bucket ${name} already exists with ${setting}=${actual[setting]}, not ${wanted}; use another bucket, or remove the setting`,
+      );
+  }
+  return actual.streamInfo.config.allow_direct === true;
 }
 
-const streamNotFound = 10_059;
+const connectionLost: Failed = {
+  kind: 'failed',
+  code: 'connection_closed',
+  definite: false,
+  message: 'the connection was lost before the reply arrived',
+};
 
 function operationsOn(bucket: KV, connection: NatsConnection): KeyValueStore['operations'] {
   let isConnected = true;
+  const inFlight = new Set<(outcome: Outcome) => void>();
   void (async () => {
     for await (const { type } of connection.status()) {
-      if (type === 'disconnect') isConnected = false;
       if (type === 'reconnect') isConnected = true;
+      if (type !== 'disconnect' && type !== 'close') continue;
+      isConnected = false;
+      // The client does not resend these requests, and would leave them waiting until they time out.
+      for (const settle of inFlight) settle(connectionLost);
     }
   })();
   const attempt = async (key: Buffer, run: (name: string) => Promise<Outcome>): Promise<Outcome> => {
-    if (key.length === 0)
-      return { kind: 'failed', code: 'bad_key', definite: true, message: 'NATS has no empty keys' };
+    if (key.length === 0) return badKey('NATS does not allow an empty key');
     if (!isConnected) {
-      await pauseBeforeReconnect();
-      return { kind: 'failed', code: 'disconnected', definite: true, message: 'the connection is lost' };
+      await sleep(reconnectPauseMs);
+      return { kind: 'failed', code: 'disconnected', definite: true, message: 'not connected to a server' };
     }
-    try {
-      return await run(natsKeyOf(key));
-    } catch (error) {
-      return failureOf(error as Error);
-    }
+    return new Promise((resolve) => {
+      const settle = (outcome: Outcome): void => {
+        inFlight.delete(settle);
+        resolve(outcome);
+      };
+      inFlight.add(settle);
+      run(natsKeyOf(key)).then(settle, (error) => settle(failureOf(error)));
+    });
   };
   return {
     get: (key) =>
@@ -189,7 +249,7 @@ function operationsOn(bucket: KV, connection: NatsConnection): KeyValueStore['op
 }
 
 function maintenanceOf(kvm: Kvm, bucket: KV, name: string): KeyValueStore['maintenance'] {
-  /** NATS finds keys by whole words between dots, so a prefix is looked for among all of them. */
+  // NATS filters only by whole dot-separated tokens, so a prefix search has to list every key.
   const namesOf = async (prefix: Buffer): Promise<string[]> => {
     const found: string[] = [];
     for await (const key of await bucket.keys())
@@ -198,7 +258,7 @@ function maintenanceOf(kvm: Kvm, bucket: KV, name: string): KeyValueStore['maint
   };
   return {
     place: `bucket ${name}`,
-    // Markers of deletes count, too.
+    // The count includes delete markers.
     countKeys: async () => (await bucket.status()).values,
     findKeys: async (prefix) => (await namesOf(prefix)).slice(0, foundKeysMax).map(keyOfName),
     deleteKeys: async (prefix) => {
@@ -207,8 +267,8 @@ function maintenanceOf(kvm: Kvm, bucket: KV, name: string): KeyValueStore['maint
       const { state } = await streams.info(stream);
       const names = await namesOf(prefix);
       const { state: after } = await streams.info(stream);
-      // Unlike a delete, a purge leaves no marker. Each takes milliseconds, so one purge empties the whole bucket if it has no
-      // other keys and nobody has written to it meanwhile.
+      // Unlike a delete, a purge leaves no marker. Each purge takes milliseconds, so the whole bucket is purged at once if
+      // it has no other keys and nobody wrote to it in the meantime.
       if (names.length > 0 && names.length === state.num_subjects && after.last_seq === state.last_seq)
         await streams.purge(stream, { seq: state.last_seq + 1 });
       else for (const key of names) await streams.purge(stream, { filter: `$KV.${name}.${key}` });
@@ -217,7 +277,7 @@ function maintenanceOf(kvm: Kvm, bucket: KV, name: string): KeyValueStore['maint
   };
 }
 
-/** The key that `natsKeyOf` has named so. */
+/** The inverse of `natsKeyOf`. */
 export function keyOfName(name: string): Buffer {
   const text = name.replace(/=([0-9A-F]{2})/g, (_, digits) =>
     String.fromCharCode(Number.parseInt(digits, 16)),
@@ -225,6 +285,10 @@ export function keyOfName(name: string): Buffer {
   return Buffer.from(text, 'latin1');
 }
 
+/**
+ * NATS keys may contain letters, digits and `-/_.`, with no leading, trailing or repeated dot. Any other byte becomes `=`
+ * and two hex digits, so `user:7` is stored as `user=3A7`.
+ */
 export function natsKeyOf(key: Buffer): string {
   return key
     .toString('latin1')
@@ -238,9 +302,16 @@ function bufferOf({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
-function failureOf(error: Error & { code?: number }): Outcome {
+/**
+ * JetStream errors that are raised before a message is stored: message too large, header too large and stream sealed.
+ * Storage and quota errors are not listed, because the server may report them after it has changed the stream.
+ */
+const definiteCodes = new Set([10_054, 10_097, 10_109]);
+
+function failureOf(error: Error & { code?: number }): Failed {
   const { name, message, code } = error;
-  if (name === 'JetStreamApiError') return { kind: 'failed', code: `nats_${code}`, definite: true, message };
+  if (name === 'JetStreamApiError')
+    return { kind: 'failed', code: `nats_${code}`, definite: definiteCodes.has(code!), message };
   if (/max_payload/i.test(message)) return { kind: 'failed', code: 'too_large', definite: true, message };
   return { kind: 'failed', code: name === 'TimeoutError' ? 'timeout' : name, definite: false, message };
 }

@@ -1,39 +1,28 @@
-// One opening of a store for several workers of a load thread: a client that serves them all, or a file that is opened once.
+// Shares one open resource, such as a client or a database file, between the workers of a load thread.
 import type { DriverOptions } from '../bench/driver.js';
 import type { KeyValueStore } from './key-value.js';
 
-interface Opening {
-  readonly store: Promise<KeyValueStore>;
-  workers: number;
-}
+/** Returns the resource for a place (such as a path) and the run's settings. The first caller opens it; the last one closes it. */
+type Share<T> = (place: string, options: DriverOptions, open: () => Promise<T>) => Promise<T>;
 
-/**
- * Gives a worker the store of a place, for example of a path, and of the settings of its run. The first worker opens it, and
- * the last one closes it.
- */
-type ShareStore = (
-  place: string,
-  options: DriverOptions,
-  open: () => Promise<KeyValueStore>,
-) => Promise<KeyValueStore>;
-
-export function sharedStores(): ShareStore {
-  const openings = new Map<string, Opening>();
+/** Each caller gets a shallow copy with its own `close`, so `T` must be a plain object. */
+export function sharedStores<T extends { close(): Promise<void> } = KeyValueStore>(): Share<T> {
+  const entries = new Map<string, { readonly store: Promise<T>; users: number }>();
   return async (place, { settings }, open) => {
     const name = JSON.stringify([place, settings]);
-    const opening = openings.get(name) ?? { store: open(), workers: 0 };
-    openings.set(name, opening);
-    opening.workers++;
-    const leave = async (): Promise<void> => {
-      opening.workers--;
-      if (opening.workers > 0) return;
-      openings.delete(name);
-      await (await opening.store).close();
+    const entry = entries.get(name) ?? { store: open(), users: 0 };
+    entries.set(name, entry);
+    entry.users++;
+    const release = async (): Promise<void> => {
+      entry.users--;
+      if (entry.users > 0) return;
+      entries.delete(name);
+      await (await entry.store).close();
     };
     try {
-      return { ...(await opening.store), close: leave };
+      return { ...(await entry.store), close: release };
     } catch (error) {
-      await leave().catch(() => {});
+      await release().catch(() => {});
       throw error;
     }
   };

@@ -186,7 +186,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
 
 test('settings that a driver does not take are named', async () => {
   await expect(open(etcdDriver, 1, 1, { serialisable: true })).rejects.toThrow(
-    /driverOptions of driver etcd: .*serialisable.* It takes: .*serializable/,
+    /driverOptions for the etcd driver: .*serialisable.* Supported settings: .*serializable/,
   );
 });
 

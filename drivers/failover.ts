@@ -1,0 +1,86 @@
+// Routes workers around endpoints that are down, for stores in which any endpoint serves any key. The request that finds an
+// endpoint down still fails and is reported: only later requests go elsewhere.
+import { reasonOf } from '../platform/rkv-error.js';
+import { UnreachableError } from './wire/connection.js';
+
+/** The pause between two probes of an endpoint that is down. */
+const probePauseMs = 250;
+
+/** Tracks the health of the endpoints for all workers of a load thread. Endpoints and workers are numbered from 0. */
+export class Failover {
+  readonly #count: number;
+  readonly #probe: (endpoint: number) => Promise<boolean>;
+  readonly #timers = new Map<number, NodeJS.Timeout>();
+  #up: number[];
+  /** The most recent reason why an endpoint could not be opened. */
+  #openError: UnreachableError | undefined;
+  #isClosed = false;
+
+  /** `probe` sends a read-only request to an endpoint that is down, and resolves with whether it serves again. */
+  constructor(count: number, probe: (endpoint: number) => Promise<boolean>) {
+    this.#count = count;
+    this.#probe = probe;
+    this.#up = Array.from({ length: count }, (_, endpoint) => endpoint);
+  }
+
+  /**
+   * Returns the endpoint for a worker's next request. Worker i uses endpoint i modulo their number, as in basho_bench. While
+   * that endpoint is down, its workers are spread evenly over the others.
+   */
+  pick(worker: number): number {
+    const home = worker % this.#count;
+    const up = this.#up;
+    if (up.length === this.#count || up.length === 0 || up.includes(home)) return home;
+    return up[Math.floor(worker / this.#count) % up.length]!;
+  }
+
+  /** Avoids an endpoint until a probe succeeds. The first probe is immediate, so one lost request barely shifts the load. */
+  markDown(endpoint: number): void {
+    if (this.#count === 1 || this.#isClosed || !this.#up.includes(endpoint)) return;
+    this.#up = this.#up.filter((other) => other !== endpoint);
+    void this.#watch(endpoint);
+  }
+
+  /**
+   * Calls `attempt` with the worker's endpoint, and then with the others for as long as it throws `UnreachableError`. Any
+   * other error, such as a wrong password, is not a reason to fail over.
+   */
+  async open<T>(worker: number, attempt: (endpoint: number) => Promise<T>): Promise<T> {
+    const tried = new Set<number>();
+    for (let endpoint = this.pick(worker); !tried.has(endpoint); endpoint = this.pick(worker)) {
+      tried.add(endpoint);
+      try {
+        const opened = await attempt(endpoint);
+        if (this.#openError !== undefined) warnUnreachable(this.#openError);
+        return opened;
+      } catch (error) {
+        if (!(error instanceof UnreachableError)) throw error;
+        this.#openError = error;
+        this.markDown(endpoint);
+      }
+    }
+    throw this.#openError;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+  }
+
+  async #watch(endpoint: number): Promise<void> {
+    const isUp = await this.#probe(endpoint).catch(() => false);
+    if (this.#isClosed) return;
+    if (isUp) this.#up = [...this.#up, endpoint].sort((a, b) => a - b);
+    else this.#timers.set(endpoint, setTimeout(() => void this.#watch(endpoint), probePauseMs).unref());
+  }
+}
+
+const warned = new Set<string>();
+
+/** Warns once per thread that a session opened without one of its endpoints, which no failed request would reveal. */
+export function warnUnreachable(error: unknown): void {
+  const [problem = ''] = reasonOf(error).split(';');
+  if (warned.has(problem)) return;
+  warned.add(problem);
+  console.error(`Warning: ${problem}. Using the other endpoints instead.`);
+}
