@@ -1,7 +1,13 @@
-// What a comparison found: for each metric and side the effect against the first side with its interval, as a share, and
-// behind it what two runs of the same thing differ by. The colour says what was concluded, not which way it goes. Pure.
+// Draws each effect of a comparison as a ratio to the baseline, with its confidence interval and the run-to-run noise. The
+// axis is logarithmic, so twice and half are equally far from 1. Colours show the conclusion, not the direction.
 import type { TopLevelSpec } from 'vega-lite';
-import type { ComparisonRecord } from '../results/findings.js';
+import {
+  type ComparisonRecord,
+  formatChange,
+  formatChangeInterval,
+  ratioShownMax,
+} from '../results/findings.js';
+import { counted } from '../results/format.js';
 import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
 import { fitText } from './font.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
@@ -19,9 +25,10 @@ interface Effect {
 
 const rowPx = 30;
 const leftPx = 190;
-const rightPx = 250;
-/** Head, axis and its title. */
+const rightPx = 290;
+/** The height of the header, the axis and its title. */
 const aroundPx = 170;
+const warningPx = 34;
 
 const findingColors = {
   better: outcomeColors.ok,
@@ -32,27 +39,28 @@ const findingColors = {
 
 export function comparisonChart(comparison: ComparisonRecord): TopLevelSpec {
   const rows = effectsOf(comparison);
+  const { outcome = 'passed', headline = '' } = comparison.conclusion ?? {};
+  const warning =
+    outcome === 'passed' ? null : { verdict: outcome.toUpperCase(), reasons: headline.replace(/^\w+: /, '') };
   const frame = {
     title: `Compared with ${comparison.baseline.label}`,
-    run: { line: describe(comparison), warning: null },
+    run: { line: describe(comparison), warning },
     lanesPx: 0,
     leftPx,
     rightPx,
-    heightPx: aroundPx + Math.max(3, rows.length) * rowPx,
+    heightPx: aroundPx + (warning === null ? 0 : warningPx) + Math.max(3, rows.length) * rowPx,
   };
   return framedChart(frame, (area) => plot(rows, area));
 }
 
 function describe({ design, confidence, baseline, sides }: ComparisonRecord): string {
-  const runs = [baseline, ...sides].map(
-    ({ label, runs }) => `${label}: ${runs === 1 ? '1 run' : `${runs} runs`}`,
-  );
+  const runs = [baseline, ...sides].map(({ label, runs }) => `${label}: ${counted(runs, 'run')}`);
   const how = {
-    pairs: 'measured in turn',
-    groups: 'several runs each',
-    single: 'one run each proves nothing',
+    pairs: 'interleaved',
+    groups: 'measured independently',
+    single: 'run-to-run variation unknown',
   };
-  return [...runs, how[design], `intervals of ${Number((confidence * 100).toFixed(1))} %`].join('  ·  ');
+  return [...runs, how[design], `${Number((confidence * 100).toFixed(1))}% intervals`].join('  ·  ');
 }
 
 function effectsOf({ sides, noise }: ComparisonRecord): Effect[] {
@@ -61,18 +69,21 @@ function effectsOf({ sides, noise }: ComparisonRecord): Effect[] {
     sides.flatMap(({ label, metrics: measured }) => {
       const found = measured.find(({ metric }) => metric === name);
       if (found === undefined) return [];
-      const { effect, interval, finding } = found;
+      const { interval, finding } = found;
+      const effect = found.effect ?? Number.POSITIVE_INFINITY;
       const low = interval.low ?? Number.NEGATIVE_INFINITY;
       const high = interval.high ?? Number.POSITIVE_INFINITY;
-      const range =
-        Number.isFinite(low) && Number.isFinite(high) ? ` (${percent(low)} to ${percent(high)})` : '';
+      const range = formatChangeInterval({ low, high });
+      const size =
+        found.effect === null ? 'up from zero' : formatChange(effect) + (range ? ` (${range})` : '');
       return [
         {
           name: sides.length === 1 ? name : `${name}, ${label}`,
-          text: `${percent(effect)}${range} ${finding === 'no difference seen' ? 'none seen' : finding}`,
+          text: `${size}, ${finding === 'no difference seen' ? 'not significant' : finding}`,
           color: findingColors[finding],
           effect,
-          low,
+          // A rise from zero has no ratio, so it is drawn as a point at the edge.
+          low: found.effect === null ? effect : low,
           high,
           noise: noise.find(({ metric }) => metric === name)?.typical ?? 0,
         },
@@ -81,28 +92,29 @@ function effectsOf({ sides, noise }: ComparisonRecord): Effect[] {
   );
 }
 
-function percent(share: number): string {
-  return `${share > 0 ? '+' : ''}${Number((share * 100).toPrecision(2))} %`;
+/** Converts a relative change to the logarithm of its ratio, limited to the range that is worth drawing. */
+function logRatio(change: number): number {
+  return Math.log(Math.min(Math.max(1 + change, 1 / ratioShownMax), ratioShownMax));
 }
 
 function plot(rows: readonly Effect[], area: FrameArea): FramedPlot {
-  const ends = rows.flatMap(({ effect, low, high, noise }) => [effect, low, high, noise, -noise]);
-  const finite = ends.filter(Number.isFinite);
-  const [least, most] = [Math.min(0, ...finite), Math.max(0, ...finite)];
-  const step = stepOf(Math.max(most - least, 0.01) / 6);
-  const domain = [Math.floor(least / step - 0.2) * step, Math.ceil(most / step + 0.2) * step] as const;
-  const x = effectEncoding(
+  const changes = rows.flatMap(({ effect, low, high, noise }) => [effect, low, high, noise, inverse(noise)]);
+  // Unbounded intervals, and error rates that may fall to zero, run to the edge without stretching the axis.
+  const ends = [0, ...changes.filter((change) => Number.isFinite(change) && change > -1).map(logRatio)];
+  const [least, most] = [Math.min(...ends), Math.max(...ends)];
+  const padding = Math.max((most - least) * 0.08, 0.005);
+  const domain = [least - padding, most + padding] as const;
+  const x = ratioEncoding(
     domain,
-    step,
     rows.some(({ noise }) => noise > 0),
   );
-  const place = (share: number): number => {
-    const within = Math.min(Math.max(share, domain[0]), domain[1]);
+  const place = (change: number): number => {
+    const within = Math.min(Math.max(logRatio(change), domain[0]), domain[1]);
     return ((within - domain[0]) / (domain[1] - domain[0])) * area.widthPx;
   };
   const grid: ChartLayer = {
-    // Carries the axis; drawn even where there is not a single row.
-    data: { values: [{ effect: 0 }] },
+    // This layer carries the axis, so it is drawn even without any rows.
+    data: { values: [{ logRatio: 0 }] },
     mark: { type: 'rule', color: inkColors.text, strokeWidth: 1.2 },
     encoding: { x },
   };
@@ -115,7 +127,7 @@ function plot(rows: readonly Effect[], area: FrameArea): FramedPlot {
 function rowLayers(
   row: Effect,
   yPx: number,
-  place: (share: number) => number,
+  place: (change: number) => number,
   area: FrameArea,
 ): ChartLayer[] {
   const alone = { values: [{}] };
@@ -127,7 +139,7 @@ function rowLayers(
             data: alone,
             mark: { type: 'rect', color: inkColors.grid },
             encoding: {
-              x: { value: place(-row.noise) },
+              x: { value: place(inverse(row.noise)) },
               x2: { value: place(row.noise) },
               y: { value: yPx - 9 },
               y2: { value: yPx + 9 },
@@ -163,26 +175,36 @@ function rowLayers(
   ];
 }
 
-function stepOf(value: number): number {
-  const power = 10 ** Math.floor(Math.log10(value));
-  return ([1, 2, 5].find((step) => step * power >= value) ?? 10) * power;
+/** Returns the change that undoes `change`: -50% for +100%. */
+function inverse(change: number): number {
+  return 1 / (1 + change) - 1;
 }
 
-function effectEncoding(
-  [min, max]: readonly [number, number],
-  step: number,
-  hasNoise: boolean,
-): PositionEncoding {
-  const count = Math.round((max - min) / step);
-  const ticks = Array.from({ length: count + 1 }, (_, i) => {
-    const value = Number((min + i * step).toPrecision(12));
-    return { value, label: percent(value) };
-  });
+/** Returns round ratios within the range: evenly spaced if it is narrow, and by powers of ten if it is wide. */
+function ratioTicks(low: number, high: number): number[] {
+  const within = (ratio: number): boolean => ratio >= low && ratio <= high;
+  if (high / low > 5) {
+    const mantissas = high / low > 300 ? [1] : [1, 2, 5];
+    return [-3, -2, -1, 0, 1, 2, 3]
+      .flatMap((power) => mantissas.map((one) => one * 10 ** power))
+      .filter(within);
+  }
+  const wanted = (high - low) / 6;
+  const power = 10 ** Math.floor(Math.log10(wanted));
+  const step = ([1, 2, 5].find((one) => one * power >= wanted) ?? 10) * power;
+  return Array.from({ length: 15 }, (_, i) => 1 + (i - 7) * step).filter(within);
+}
+
+function ratioEncoding([min, max]: readonly [number, number], hasNoise: boolean): PositionEncoding {
+  const ticks = ratioTicks(Math.exp(min), Math.exp(max)).map((ratio) => ({
+    value: Number(Math.log(ratio).toFixed(9)),
+    label: `${Number(ratio.toPrecision(6))}×`,
+  }));
   return {
-    field: 'effect',
+    field: 'logRatio',
     type: 'quantitative',
     scale: { domain: [min, max], nice: false, zero: false },
-    title: `Difference, as a share of the first side${hasNoise ? '; grey: what two runs of it typically differ by' : ''}`,
+    title: `Ratio to the baseline (log scale)${hasNoise ? '; grey: typical run-to-run noise' : ''}`,
     axis: { ...axisTicks(ticks), grid: true },
   };
 }

@@ -1,6 +1,8 @@
-// One metric over all runs of a name, a point for each run, with the level between the changes that are more than chance. Runs
-// stand side by side in the order of their times, so that a month without runs leaves no hole. Pure.
+// Draws one metric over all runs of a name: a point for each run, and the median between significant changes. Runs are evenly
+// spaced in chronological order, so a month without runs leaves no gap.
 import type { TopLevelSpec } from 'vega-lite';
+import { formatChange } from '../results/findings.js';
+import { counted } from '../results/format.js';
 import { countAxis, countEncoding } from './axes.js';
 import { axisTicks, type ChartLayer, type PositionEncoding } from './chart-layer.js';
 import { fitText, textWidth } from './font.js';
@@ -10,26 +12,30 @@ import { inkColors, latencySeries } from './theme.js';
 export interface ChartedHistory {
   name: string;
   metric: string;
-  /** Of the values: operations per second, a share from 0 to 1, or milliseconds. */
+  /** The unit of the values. A share is between 0 and 1. */
   unit: 'ops/s' | 'share' | 'ms';
   confidence: number;
-  /** The oldest first. */
+  /** With fewer runs, no change can be detected. */
+  runsNeeded?: number;
+  /** Sorted oldest first. */
   runs: readonly { startedAt: string; value: number; verdict: string }[];
-  /** `at` is the number of the first run after a change, from 0. */
+  /** `at` is the index of the first run after the change. */
   changes: readonly { at: number; effect: number; finding: 'better' | 'worse' }[];
 }
 
 const lanePx = 18;
 const textSizePx = 11;
 const findingColors = { better: '#188125', worse: inkColors.warning } as const;
-/** Between the dates under the plot. */
+/** The minimum distance between date labels. */
 const datePx = 110;
 
 export function historyChart(history: ChartedHistory): TopLevelSpec {
-  const { name, metric, runs, changes, confidence } = history;
+  const { name, metric, runs, changes, confidence, runsNeeded = 0 } = history;
   const found =
-    changes.length === 0 ? 'no change' : changes.length === 1 ? '1 change' : `${changes.length} changes`;
-  const line = `${runs.length} runs  ·  ${found} beyond chance (${Math.round(confidence * 100)} %)`;
+    runs.length < runsNeeded
+      ? 'too few to detect a change'
+      : `${counted(changes.length, 'significant change')} at ${Math.round(confidence * 100)}% confidence`;
+  const line = `${counted(runs.length, 'run')}  ·  ${found}`;
   const frame = {
     title: `${metric} of ${name}`,
     run: { line, warning: null },
@@ -43,8 +49,12 @@ function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedP
   const { factor, title } = unitFor(unit, Math.max(0, ...runs.map(({ value }) => value)));
   const values = runs.map(({ value }) => value * factor);
   const axis = countAxis(Math.max(0, ...values), 6);
-  const hasDoubts = runs.some(({ verdict }) => verdict !== 'VALID');
-  const y = countEncoding(axis, hasDoubts ? `${title} (empty: the verdict is not VALID)` : title, area);
+  const hasFlaggedRuns = runs.some(({ verdict }) => verdict !== 'VALID');
+  const y = countEncoding(
+    axis,
+    hasFlaggedRuns ? `${title} (hollow points: the verdict is not VALID)` : title,
+    area,
+  );
   const x = runEncoding(runs, area.widthPx);
   const points = runs.map(({ verdict }, run) => ({ run, value: values[run]!, isValid: verdict === 'VALID' }));
   const ends = [0, ...changes.map(({ at }) => at), runs.length];
@@ -69,7 +79,6 @@ function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedP
       },
       {
         data: { values: points },
-        // An empty point is a run whose verdict is not VALID.
         mark: { type: 'point', size: runs.length > 100 ? 14 : 42, opacity: 1, strokeWidth: 1.5 },
         encoding: {
           ...{ x, y, color },
@@ -84,12 +93,12 @@ function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedP
 
 function unitFor(unit: ChartedHistory['unit'], most: number): { factor: number; title: string } {
   if (unit === 'ops/s') return { factor: 1, title: 'Operations per second' };
-  if (unit === 'share') return { factor: 100, title: 'Share of the operations (%)' };
+  if (unit === 'share') return { factor: 100, title: 'Percentage of operations' };
   if (most < 1) return { factor: 1000, title: 'Microseconds' };
   return most < 1000 ? { factor: 1, title: 'Milliseconds' } : { factor: 0.001, title: 'Seconds' };
 }
 
-/** Half a run of room on both sides; dates where there is room for them. */
+/** Leaves half a run of padding on each side, and labels as many dates as fit. */
 function runEncoding(runs: ChartedHistory['runs'], widthPx: number): PositionEncoding {
   const step = Math.max(1, Math.ceil(runs.length / Math.max(1, Math.floor(widthPx / datePx))));
   const ticks = runs.flatMap(({ startedAt }, run) =>
@@ -104,7 +113,7 @@ function runEncoding(runs: ChartedHistory['runs'], widthPx: number): PositionEnc
   };
 }
 
-/** A line at each change, and how much it was above the plot, as long as there is room. */
+/** Draws a line at each change, with its size above the plot if the label fits. */
 function changeLayers(
   changes: ChartedHistory['changes'],
   x: PositionEncoding,
@@ -112,8 +121,7 @@ function changeLayers(
 ): ChartLayer[] {
   let freePx = 0;
   const values = changes.map(({ at, effect, finding }) => {
-    const percent = Number((Math.abs(effect) * 100).toPrecision(2)).toLocaleString('en-US');
-    const full = `${effect < 0 ? '−' : '+'}${percent} %`;
+    const full = formatChange(effect);
     const edgePx = (at / runs) * widthPx;
     const label =
       edgePx - textWidth(full, textSizePx) / 2 < freePx ? '' : fitText(full, widthPx, { sizePx: textSizePx });

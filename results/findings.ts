@@ -1,8 +1,10 @@
-// comparison.json and search.json, the reports of `rkv bench compare` and `rkv bench search`: the parts that charts draw.
+// The parts of comparison.json and search.json that charts read, and the way every report writes a relative change.
 import * as z from 'zod';
+import { conclusionSchema } from './checks.js';
+import { percent } from './format.js';
 
-/** An end of an interval. null stands for infinity, which JSON does not have. */
-const intervalEnd = z.number().nullable();
+/** JSON has no infinity, so null stands for an unbounded value. */
+const unboundedNumber = z.number().nullable();
 
 export const comparisonReportSchema = z.object({
   design: z.enum(['pairs', 'groups', 'single']),
@@ -18,9 +20,9 @@ export const comparisonReportSchema = z.object({
           /** The metric of the baseline, and of this side. */
           a: z.number(),
           b: z.number(),
-          /** (b - a) / a. */
-          effect: z.number(),
-          interval: z.object({ low: intervalEnd, high: intervalEnd }),
+          /** (b - a) / a, or null for a rise from zero. */
+          effect: unboundedNumber,
+          interval: z.object({ low: unboundedNumber, high: unboundedNumber }),
           finding: z.enum(['better', 'worse', 'no difference seen', 'unknown']),
         }),
       ),
@@ -28,6 +30,9 @@ export const comparisonReportSchema = z.object({
   ),
   /** The typical difference between two runs of the baseline, as a share. */
   noise: z.array(z.object({ metric: z.string(), typical: z.number() })),
+  /** Version 0.1 wrote neither a tolerance nor a conclusion. */
+  tolerance: z.number().nullable().optional(),
+  conclusion: conclusionSchema.optional(),
 });
 export type ComparisonRecord = z.infer<typeof comparisonReportSchema>;
 
@@ -61,3 +66,20 @@ export const searchReportSchema = z.object({
 });
 export type SearchRecord = z.infer<typeof searchReportSchema>;
 export type TrialRecord = SearchRecord['trials'][number];
+
+/** Beyond this factor, the digits of a ratio tell the reader nothing more. */
+export const ratioShownMax = 1000;
+
+/** Formats a relative change: 0.12 is "+12%". From a factor of ten on, it is a ratio: 11 is "12×" and -0.98 is "0.02×". */
+export function formatChange(change: number): string {
+  const ratio = Number((1 + change).toPrecision(2));
+  if (ratio > ratioShownMax) return `>${ratioShownMax}×`;
+  if (ratio < 1 / ratioShownMax) return change === -1 ? '-100%' : `<${1 / ratioShownMax}×`;
+  if (ratio >= 10 || ratio <= 0.1) return `${ratio}×`;
+  return percent(Number(change.toFixed(5)), { signed: true });
+}
+
+/** Formats the confidence interval of a relative change. Returns undefined if it is unbounded. */
+export function formatChangeInterval({ low, high }: { low: number; high: number }): string | undefined {
+  return Number.isFinite(low + high) ? `${formatChange(low)} to ${formatChange(high)}` : undefined;
+}

@@ -1,90 +1,74 @@
-// Reasons to doubt a comparison, each said once however many runs it holds for.
+// Warnings about a comparison. Each is given once, however many runs it applies to.
 import { counted, isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { type Metric, tooFewOperations } from '../statistics/index.js';
-import type { Design } from './comparison.js';
-import { loadDifferences } from './load-differences.js';
-
-interface Side {
-  readonly label: string;
-  readonly runs: readonly Results[];
-}
+import type { Design, Side } from './comparison.js';
+import { settingDifferences } from './setting-differences.js';
 
 /**
- * One difference between the loads is what the comparison is about, and so is everything in which two configurations differ.
- * Of runs that were made at some time, several differences leave open which one had the effect.
+ * Warns of confounding differences. A single different setting is taken to be the subject of the comparison, and so is
+ * everything that two configuration files spell out.
  */
-export function loadCautions(a: Side, b: Side, design: Design): string[] {
-  const differences = loadDifferences(a.runs, b.runs).filter((one) => !one.startsWith('random seed'));
-  if (design === 'pairs' || differences.length < 2) return [];
-  return [
-    `${a.label} and ${b.label} had different loads, so any of these may have made a difference: ${differences.join('; ')}`,
-  ];
+export function settingCautions(a: Side, b: Side, design: Design): string[] {
+  const differences = settingDifferences(a.runs, b.runs).filter((one) => !one.startsWith('random seed'));
+  const differsIn = (name: string): boolean => differences.some((one) => one.startsWith(`${name} (`));
+  const machines = new Set(
+    [...a.runs, ...b.runs].map(({ machine }) => `${machine.cpu} (${counted(machine.cpus, 'core')})`),
+  );
+  const sides = `${a.label} and ${b.label}`;
+  const cautions: string[] = [];
+  if (differsIn('driver') && differsIn('connections'))
+    cautions.push(
+      `${sides} use connections differently, which affects every metric; give both the same --connections`,
+    );
+  if (design !== 'pairs' && differences.length > 1)
+    cautions.push(
+      `${sides} differ in ${differences.length} settings, and any of them may explain a difference`,
+    );
+  if (machines.size > 1) cautions.push(`${sides} ran on different machines: ${[...machines].join(', ')}`);
+  return cautions;
 }
 
-/** Verdicts other than VALID, and operations that failed. */
-export function runCautions(sides: readonly Side[]): string[] {
-  const failed = sides.flatMap(({ label, runs }) => {
-    const count = runs.reduce((sum, { total }) => sum + total.failed, 0);
-    return count === 0 ? [] : [`${count} of ${label}`];
-  });
-  return [
-    ...verdictCautions(sides),
-    ...(failed.length === 0
-      ? []
-      : [`operations failed (${failed.join(', ')}); latencies are those of successful operations only`]),
-  ];
-}
-
-/** Percentiles with fewer than ten operations beyond them in some run. */
+/** Warns of percentiles that have fewer than ten operations above them in some run. */
 export function percentileCautions(sides: readonly Side[], metrics: readonly Metric[]): string[] {
-  // Of a smaller run, its verdict says so.
+  // The verdict of a smaller run already says that it is too short.
   const runs = sides.flatMap((side) => side.runs).filter(({ total }) => isSupported('p99', total.ok));
   const few = metrics.flatMap((metric) => {
-    // A run without any sample is said elsewhere.
+    // A metric without any samples is reported by its check.
     const counts = runs.flatMap((run) => tooFewOperations(run, metric) || []);
-    return counts.length === 0 ? [] : [`${metric.name} of ${counted(Math.min(...counts), 'operation')}`];
+    return counts.length === 0 ? [] : [`${metric.name} (${counted(Math.min(...counts), 'operation')})`];
   });
-  return few.length === 0 ? [] : [`make longer runs: too few operations lie beyond ${few.join(', ')}`];
+  return few.length === 0 ? [] : [`too few samples for ${few.join(', ')}; use longer runs`];
 }
 
-interface Doubt {
-  /** The verdict and what to do, as the first run has them. */
-  readonly head: string;
-  /** What was found, by its text without numbers. */
-  readonly found: Map<string, string>;
-  readonly runs: Map<Side, Results[]>;
+interface SharedReason {
+  /** The verdict and the reason, as worded in the first run that has them. */
+  readonly text: string;
+  readonly runs: Map<Side, Set<Results>>;
 }
 
-/** Reasons with the same thing to do are one, and so are findings that differ in their numbers alone. */
-function verdictCautions(sides: readonly Side[]): string[] {
-  const doubts = new Map<string, Doubt>();
+/** Warns of verdicts other than VALID. Reasons that differ only in their numbers are merged. */
+export function runCautions(sides: readonly Side[]): string[] {
+  const reasons = new Map<string, SharedReason>();
   for (const side of sides)
     for (const run of side.runs.filter(({ verdict }) => verdict.kind !== 'VALID'))
-      for (const reason of run.verdict.reasons.length === 0 ? ['no reason'] : run.verdict.reasons) {
-        const [mend, found] = reason.split(/: (.*)/s);
-        const head = `${run.verdict.kind}: ${mend}`;
-        const doubt: Doubt = doubts.get(withoutNumbers(head)) ?? { head, found: new Map(), runs: new Map() };
-        doubts.set(withoutNumbers(head), doubt);
-        for (const one of found?.split(', and ') ?? [])
-          if (!doubt.found.has(withoutNumbers(one))) doubt.found.set(withoutNumbers(one), one);
-        doubt.runs.set(side, [...new Set([...(doubt.runs.get(side) ?? []), run])]);
+      for (const reason of run.verdict.reasons.length === 0 ? ['no reason given'] : run.verdict.reasons) {
+        const text = `${run.verdict.kind}: ${reason}`;
+        const key = text.replace(/\d[\d.,]*(?: (?:µs|ms|s)\b)?/g, '#');
+        const shared: SharedReason = reasons.get(key) ?? { text, runs: new Map() };
+        reasons.set(key, shared);
+        shared.runs.set(side, (shared.runs.get(side) ?? new Set<Results>()).add(run));
       }
-  return [...doubts.values()].map(({ head, found, runs }) => {
-    const parts = [...runs].map(([side, own]) => runsText(side, own));
-    const isOne = runs.size === 1 && [...runs.values()][0]!.length === 1;
-    const why = found.size === 0 ? '' : `: ${[...found.values()].join(', and ')}`;
-    return `${parts.join(' and ')} ${isOne ? 'is' : 'are'} ${head}${why}`;
+  return [...reasons.values()].map(({ text, runs }) => {
+    const parts = [...runs].map(([side, own]) => runsText(side, [...own]));
+    const isOne = runs.size === 1 && [...runs.values()][0]!.size === 1;
+    return `${parts.join(' and ')} ${isOne ? 'is' : 'are'} ${text}`;
   });
-}
-
-function withoutNumbers(text: string): string {
-  return text.replace(/\d[\d.,]*/g, '#');
 }
 
 function runsText({ label, runs }: Side, own: readonly Results[]): string {
   if (own[0]!.run.id === label) return `run ${label}`;
-  if (runs.length === 1 || own.length === 1) return `run ${own[0]!.run.id} of ${label}`;
+  if (own.length === 1) return `run ${own[0]!.run.id} of ${label}`;
   const all = runs.length === 2 ? 'both' : `all ${runs.length}`;
   return `${own.length === runs.length ? all : `${own.length} of ${runs.length}`} runs of ${label}`;
 }

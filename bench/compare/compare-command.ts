@@ -1,23 +1,25 @@
-// `rkv bench compare`: compares run folders, or measures configurations in turn, and prints what differs beyond chance.
+// `rkv bench compare`: compares run folders, or measures configurations in interleaved runs, and prints the conclusion.
 import { statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
+import { RkvError } from '../../platform/rkv-error.js';
 import { writeWholeFile } from '../../results/write-whole-file.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { type RunArguments, runFlags } from '../config/flags.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import { checkResultsBase, newRunId, reasonOfFailure, unwritableFolder } from '../output/index.js';
 import { drawComparison, drawFindings } from '../run/draw-charts.js';
-import { interruptedExitCode, untilInterrupted } from '../run/interruption.js';
+import { untilInterrupted } from '../run/interruption.js';
 import { prepareRun } from '../run/prepare-run.js';
-import { parseMetric } from '../statistics/index.js';
+import { ArgumentReader } from '../runs/read-arguments.js';
 import { compareFolders } from './compare-folders.js';
-import { compareSides, noiseFloor, runsNeeded } from './compare-sides.js';
+import { compareSides, ratioMetrics, tooFewText } from './compare-sides.js';
 import type { Comparison } from './comparison.js';
 import { comparisonMarkdown } from './comparison-markdown.js';
-import { comparisonText, noiseText, tooFewText } from './comparison-text.js';
-import { measureSides } from './measure-sides.js';
+import { comparisonText, noiseText } from './comparison-text.js';
+import { measureSides, sideLabels } from './measure-sides.js';
+import { noiseFloor } from './noise-floor.js';
+import { runsNeeded } from './test-difference.js';
 
 interface CompareArguments extends RunArguments {
   sides: string[];
@@ -25,15 +27,14 @@ interface CompareArguments extends RunArguments {
   pairs: string;
   noisePairs: string;
   confidence: string;
+  tolerance?: string | undefined;
   markdown: boolean;
   chart?: string | undefined;
 }
 
-const thresholdExitCode = 4;
-
 export const compareCommand: CommandModule<object, CompareArguments> = {
   command: 'compare <sides..>',
-  describe: 'Compare runs or configurations, and show which differences are more than chance',
+  describe: 'Compare runs or configurations, and show which differences are statistically significant',
   builder: (yargs) => options(yargs) as unknown as Argv<CompareArguments>,
   handler: async (given) => {
     process.exitCode = await compare(given);
@@ -43,103 +44,118 @@ export const compareCommand: CommandModule<object, CompareArguments> = {
 function options(yargs: Argv): Argv {
   const text = { type: 'string', requiresArg: true } as const;
   const shared = declareFlags(yargs, {
-    only: ['duration', 'results', 'charts', 'json', 'quiet'],
+    only: ['duration', 'results', 'charts', 'json', 'quiet', 'strict'],
     help: {
-      duration: 'Configurations: length of each run, in place of their own',
-      results: 'Configurations: folder for the results; each comparison gets a folder in it',
-      charts: 'Configurations: draw comparison.png beside the runs (the default; --no-charts for none)',
+      duration: 'Configurations: duration of each run, overriding the files',
+      results: 'Configurations: results folder; each comparison gets its own subfolder',
+      charts: 'Configurations: draw comparison.png next to the runs (--no-charts turns it off)',
       json: 'Print the comparison as JSON',
+      strict: 'Exit with 5 if the comparison is inconclusive',
     },
   });
   return shared
     .positional('sides', {
       type: 'string',
       array: true,
-      describe:
-        'Run folders, folders with several runs, or configuration files; all are compared with the first',
+      describe: 'Run folders, folders of runs, or configuration files; the first is the baseline',
     })
     .option('metric', {
       ...text,
       array: true,
       default: ['rate', 'p50', 'p99'],
-      describe: 'Metric to compare: rate, errors, p99, get.p99, put.service.mean ...; may be repeated',
+      describe:
+        'Metric to compare, such as rate, p99 or put.service.mean; repeatable. Errors are always compared',
     })
     .option('pairs', {
       ...text,
       default: '10',
-      describe: 'Configurations: runs of each, in the order A B B A',
+      describe: 'Configurations: number of runs of each, in the order A B B A',
     })
     .option('noise-pairs', {
       ...text,
       default: '4',
-      describe: 'Configurations: pairs of runs of the first one, made before the others to measure the noise',
+      describe: 'Configurations: pairs of baseline runs that measure the noise first',
     })
     .option('confidence', {
       ...text,
       default: '0.95',
-      describe: 'Probability of no false alarm among all metrics, from 0.5 to below 1',
+      describe: 'Confidence level for all metrics together, from 0.5 to below 1',
     })
-    .option('markdown', { type: 'boolean', default: false, describe: 'Print Markdown, for a pull request' })
+    .option('tolerance', {
+      ...text,
+      describe: 'Largest regression that passes, such as 5%. By default, any significant regression fails',
+    })
+    .option('markdown', { type: 'boolean', default: false, describe: 'Print Markdown for a pull request' })
     .option('chart', { ...text, describe: 'Run folders: draw the comparison into this PNG file' })
-    .epilogue('Exit code 4: something is worse than the first in at least one metric.')
-    .example('$0 bench compare results/before results/after', 'two runs, or two folders of several runs each')
+    .epilogue(
+      'Exit code 4: a side is worse than the baseline. ' +
+        'Exit code 5: inconclusive with --strict, or a run is unreadable, or every baseline operation failed.',
+    )
+    .example('$0 bench compare results/before results/after', 'Compare two runs, or two folders of runs')
     .example(
       '$0 bench compare a.bench.ts b.bench.ts --pairs 12 --duration 5s',
-      'runs of both in turn, A B B A',
+      'Run both configurations interleaved',
     )
-    .example('$0 bench compare a.json b.json --metric get.p99 --metric rate', 'with metrics of your choice');
+    .example(
+      '$0 bench compare a.json b.json --metric get.p99 --tolerance 5% --strict',
+      'Gate a pull request',
+    );
 }
 
+type Settings = ReturnType<typeof readSettings>;
+
 async function compare(given: CompareArguments): Promise<number> {
-  const { metrics, pairs, noisePairs, confidence } = readSettings(given);
+  const settings = readSettings(given);
   const areFolders = given.sides.map(isFolder);
-  if (!areFolders.includes(false)) {
-    const comparison = await compareFolders(given.sides, { metrics, confidence });
-    if (given.chart !== undefined) await drawComparison(comparison, given.chart);
-    return report(comparison, given);
-  }
-  if (areFolders.includes(true))
-    throw new ConfigurationError([
-      { path: 'compare', message: 'name run folders or configuration files, not both' },
-    ]);
-  const { results: base = runFlags.results.default } = given;
+  if (!areFolders.includes(true)) return compareConfigurations(given, settings);
+  if (areFolders.includes(false))
+    throw new RkvError(
+      `"${given.sides[areFolders.indexOf(false)]}" is not a folder. Pass run folders or configuration files, not both.`,
+    );
+  const comparison = await compareFolders(given.sides, settings);
+  report(comparison, given);
+  if (given.chart !== undefined) await drawComparison(comparison, given.chart);
+  return comparison.conclusion.exitCode;
+}
+
+async function compareConfigurations(given: CompareArguments, settings: Settings): Promise<number> {
+  const { metrics, pairs, noisePairs, confidence } = settings;
+  const { results: base = runFlags.results.default, duration } = given;
   await checkResultsBase(base);
-  const sides = await Promise.all(given.sides.map((file) => readConfiguration(file, given.duration)));
+  const labels = sideLabels(given.sides);
+  const planned = await Promise.all(
+    given.sides.map(async (file, index) => ({
+      ...(await prepareRun(file, duration === undefined ? {} : { duration })),
+      label: labels[index]!,
+    })),
+  );
   const folder = join(base, `compare-${newRunId()}`);
   await mkdir(folder, { recursive: true });
   const note = given.quiet ? () => {} : (line: string) => void process.stderr.write(`${line}\n`);
-  const needed = runsNeeded(metrics.length, confidence, 'pairs');
-  if (pairs < needed) note(tooFewText({ runsNeeded: needed, metrics }, 'pairs'));
+  const needed = runsNeeded({ design: 'pairs', metricCount: ratioMetrics(metrics).length, confidence });
+  if (pairs < needed) note(`Warning: ${tooFewText(needed, 'pairs')}.`);
   let noise: Comparison['noise'] = [];
   return untilInterrupted(async (signal) => {
-    const measured = await measureSides({
-      sides,
+    const { sides, interrupted } = await measureSides({
+      sides: planned,
       folder,
-      pairs,
+      rounds: pairs,
       noisePairs,
       signal,
       note,
       onNoise: (runs) => {
         noise = noiseFloor(runs, metrics, { pairs, confidence });
-        note(noiseText(noise, pairs < needed ? undefined : pairs));
+        if (noise.length > 0) note(noiseText(noise, pairs < needed ? undefined : pairs));
       },
     });
-    if (measured === undefined) {
-      note(`Interrupted; the runs so far are in ${folder}`);
-      return interruptedExitCode;
-    }
-    const comparison = { ...compareSides(measured, { design: 'pairs', metrics, confidence }), noise };
-    // Print first: a full disk must not lose results that took long to measure.
-    const exitCode = report(comparison, given);
+    const comparison = { ...compareSides(sides, { ...settings, design: 'pairs', interrupted }), noise };
+    // Print first, so that a full disk cannot lose results that took long to measure.
+    report(comparison, given);
     await writeComparison(folder, comparison);
-    if (given.charts) await drawFindings(folder);
-    note(`The runs are in ${folder}`);
-    return exitCode;
+    if (given.charts && !interrupted) await drawFindings(folder);
+    note(`${interrupted ? 'Interrupted; the runs so far' : 'The runs'} are in ${folder}`);
+    return comparison.conclusion.exitCode;
   });
-}
-
-async function readConfiguration(file: string, duration: string | undefined) {
-  return { file, ...(await prepareRun(file, duration === undefined ? {} : { duration })) };
 }
 
 async function writeComparison(folder: string, comparison: Comparison): Promise<void> {
@@ -149,42 +165,33 @@ async function writeComparison(folder: string, comparison: Comparison): Promise<
   });
 }
 
-function report(comparison: Comparison, { json, markdown }: CompareArguments): number {
+function report(comparison: Comparison, { json, markdown }: CompareArguments): void {
   if (json) console.log(JSON.stringify(comparison, null, 2));
   else console.log(markdown ? comparisonMarkdown(comparison) : comparisonText(comparison));
-  const isWorse = comparison.sides.some(({ metrics }) => metrics.some(({ finding }) => finding === 'worse'));
-  return isWorse ? thresholdExitCode : 0;
 }
 
 function readSettings(given: CompareArguments) {
-  const problems: ConfigurationProblem[] = [];
+  const reader = new ArgumentReader();
   if (given.sides.length < 2)
-    problems.push({
-      path: 'compare',
-      message: 'name at least two runs or configurations, for example results/a results/b',
-    });
-  const metrics = given.metric.flatMap((text) => {
-    const metric = parseMetric(text);
-    if (typeof metric !== 'string') return [metric];
-    problems.push({ path: '--metric', message: metric });
-    return [];
-  });
-  const whole = (text: string, flag: string, min: number): number => {
-    const number = Number(text);
-    if (!Number.isInteger(number) || number < min || number > 1000)
-      problems.push({ path: flag, message: `"${text}" is not a whole number from ${min} to 1000` });
-    return number;
+    reader.reject('compare', 'expected at least two runs or configurations, for example results/a results/b');
+  const metrics = given.metric.map((text) => reader.metric(text, '--metric'));
+  const count = { max: 1000, isWhole: true, example: '10' };
+  const settings = {
+    // A repeated metric would count twice in the adjustment for multiple tests.
+    metrics: [...new Map(metrics.map((metric) => [metric.name, metric])).values()],
+    pairs: reader.number(given.pairs, '--pairs', { ...count, min: 2 }),
+    noisePairs: reader.number(given.noisePairs, '--noise-pairs', { ...count, min: 0 }),
+    confidence: Number(given.confidence),
+    tolerance: given.tolerance === undefined ? undefined : reader.percentage(given.tolerance, '--tolerance'),
+    strict: given.strict === true,
   };
-  const pairs = whole(given.pairs, '--pairs', 2);
-  const noisePairs = whole(given.noisePairs, '--noise-pairs', 0);
-  const confidence = Number(given.confidence);
-  if (!(confidence >= 0.5 && confidence < 1))
-    problems.push({
-      path: '--confidence',
-      message: `"${given.confidence}" is not a number from 0.5 to below 1; write for example 0.95`,
-    });
-  if (problems.length > 0) throw new ConfigurationError(problems);
-  return { metrics, pairs, noisePairs, confidence };
+  if (!(settings.confidence >= 0.5 && settings.confidence < 1))
+    reader.reject(
+      '--confidence',
+      `"${given.confidence}" is not a number from 0.5 to below 1; use for example 0.95`,
+    );
+  reader.done();
+  return settings;
 }
 
 function isFolder(path: string): boolean {

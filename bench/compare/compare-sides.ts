@@ -1,229 +1,175 @@
-// Finds the differences between sides, each with one or more runs. All figures are logarithms, so an effect is a
-// ratio, and "twice as slow" weighs as much as "twice as fast". A difference counts only when two tests agree: the
-// permutation test, which limits false alarms for any distribution, and the bootstrap interval.
+// Compares each side with the baseline and concludes. It is pure, and every metric, error rate and flaw in the runs becomes
+// one check, so nothing that could not be compared is silently left out of the conclusion.
+import { ExitCode } from '../../platform/exit-codes.js';
+import { type Check, conclude } from '../../results/checks.js';
+import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
-import {
-  differenceInterval,
-  holm,
-  type Interval,
-  isHigherBetter,
-  type Metric,
-  mean,
-  meanInterval,
-  metricValue,
-  relabelP,
-  signFlipP,
-  studentQuantile,
-} from '../statistics/index.js';
-import { loadCautions, percentileCautions, runCautions } from './cautions.js';
-import type {
-  Comparison,
-  Design,
-  Finding,
-  MetricComparison,
-  NoiseFloor,
-  SideComparison,
-} from './comparison.js';
-import { loadDifferences } from './load-differences.js';
-import { unbounded } from './within-runs.js';
+import type { Interval, Metric } from '../statistics/index.js';
+import { unbounded } from '../statistics/significance.js';
+import { percentileCautions, runCautions, settingCautions } from './cautions.js';
+import { compareErrors, errorCounts, isErrorJump } from './compare-errors.js';
+import { compareRatios, metricFlaw } from './compare-ratios.js';
+import type { Comparison, ComparisonRules, MetricComparison, Side, SideComparison } from './comparison.js';
+import { firstFlaw, idleOperation, isDead, runFlaw } from './run-evidence.js';
+import { settingDifferences } from './setting-differences.js';
+import { canDetect, runsNeeded } from './test-difference.js';
 
-export interface Side {
-  readonly label: string;
-  readonly runs: readonly Results[];
-}
-
-export interface CompareOptions {
-  readonly design: Design;
+export interface CompareOptions extends ComparisonRules {
   readonly metrics: readonly Metric[];
-  readonly confidence: number;
-  /** For the design `single`: the interval of log(b / a) from within the runs of sides a and b, by number. */
-  withinRuns?(a: number, b: number, metric: Metric): Interval;
+  /** Makes an inconclusive comparison exit with 5 instead of 0. */
+  readonly strict?: boolean;
+  /** Says that the measurement was stopped before all planned runs were made. */
+  readonly interrupted?: boolean;
+  /** For the design `single`: returns the interval of log(side / baseline) from within the two runs. */
+  withinRuns?(sideIndex: number, metric: Metric): Interval;
 }
 
-/** Compares each side with the first. Throws a RangeError when a side has no run. */
-export function compareSides(sides: readonly Side[], options: CompareOptions): Omit<Comparison, 'noise'> {
+type SideCheck = Pick<Check, 'name' | 'outcome' | 'reason' | 'exitCode'>;
+
+/** Compares every side with the first, which is the baseline. */
+export function compareSides(sides: readonly Side[], options: CompareOptions): Comparison {
   const [baseline, ...others] = sides;
-  if (baseline === undefined || sides.some(({ runs }) => runs.length === 0))
-    throw new RangeError('each side needs at least one run');
-  const cautions: string[] = [
-    ...others.flatMap((side) => loadCautions(baseline, side, options.design)),
-    ...runCautions(sides),
-    ...percentileCautions(sides, options.metrics),
-  ];
+  if (baseline === undefined) throw new RangeError('a comparison needs a baseline');
+  const compared = others.map((side, index) => compareTwo(baseline, side, index + 1, options));
+  const interruption: SideCheck = {
+    name: 'comparison',
+    outcome: 'inconclusive',
+    reason: `interrupted after ${counted(baseline.runs.length, 'round')}`,
+    exitCode: ExitCode.interrupted,
+  };
+  const checks = [
+    ...(options.interrupted ? [interruption] : []),
+    ...compared.flatMap(({ regressions }) => regressions),
+    ...sides.map((side) => evidenceCheck(side, side === baseline)),
+    ...compared.flatMap(({ checks }) => checks),
+  ].map((check): Check => ({ kind: 'comparison', ...check, required: true }));
   return {
     design: options.design,
     confidence: options.confidence,
+    tolerance: options.tolerance ?? null,
     baseline: { label: baseline.label, runs: baseline.runs.length },
-    sides: others.map((side, index) =>
-      compareTwo(baseline, side, { ...options, index: index + 1 }, cautions),
-    ),
-    cautions,
+    sides: compared.map(({ side }) => side),
+    noise: [],
+    cautions: [
+      ...others.flatMap((side) => settingCautions(baseline, side, options.design)),
+      ...runCautions(sides),
+      ...percentileCautions(sides, options.metrics),
+    ],
+    conclusion: conclude(others.length === 0 ? [] : checks, { allowInconclusive: !options.strict }),
   };
+}
+
+/** Returns the metrics that are compared as ratios, which are all but the error rates. */
+export function ratioMetrics(metrics: readonly Metric[]): Metric[] {
+  return metrics.filter(({ statistic }) => statistic !== 'errors');
+}
+
+/** Says how many runs are needed. It is also printed before the first run, because the runs may take an hour. */
+export function tooFewText(needed: number, design: ComparisonRules['design']): string {
+  const runs = design === 'pairs' ? 'pairs (--pairs)' : 'runs of each side';
+  return `too few runs to detect a difference of any size; use at least ${needed} ${runs}`;
 }
 
 function compareTwo(
   a: Side,
   b: Side,
-  options: CompareOptions & { index: number },
-  cautions: string[],
-): SideComparison {
-  const raw = options.metrics.flatMap((metric) => {
-    const [left, right] = [logs(a, metric, cautions), logs(b, metric, cautions)];
-    if (left === undefined || right === undefined) return [];
-    return [{ metric, left, right, ...differ(left, right, metric, options) }];
-  });
-  const adjusted = holm(raw.map(({ pValue }) => pValue));
-  const metrics = raw.map(({ metric, left, right, interval }, index): MetricComparison => {
-    const pValue = options.design === 'single' ? null : adjusted[index]!;
-    const finding = findingOf(metric, { interval, pValue, level: 1 - options.confidence });
-    return {
-      metric: metric.name,
-      a: Math.exp(mean(left)),
-      b: Math.exp(mean(right)),
-      effect: Math.expm1(mean(right) - mean(left)),
-      interval: { low: Math.expm1(interval.low), high: Math.expm1(interval.high) },
-      pValue,
-      finding,
-      bound:
-        finding === 'no difference seen' ? boundOf(interval, resolution(metric, Math.exp(mean(left)))) : null,
-    };
-  });
+  sideIndex: number,
+  options: CompareOptions,
+): { side: SideComparison; regressions: SideCheck[]; checks: SideCheck[] } {
   const { design, confidence } = options;
-  const isEnough =
-    design === 'single' || canFind(raw.length, confidence, leastP(design, a.runs.length, b.runs.length));
-  return {
+  const metrics = ratioMetrics(options.metrics);
+  const plan = {
+    design: design === 'pairs' ? design : 'groups',
+    metricCount: metrics.length,
+    confidence,
+  } as const;
+  const needed = canDetect(a.runs.length, b.runs.length, plan) ? null : runsNeeded(plan);
+  const flaw = sideFlaw(b) ?? sideFlaw(a);
+  const tooFew = needed === null ? undefined : tooFewText(needed, design);
+  const withinRuns = (metric: Metric): Interval => options.withinRuns?.(sideIndex, metric) ?? unbounded;
+  const rows = [
+    ...compareRatios(a, b, { ...options, metrics, flaw, tooFew, withinRuns }),
+    ...errorRows(a, b, options, flaw),
+  ];
+  const requested = options.metrics.map(({ name }) => name);
+  const checks = [...new Set([...requested, 'errors', ...rows.map(({ metric }) => metric)])].map(
+    (name): SideCheck => {
+      const metric = options.metrics.find((one) => one.name === name);
+      const { outcome, reason } = rows.find((row) => row.metric === name) ?? {
+        outcome: 'inconclusive',
+        reason: (metric && metricFlaw(a, b, metric)) ?? 'no operation was measured',
+      };
+      return { name: `${name} of ${b.label}`, outcome, reason };
+    },
+  );
+  // An error rate that nobody asked for is listed only if there were errors.
+  const listed = rows.filter((row) => requested.includes(row.metric) || row.a + row.b > 0);
+  const position = ({ metric }: MetricComparison): number => [...requested, metric].indexOf(metric);
+  const side = {
     label: b.label,
     runs: b.runs.length,
-    loadDifferences: loadDifferences(a.runs, b.runs),
-    runsNeeded: isEnough ? null : runsNeeded(raw.length, confidence, design),
-    metrics,
+    loadDifferences: settingDifferences(a.runs, b.runs),
+    runsNeeded: design === 'single' ? null : needed,
+    metrics: listed.sort((one, other) => position(one) - position(other)),
   };
+  return { side, regressions: outrightRegressions(a, b), checks };
 }
 
 /**
- * The least number of runs of each side with which a difference can be found at all, however large it is: 7 pairs for three
- * metrics at 0.95.
+ * Compares the total error rate and the requested ones. Any other operation is added if its errors jumped, because a rare
+ * operation can break completely without moving the total.
  */
-export function runsNeeded(metrics: number, confidence: number, design: 'pairs' | 'groups'): number {
-  let runs = 2;
-  while (!canFind(metrics, confidence, leastP(design, runs, runs))) runs++;
-  return runs;
-}
-
-/** Holm multiplies the least of several probabilities by their number. */
-function canFind(metrics: number, confidence: number, p: number): boolean {
-  // 1 - 0.95 is a little more than 0.05.
-  return Math.max(1, metrics) * p <= 1 - confidence + 1e-12;
-}
-
-/**
- * The least value that the permutation test can have: n pairs can swap sides in 2^n ways, and a + b runs can be dealt out in
- * (a + b over a). What was seen is one of them, and where the sides are alike in size its mirror image is another.
- */
-function leastP(design: 'pairs' | 'groups', a: number, b: number): number {
-  if (Math.min(a, b) < 2) return 1;
-  if (design === 'pairs') return 2 / 2 ** a;
-  let ways = 1;
-  for (let i = 1; i <= a; i++) ways = (ways * (b + i)) / i;
-  return (a === b ? 2 : 1) / ways;
-}
-
-/** The logarithm of a metric in each run; undefined, with a caution, when a run has no value above zero. */
-function logs({ label, runs }: Side, metric: Metric, cautions: string[]): number[] | undefined {
-  const values: number[] = [];
-  for (const run of runs) {
-    const value = metricValue(run, metric);
-    if (typeof value === 'number' && value > 0) {
-      values.push(Math.log(value));
-      continue;
-    }
-    const why =
-      typeof value === 'string'
-        ? value
-        : `run ${run.run.id} ${value === undefined ? 'has no sample of it' : `has the value ${value}`}`;
-    const caution = `${metric.name} of ${label} is not compared: ${why}`;
-    if (!cautions.includes(caution)) cautions.push(caution);
-    return undefined;
-  }
-  return values;
-}
-
-/** The interval of the logarithm of the ratio, and the probability that chance alone differs as much. */
-function differ(
-  left: readonly number[],
-  right: readonly number[],
-  metric: Metric,
-  { design, confidence, withinRuns, index }: CompareOptions & { index: number },
-): { interval: Interval; pValue: number } {
-  switch (design) {
-    case 'pairs': {
-      const differences = left.map((value, pair) => right[pair]! - value);
-      return { interval: meanInterval(differences, { confidence }), pValue: signFlipP(differences) };
-    }
-    case 'groups':
-      return { interval: differenceInterval(left, right, { confidence }), pValue: relabelP(left, right) };
-    case 'single':
-      return { interval: withinRuns?.(0, index, metric) ?? unbounded, pValue: 1 };
-  }
-}
-
-function findingOf(
-  metric: Metric,
-  { interval, pValue, level }: { interval: Interval; pValue: number | null; level: number },
-): Finding {
-  if (pValue === null) return 'unknown';
-  const isApart = interval.low > 0 || interval.high < 0;
-  if (!isApart || pValue > level) return 'no difference seen';
-  return interval.low > 0 === isHigherBetter(metric) ? 'better' : 'worse';
-}
-
-/** The largest effect within the interval, in either direction, but at least `min`. */
-function boundOf({ low, high }: Interval, min: number): number | null {
-  const bound = Math.max(Math.abs(Math.expm1(low)), Math.abs(Math.expm1(high)), min);
-  return Number.isFinite(bound) ? bound : null;
-}
-
-/** The smallest difference that a metric can show: percentiles have steps of 1 µs or 0.1 %, whichever is larger. */
-function resolution({ statistic }: Metric, valueMs: number): number {
-  return statistic.startsWith('p') ? Math.max(0.001, 0.001 / valueMs) : 0;
-}
-
-/** The probability with which `NoiseFloor.visible` is seen. */
-const power = 0.8;
-
-/**
- * The difference between runs of the same configuration, and the smallest difference that the planned comparison can
- * show. `runs` 2 i and 2 i + 1 are a pair; the result is empty for fewer than two pairs.
- */
-export function noiseFloor(
-  runs: readonly Results[],
-  metrics: readonly Metric[],
-  planned: { pairs: number; confidence: number },
-): NoiseFloor[] {
-  return metrics.flatMap((metric) => {
-    const differences = pairDifferences(runs, metric);
-    if (differences === undefined || differences.length < 2) return [];
-    // Without noise, the two runs of a pair would be equal.
-    const spread = Math.sqrt(mean(differences.map((difference) => difference ** 2)));
-    const degrees = Math.max(1, planned.pairs - 1);
-    const reach =
-      studentQuantile(1 - (1 - planned.confidence) / 2, degrees) + studentQuantile(power, degrees);
-    return [
-      {
-        metric: metric.name,
-        pairs: differences.length,
-        typical: Math.expm1(mean(differences.map(Math.abs))),
-        visible: Math.expm1((reach * spread) / Math.sqrt(planned.pairs)),
-      },
-    ];
+function errorRows(a: Side, b: Side, options: CompareOptions, flaw: string | undefined): MetricComparison[] {
+  const requested = options.metrics
+    .filter(({ statistic }) => statistic === 'errors')
+    .map(({ operation }) => operation);
+  const operations = new Set(b.runs.flatMap((run) => Object.keys(run.operations)));
+  return [null, ...operations].flatMap((operation) => {
+    const counts = { a: errorCounts(a.runs, operation), b: errorCounts(b.runs, operation) };
+    const isWanted = operation === null || requested.includes(operation);
+    if (!isWanted && !(operations.size > 1 && isErrorJump(counts.a, counts.b, options.confidence))) return [];
+    if (counts.a.attempted === 0 || counts.b.attempted === 0) return [];
+    const row = compareErrors(
+      { metric: operation === null ? 'errors' : `${operation}.errors`, ...counts },
+      options,
+    );
+    return row.outcome === 'passed' && flaw !== undefined
+      ? { ...row, outcome: 'inconclusive', reason: flaw }
+      : row;
   });
 }
 
-function pairDifferences(runs: readonly Results[], metric: Metric): number[] | undefined {
-  const values = runs.map((run) => metricValue(run, metric));
-  if (!values.every((value): value is number => typeof value === 'number' && value > 0)) return undefined;
-  return Array.from(
-    { length: Math.floor(values.length / 2) },
-    (_, pair) => Math.log(values[2 * pair + 1]!) - Math.log(values[2 * pair]!),
-  );
+/** Finds the regressions that need no statistics. */
+function outrightRegressions(a: Side, b: Side): SideCheck[] {
+  const failed = (reason: string): SideCheck[] => [{ name: b.label, outcome: 'failed', reason }];
+  if (b.runs.length > 0 && b.runs.every(isDead))
+    return failed(`every operation failed in ${counted(b.runs.length, 'run')}`);
+  const broken = ({ runs }: Side): string[] => runs.flatMap((run) => run.verification?.broken ?? []);
+  const newlyBroken = broken(b).find((guarantee) => !broken(a).includes(guarantee));
+  return newlyBroken === undefined ? [] : failed(`the store violated the guarantee ${newlyBroken}`);
+}
+
+function evidenceCheck(side: Side, isBaseline: boolean): SideCheck {
+  const name = `runs of ${side.label}`;
+  const reason = sideFlaw(side) ?? (isBaseline ? generatorLimit(side.runs) : undefined);
+  if (reason === undefined)
+    return { name, outcome: 'passed', reason: counted(side.runs.length, 'usable run') };
+  // More runs cannot fix these two, and a gate that ignored them would stay green forever.
+  const isBroken =
+    (side.unreadable ?? []).length > 0 || (isBaseline && side.runs.length > 0 && side.runs.every(isDead));
+  return { name, outcome: 'inconclusive', reason, ...(isBroken && { exitCode: ExitCode.inconclusive }) };
+}
+
+function sideFlaw({ label, runs, unreadable = [] }: Side): string | undefined {
+  if (unreadable.length > 0) return `cannot read ${unreadable[0]}; repeat that run or remove its folder`;
+  if (runs.length === 0) return `${label} has no runs`;
+  const idle = idleOperation(runs);
+  return firstFlaw(runs, runFlaw) ?? (idle && `no ${idle} operation succeeded in ${label}`);
+}
+
+/** If the load generator limited the baseline, a slower store could reach the same numbers. */
+function generatorLimit(runs: readonly Results[]): string | undefined {
+  const limited = runs.filter(({ verdict }) => verdict.kind === 'GENERATOR-BOUND').length;
+  if (2 * limited <= runs.length) return undefined;
+  return `${limited} of ${counted(runs.length, 'run')} were GENERATOR-BOUND, which can hide a slower store`;
 }

@@ -1,26 +1,36 @@
-// A comparison as Markdown, for pull requests: a table for each side, and what limits the conclusion.
+// Renders a comparison as Markdown for a pull request, with the same content as the terminal report.
+import { counted } from '../../results/format.js';
 import { codeSpan, markdownTable, markdownText } from '../markdown.js';
 import type { Comparison } from './comparison.js';
-import { comparisonRow, tooFewText } from './comparison-text.js';
+import { comparisonRow, methodNotes, unmetChecks } from './comparison-text.js';
 
-export function comparisonMarkdown({ baseline, sides, cautions, design, confidence }: Comparison): string {
-  const lines = sides.flatMap((side) => [
+export function comparisonMarkdown(comparison: Comparison): string {
+  const { baseline, sides, cautions, conclusion } = comparison;
+  const tables = sides.flatMap((side) => [
     `### ${codeSpan(side.label)} against ${codeSpan(baseline.label)}`,
-    '',
-    ...(side.loadDifferences.length === 0
-      ? []
-      : [`They differ in ${markdownText(side.loadDifferences.join('; '))}.`, '']),
-    ...markdownTable([
-      ['metric', codeSpan(baseline.label), codeSpan(side.label), 'effect', 'interval', 'p', 'finding'],
-      ...side.metrics.map((one) => comparisonRow(one, side)),
-    ]),
-    '',
-    ...(side.runsNeeded === null ? [] : [tooFewText(side, design), '']),
+    `${counted(side.runs, 'run')} against ${counted(baseline.runs, 'run')}.` +
+      (side.loadDifferences.length === 0
+        ? ''
+        : ` Settings that differ (baseline first): ${markdownText(side.loadDifferences.join('; '))}.`),
+    markdownTable([
+      [
+        'metric',
+        codeSpan(baseline.label),
+        codeSpan(side.label),
+        'effect',
+        'interval',
+        'p',
+        'finding',
+        'check',
+      ],
+      ...side.metrics.map((one) => comparisonRow(one, side).map(markdownText)),
+    ]).join('\n'),
   ]);
-  const runs = `${baseline.runs} and ${sides.map((side) => side.runs).join(', ')} runs`;
-  const limits =
-    design === 'single'
-      ? 'One run of each: the variation between runs is unknown, so this is no conclusion.'
-      : `${runs}; intervals and findings at ${Math.round(confidence * 100)} %.`;
-  return [...lines, limits, ...cautions.map((caution) => `- ${markdownText(caution)}`)].join('\n');
+  const remarks = [...unmetChecks(conclusion.checks), ...cautions.map((caution) => `warning: ${caution}`)];
+  return [
+    `**${markdownText(conclusion.headline)}**`,
+    ...tables,
+    ...(remarks.length === 0 ? [] : [remarks.map((remark) => `- ${markdownText(remark)}`).join('\n')]),
+    methodNotes(comparison).join(' '),
+  ].join('\n\n');
 }

@@ -1,53 +1,111 @@
-// A comparison for people: a table of effects with their intervals, and the conclusion for each metric.
+// Renders a comparison for the terminal: the conclusion first, then a table of effects for each side.
+import type { Check } from '../../results/checks.js';
+import { formatChange, formatChangeInterval } from '../../results/findings.js';
+import { counted, percent } from '../../results/format.js';
 import { coloursFor } from '../formats.js';
 import { formatMetric, type Metric, parseMetric } from '../statistics/index.js';
-import type {
-  Comparison,
-  Design,
-  Finding,
-  MetricComparison,
-  NoiseFloor,
-  SideComparison,
+import { plainText, textTable } from '../terminal/text-table.js';
+import {
+  type Comparison,
+  defaultMargin,
+  type MetricComparison,
+  type NoiseFloor,
+  type SideComparison,
 } from './comparison.js';
 
 const pc = coloursFor(process.stdout);
+export const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
+const designText = {
+  pairs: 'interleaved',
+  groups: 'measured independently',
+  single: 'one run each',
+} as const;
 
 export function comparisonText(comparison: Comparison): string {
-  const { baseline, sides, cautions, design, confidence } = comparison;
-  const lines: string[] = [];
-  for (const side of sides) {
-    lines.push(
-      pc.bold(`${side.label} against ${baseline.label}`) +
-        ` (${runsText(side.runs)} and ${runsText(baseline.runs)}, ${designText[design]})`,
-      ...(side.loadDifferences.length === 0 ? [] : [`  differ in ${side.loadDifferences.join('; ')}`]),
-      ...table(side, baseline.label, confidence),
-      ...(side.runsNeeded === null ? [] : ['', pc.yellow(tooFewText(side, design))]),
-      '',
-    );
-  }
-  if (design === 'single')
-    lines.push(
-      'With one run of each, the variation between runs is unknown: the intervals cover the variation within these runs only.',
-      'For a conclusion, compare folders with several runs each, or two configurations.',
-      '',
-    );
-  if (cautions.length > 0)
-    lines.push(pc.yellow('Warnings:'), ...cautions.map((caution) => `  ${caution}`), '');
-  const adjusted = `Identical sides show a difference in at most ${percent(1 - confidence)} of comparisons, all metrics together.`;
-  if (design !== 'single') lines.push(adjusted);
-  return lines.join('\n').trimEnd();
+  const { sides, cautions, conclusion } = comparison;
+  const section = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${plainText(line)}`), ''];
+  return [
+    pc.bold(outcomeColours[conclusion.outcome](plainText(conclusion.headline))),
+    '',
+    ...sides.flatMap((side) => sideLines(side, comparison)),
+    ...section('Checks that did not pass:', unmetChecks(conclusion.checks)),
+    ...section(pc.yellow('Warnings:'), cautions),
+    ...methodNotes(comparison),
+  ].join('\n');
 }
 
-/** Said before the first run as well, since these runs may take an hour. */
-export function tooFewText({ runsNeeded, metrics }: FewRuns, design: Design): string {
-  const [runs, flag] = design === 'pairs' ? ['pairs', ' (--pairs)'] : ['runs of each', ''];
-  const count = metrics.length === 1 ? '1 metric' : `${metrics.length} metrics`;
-  return `Too few runs to find any difference, however large: with ${count} it takes ${runsNeeded} ${runs} or more${flag}.`;
+function sideLines(side: SideComparison, { baseline, design, confidence }: Comparison): string[] {
+  const [label, baseLabel] = [plainText(side.label), plainText(baseline.label)];
+  const heading = [
+    'metric',
+    baseLabel,
+    label,
+    'effect',
+    `${levelText(confidence)} interval`,
+    'p',
+    'finding',
+    'check',
+  ];
+  const rows = side.metrics.map((one) => comparisonRow(one, side));
+  const table = textTable([heading, ...rows], [0, 6, 7]).map((line, index) =>
+    index === 0 ? `  ${line}` : `  ${outcomeColours[side.metrics[index - 1]!.outcome](line)}`,
+  );
+  const runs = `${counted(side.runs, 'run')} and ${counted(baseline.runs, 'run')}`;
+  return [
+    `${pc.bold(`${label} against ${baseLabel}`)} (${runs}, ${designText[design]})`,
+    ...(side.loadDifferences.length === 0
+      ? []
+      : [`  Settings that differ (${baseLabel} first): ${plainText(side.loadDifferences.join('; '))}`]),
+    ...(rows.length === 0 ? [] : table),
+    '',
+  ];
 }
 
-type FewRuns = Pick<SideComparison, 'runsNeeded'> & { readonly metrics: readonly unknown[] };
+/** Returns the cells for the metric, both values, the effect, its interval, p, the finding and the outcome. */
+export function comparisonRow(one: MetricComparison, { runsNeeded }: SideComparison): string[] {
+  const { statistic } = parseMetric(one.metric) as Metric;
+  const bound = one.bound === null || one.bound >= 1 ? '' : ` above ${percent(one.bound)}`;
+  return [
+    one.metric,
+    formatMetric(one.a, statistic),
+    formatMetric(one.b, statistic),
+    Number.isFinite(one.effect) ? formatChange(one.effect) : 'from zero',
+    formatChangeInterval(one.interval) ?? '-',
+    one.pValue === null ? '-' : one.pValue.toFixed(3),
+    runsNeeded !== null && one.finding === 'no difference seen'
+      ? 'too few runs to tell'
+      : one.finding + bound,
+    one.outcome,
+  ];
+}
 
-/** `pairs`: how many are planned; undefined where they are too few to show anything. */
+/** Lists the failed and inconclusive checks. Checks with the same reason share a line. */
+export function unmetChecks(checks: readonly Check[]): string[] {
+  const lines = new Map<string, Check[]>();
+  for (const check of checks.filter(({ outcome }) => outcome !== 'passed'))
+    lines.set(check.reason, [...(lines.get(check.reason) ?? []), check]);
+  return [...lines].map(
+    ([reason, same]) => `${same[0]!.outcome}: ${same.map(({ name }) => name).join(', ')}: ${reason}`,
+  );
+}
+
+/** Explains the rule that was applied, and an exit code of 0 that is not a pass. */
+export function methodNotes({ design, confidence, tolerance, conclusion }: Comparison): string[] {
+  const fails =
+    tolerance === null ? 'any significant regression' : `a regression above ${percent(tolerance)}`;
+  const rule =
+    design === 'single'
+      ? 'With one run of each, the variation between runs is unknown: the intervals cover only the variation within these runs.'
+      : `At ${levelText(confidence)} confidence, a metric fails on ${fails}, and passes if one above ${percent(tolerance ?? defaultMargin)} is ruled out.`;
+  const isLenient = conclusion.outcome === 'inconclusive' && conclusion.exitCode === 0;
+  return [
+    rule,
+    ...(isLenient ? ['The exit code is 0. With --strict, an inconclusive comparison exits with 5.'] : []),
+  ];
+}
+
+/** `pairs` is the planned number of pairs, or undefined if they are too few to detect anything. */
 export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefined): string {
   return [
     'Noise between runs of the same configuration:',
@@ -56,69 +114,12 @@ export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefine
         `  ${metric.padEnd(16)} typically ${percent(typical)}` +
         (pairs === undefined
           ? ''
-          : `; ${pairs} pairs will likely show differences from ${percent(visible)} up`),
+          : `; ${pairs} pairs are likely to detect a change of ${formatChange(visible)}`),
     ),
   ].join('\n');
 }
 
-const designText = {
-  pairs: 'measured in turn',
-  groups: 'measured independently',
-  single: 'one run each',
-} as const;
-
-/** Metric, both values, effect, interval, p and finding. */
-export function comparisonRow(
-  one: MetricComparison,
-  { runsNeeded }: Pick<SideComparison, 'runsNeeded'>,
-): string[] {
-  const { statistic } = parseMetric(one.metric) as Metric;
-  return [
-    one.metric,
-    formatMetric(one.a, statistic),
-    formatMetric(one.b, statistic),
-    signed(one.effect),
-    Number.isFinite(one.interval.low) && Number.isFinite(one.interval.high)
-      ? `${signed(one.interval.low)} to ${signed(one.interval.high)}`
-      : 'unknown',
-    one.pValue === null ? '-' : one.pValue.toFixed(3),
-    runsNeeded === null ? findingText(one) : 'too few runs to tell',
-  ];
-}
-
-function table({ metrics, label, runsNeeded }: SideComparison, a: string, confidence: number): string[] {
-  const header = ['metric', a, label, 'effect', `${percent(confidence)} interval`, 'p', ''];
-  const rows = metrics.map((one) => comparisonRow(one, { runsNeeded }));
-  const widths = header.map((_, column) => Math.max(...[header, ...rows].map((row) => row[column]!.length)));
-  return [header, ...rows].map((row, index) => {
-    const cells = row.map((cell, column) =>
-      column === 0 || column === row.length - 1
-        ? cell.padEnd(widths[column]!)
-        : cell.padStart(widths[column]!),
-    );
-    const line = `  ${cells.join('  ')}`.trimEnd();
-    return index === 0 ? pc.dim(line) : coloured(line, metrics[index - 1]!.finding);
-  });
-}
-
-function findingText({ finding, bound }: MetricComparison): string {
-  if (finding !== 'no difference seen') return finding;
-  return bound === null ? `${finding}; too few runs for a bound` : `${finding} above ${percent(bound)}`;
-}
-
-function coloured(line: string, finding: Finding): string {
-  if (finding === 'better') return pc.green(line);
-  return finding === 'worse' ? pc.red(line) : line;
-}
-
-function runsText(runs: number): string {
-  return runs === 1 ? '1 run' : `${runs} runs`;
-}
-
-function signed(share: number): string {
-  return `${share >= 0 ? '+' : '-'}${percent(Math.abs(share))}`;
-}
-
-function percent(share: number): string {
-  return `${Number((share * 100).toPrecision(2))} %`;
+/** Unlike `percent`, it does not round 0.999 to 100%. */
+export function levelText(confidence: number): string {
+  return `${Number((confidence * 100).toPrecision(8))}%`;
 }

@@ -1,67 +1,93 @@
-// The result of a comparison as data: `comparison.json` holds it, and the report on the terminal is made of it.
+// The result of a comparison as data. It is written to comparison.json, and every report is rendered from it.
+import type { CheckOutcome, Conclusion } from '../../results/checks.js';
+import type { Results } from '../../results/schema.js';
 import type { Interval } from '../statistics/index.js';
 
+/** The runs of one configuration. */
+export interface Side {
+  readonly label: string;
+  readonly runs: readonly Results[];
+  /** One message for each run that belongs to this side but could not be read. */
+  readonly unreadable?: readonly string[];
+}
+
 /**
- * How the runs of two sides relate.
- * - pairs: run i of one side was measured beside run i of the other, in turn, on one machine.
- * - groups: several runs of each side, made at any time.
- * - single: one run each. The difference between two runs of the same thing is unknown, so there is no conclusion.
+ * How the runs of the sides relate to each other.
+ * - pairs: the runs were interleaved on one machine, so run i of one side is paired with run i of another.
+ * - groups: each side has several runs, made at any time.
+ * - single: each side has one run. Run-to-run variation is unknown, so no metric can pass or fail.
  */
 export type Design = 'pairs' | 'groups' | 'single';
 
 /**
- * - better, worse: the difference is more than chance explains, at the stated confidence.
- * - no difference seen: a difference is likely smaller than `bound`.
- * - unknown: there is one run of each side.
+ * - better, worse: the difference is statistically significant.
+ * - no difference seen: it is not, and any difference is probably smaller than `bound`.
+ * - unknown: the runs cannot tell, for example because each side has only one.
  */
 export type Finding = 'better' | 'worse' | 'no difference seen' | 'unknown';
 
 export interface MetricComparison {
   readonly metric: string;
-  /** Geometric means over the runs of each side, in the metric's own unit. */
+  /**
+   * The values of the baseline and of this side, in the metric's unit. They are geometric means over the runs, except for
+   * error rates, which can be zero and are pooled instead.
+   */
   readonly a: number;
   readonly b: number;
-  /** (b - a) / a: 0.03 is three per cent more. */
+  /** (b - a) / a, so 0.03 is 3% more. A rise from zero is infinite, which JSON writes as null. */
   readonly effect: number;
-  /**
-   * Of the effect, at the confidence of one metric. With the design `single`, it covers the variation within the two
-   * runs only.
-   */
+  /** The confidence interval of this one effect. With the design `single`, it covers only variation within the runs. */
   readonly interval: Interval;
-  /** Adjusted for the number of metrics (Holm); null for a single run each. */
+  /** Holm-adjusted for the number of metrics. It is null if no run-level test was made. */
   readonly pValue: number | null;
   readonly finding: Finding;
-  /** A difference that was not seen is smaller than this share of a; null when unknown. */
+  /** With `no difference seen`, the largest relative difference that the interval allows; otherwise null. */
   readonly bound: number | null;
+  /** The outcome of this metric's check, which also takes the tolerance and missing evidence into account. */
+  readonly outcome: CheckOutcome;
+  readonly reason: string;
 }
 
-/** How much runs of the same thing differ, measured before the comparison. */
+/** The run-to-run variation of the baseline, measured before the comparison. */
 export interface NoiseFloor {
   readonly metric: string;
   readonly pairs: number;
-  /** The typical difference of two runs of side A, as a share. */
+  /** The typical relative difference between two runs of the baseline. */
   readonly typical: number;
-  /** The smallest difference that the planned number of pairs will most likely show, as a share. */
+  /** The smallest relative difference that the planned number of pairs is likely to detect. */
   readonly visible: number;
 }
 
 export interface SideComparison {
   readonly label: string;
   readonly runs: number;
-  /** How its load differs from that of the baseline, for example `workers (4 and 16)`. */
+  /** The effective settings that differ from the baseline's, such as `workers (4 and 16)`. */
   readonly loadDifferences: readonly string[];
-  /** With fewer runs of each side no difference can be found, however large; null where there are enough. */
+  /** The runs per side that are needed to detect any difference at all, or null if there are enough. */
   readonly runsNeeded: number | null;
   readonly metrics: readonly MetricComparison[];
 }
 
 export interface Comparison {
   readonly design: Design;
-  /** For example 0.95: the chance of no false alarm among all metrics of a side. */
+  /** The probability of no false positive among all metrics of a side, such as 0.95. */
   readonly confidence: number;
+  /** The relative regression that still passes, or null if any significant regression fails. */
+  readonly tolerance: number | null;
   readonly baseline: { readonly label: string; readonly runs: number };
   readonly sides: readonly SideComparison[];
   readonly noise: readonly NoiseFloor[];
-  /** Reasons to doubt the figures, as sentences. */
+  /** Warnings for the reader. They do not change the conclusion. */
   readonly cautions: readonly string[];
+  readonly conclusion: Conclusion;
 }
+
+export interface ComparisonRules {
+  readonly design: Design;
+  readonly confidence: number;
+  /** A regression up to this share passes. Without it, any significant regression fails. */
+  readonly tolerance?: number | undefined;
+}
+
+/** Without a tolerance, a metric passes only if its interval rules out a regression larger than this. */
+export const defaultMargin = 0.1;

@@ -1,6 +1,5 @@
-// Measures configurations against each other on this machine: first the noise (the first one against itself), then
-// all of them in turn. Each is a normal run with its own folder, so comparing the folders later gives the same
-// result.
+// Measures several configurations on this machine: first the baseline against itself to estimate noise, then all of them
+// interleaved. Each run is an ordinary run with its own folder, so the folders can be compared again later.
 import { basename, extname, join } from 'node:path';
 import { isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
@@ -8,58 +7,68 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { runBench } from '../run/run-bench.js';
 import { formatMetric, formatMetricOf } from '../statistics/index.js';
+import type { Side } from './comparison.js';
 
-export interface MeasuredSide {
-  /** The configuration's file. */
-  readonly file: string;
+export interface PlannedSide {
+  /** Also the name of the side's folder, so it must be unique and must not be `noise`. */
+  readonly label: string;
   readonly plan: BenchPlan;
   readonly found: FoundDriver;
 }
 
 interface MeasureOptions {
-  readonly sides: readonly MeasuredSide[];
-  /** Gets a folder per side, and one for the noise. */
+  readonly sides: readonly PlannedSide[];
+  /** Receives one folder for each side, and one for the noise runs. */
   readonly folder: string;
-  readonly pairs: number;
+  /** The number of runs of each side. */
+  readonly rounds: number;
   readonly noisePairs: number;
   readonly signal: AbortSignal;
   note(line: string): void;
-  /** Called when the noise has been measured, with its runs. */
+  /** Called with the noise runs as soon as they are complete. */
   onNoise(runs: readonly Results[]): void;
 }
 
-interface Measured {
-  readonly label: string;
-  readonly runs: readonly Results[];
-}
-
-/** Undefined when interrupted; the runs so far are in their folders. */
-export async function measureSides(options: MeasureOptions): Promise<Measured[] | undefined> {
-  const { sides, pairs, noisePairs, note } = options;
-  const labels = sideLabels(sides.map(({ file }) => file));
+/** Returns the runs of each side. After an interruption, it returns only the rounds that every side completed. */
+export async function measureSides(
+  options: MeasureOptions,
+): Promise<{ sides: Side[]; interrupted: boolean }> {
+  const { sides, rounds, noisePairs, signal, note } = options;
   const noise: Results[] = [];
+  const measured = sides.map((): Results[] => []);
   const order = [
     ...Array.from({ length: noisePairs * 2 }, () => ({ side: 0, isNoise: true })),
-    ...turns(sides.length, pairs).map((side) => ({ side, isNoise: false })),
+    ...turns(sides.length, rounds).map((side) => ({ side, isNoise: false })),
   ];
-  const measured = labels.map((label) => ({ label, runs: [] as Results[] }));
-  const saidWrites = new Set<number>();
+  const announced = new Set<number>();
   for (const [index, { side, isNoise }] of order.entries()) {
-    const name = isNoise ? `noise of ${labels[side]}` : labels[side]!;
-    const onWrites = (line: string): void => {
-      if (!saidWrites.has(side)) note(`${labels[side]}: ${line}`);
-      saidWrites.add(side);
-    };
-    const results = await runOnce(sides[side]!, isNoise ? 'noise' : labels[side]!, { ...options, onWrites });
-    if (results === undefined) return undefined;
-    note(`${`${index + 1}`.padStart(3)}/${order.length}  ${name}: ${figures(results)}`);
-    (isNoise ? noise : measured[side]!.runs).push(results);
+    const { label, plan, found } = sides[side]!;
+    const outcome = await runBench({
+      plan: { ...plan, testDir: join(options.folder, isNoise ? 'noise' : label) },
+      found,
+      signal,
+      note: () => {},
+      onWrites: (line) => {
+        if (!announced.has(side)) note(`${label}: ${line}`);
+        announced.add(side);
+      },
+      live: undefined,
+      charts: false,
+    });
+    if (outcome === undefined || signal.aborted) break;
+    const name = isNoise ? `noise of ${label}` : label;
+    note(`${`${index + 1}`.padStart(3)}/${order.length}  ${name}: ${progressText(outcome.results)}`);
+    (isNoise ? noise : measured[side]!).push(outcome.results);
     if (isNoise && noise.length === noisePairs * 2) options.onNoise(noise);
   }
-  return measured;
+  const complete = Math.min(...measured.map((runs) => runs.length));
+  return {
+    sides: sides.map(({ label }, side) => ({ label, runs: measured[side]!.slice(0, complete) })),
+    interrupted: complete < rounds,
+  };
 }
 
-/** Unique labels: file names without extension, numbered where they are the same. */
+/** Derives unique labels from file names: the extension is dropped, and duplicates are numbered. */
 export function sideLabels(files: readonly string[]): string[] {
   const names = files.map((file) => basename(file, extname(file)).replace(/\.bench$/, ''));
   return names.map((name, index) =>
@@ -68,8 +77,8 @@ export function sideLabels(files: readonly string[]): string[] {
 }
 
 /**
- * The side of each run: A B B A, or with more sides forwards and then backwards, `rounds` times each. So a machine
- * that gets slower affects all sides alike.
+ * Returns the side of each run. Rounds alternate between forward and reverse order (A B B A), so that a machine that drifts
+ * affects all sides equally.
  */
 export function turns(sides: number, rounds: number): number[] {
   const forwards = Array.from({ length: sides }, (_, side) => side);
@@ -77,26 +86,10 @@ export function turns(sides: number, rounds: number): number[] {
   return Array.from({ length: rounds }, (_, round) => (round % 2 === 0 ? forwards : backwards)).flat();
 }
 
-async function runOnce(
-  { plan, found }: MeasuredSide,
-  name: string,
-  { folder, signal, onWrites }: MeasureOptions & { onWrites(line: string): void },
-): Promise<Results | undefined> {
-  const outcome = await runBench({
-    plan: { ...plan, testDir: join(folder, name) },
-    found,
-    signal,
-    note: () => {},
-    onWrites,
-    live: undefined,
-    charts: false,
-  });
-  return outcome === undefined || signal.aborted ? undefined : outcome.results;
-}
-
-function figures({ total }: Results): string {
+function progressText({ total }: Results): string {
   const rate = formatMetric(total.opsPerSecond, 'rate');
-  if (total.responseTimeMs === null) return rate;
+  const failed = total.failed === 0 ? '' : `, ${total.failed} failed`;
+  if (total.responseTimeMs === null) return rate + failed;
   const { p99, count } = total.responseTimeMs;
-  return `${rate}, p99 ${formatMetricOf(p99, 'p99', isSupported('p99', count) ? undefined : count)}`;
+  return `${rate}, p99 ${formatMetricOf(p99, 'p99', isSupported('p99', count) ? undefined : count)}${failed}`;
 }

@@ -2,12 +2,11 @@
 // two runs of the same thing differ.
 import { Xoshiro128 } from '../random/index.js';
 import { type Interval, type LatencyQuantile, latencyQuantiles, type Metric } from '../statistics/index.js';
+import { unbounded } from '../statistics/significance.js';
 import type { RunWindow } from './latency-windows.js';
 
 const resamples = 400;
 const windowsMin = 8;
-
-export const unbounded: Interval = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY };
 
 /**
  * The interval of log(b / a) from within one run of each side, by the moving-block bootstrap (Künsch, The Jackknife

@@ -1,4 +1,5 @@
-// `rkv bench history`: a metric over all runs of a name, with the changes that are more than chance.
+// `rkv bench history`: shows a metric over all runs of a name, and marks its statistically significant changes.
+import { basename } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { runFlags } from '../config/flags.js';
 import { ConfigurationError } from '../configuration-error.js';
@@ -16,11 +17,12 @@ interface HistoryArguments {
   limit: string;
   chart?: string | undefined;
   json: boolean;
+  strict: boolean;
 }
 
 export const historyCommand: CommandModule<object, HistoryArguments> = {
   command: 'history [name]',
-  describe: 'Draw a metric over all runs of a name, and mark the changes that are more than chance',
+  describe: 'Show a metric over all runs of a name, and mark statistically significant changes',
   builder: (yargs) => options(yargs) as unknown as Argv<HistoryArguments>,
   handler: show,
 };
@@ -30,24 +32,34 @@ function options(yargs: Argv): Argv {
   return yargs
     .positional('name', {
       type: 'string',
-      describe: 'Name that the runs have by --name (default: that of the newest run with one)',
+      describe: 'Name given to the runs with --name (default: the name of the newest named run)',
     })
-    .option('results', { ...text, default: runFlags.results.default, describe: 'Folder of the runs' })
-    .option('metric', { ...text, default: 'p99', describe: 'Metric to draw: rate, errors, p99, get.p50 ...' })
+    .option('results', { ...text, default: runFlags.results.default, describe: 'Results folder' })
+    .option('metric', {
+      ...text,
+      default: 'p99',
+      describe: 'Metric to show, such as rate, errors, p99 or get.p50',
+    })
     .option('confidence', {
       ...text,
       default: '0.95',
-      describe: 'Probability that no change is marked where there is none, from 0.5 to 0.99',
+      describe: 'Confidence level of the change detection, from 0.5 to 0.99',
     })
     .option('limit', {
       ...text,
       default: '40',
-      describe: 'Number of runs to draw on the terminal; 0 for all. All are tested',
+      describe: 'Number of runs to print, or 0 for all. All runs are always analyzed',
     })
     .option('chart', { ...text, describe: 'Draw the history into this PNG file' })
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
-    .example('$0 bench run --name nightly', 'each night')
-    .example('$0 bench history nightly --metric get.p99 --chart nightly.png', 'what came of it');
+    .option('strict', {
+      type: 'boolean',
+      default: false,
+      describe:
+        'Exit with 4 if the latest change is for the worse, and with 5 if the history is inconclusive',
+    })
+    .example('$0 bench run --name nightly', 'Run this every night')
+    .example('$0 bench history nightly --metric get.p99 --chart nightly.png', 'Show the trend');
 }
 
 async function show(given: HistoryArguments): Promise<void> {
@@ -60,19 +72,23 @@ async function show(given: HistoryArguments): Promise<void> {
   });
   const limit = reader.number(given.limit, '--limit', { min: 0, max: 1e9, isWhole: true, example: '40' });
   reader.done();
-  const { runs, damaged } = await readRuns(given.results, { nested: true });
+  const { runs, damaged, unfinished } = await readRuns(given.results, { nested: true });
   const name = given.name ?? runs.find(({ results }) => results.run.name !== undefined)?.results.run.name;
   const own = runs.filter(({ results }) => results.run.name === name).reverse();
   if (name === undefined || own.length === 0) throw noRuns(given, runs);
+  // Run IDs start with the time. A run that was killed before the newest one says nothing about the present.
+  const newer = unfinished.filter((folder) => basename(folder) > own.at(-1)!.results.run.id);
+  const unreadable = [...damaged, ...newer.map((folder) => `${folder}: the run did not write results.json`)];
   const history = historyOf(
     own.map(({ results }) => results),
     metric,
-    { name, confidence },
+    { name, confidence, strict: given.strict, unreadable },
   );
+  process.exitCode = history.conclusion.exitCode;
   if (given.json) console.log(JSON.stringify(history, null, 2));
   else console.log(historyText(history, limit === 0 ? history.runs.length : limit));
   for (const note of reader.unknownOperations(own)) console.error(note);
-  for (const message of damaged) console.error(`Left out: ${message}`);
+  for (const message of damaged) console.error(`Skipped: ${message}`);
   if (given.chart === undefined) return;
   const { drawHistory } = await import('../../charts/index.js');
   await drawHistory({ ...history, unit: unitOf(metric.statistic) }, given.chart);
@@ -81,7 +97,9 @@ async function show(given: HistoryArguments): Promise<void> {
 function noRuns({ name, results }: HistoryArguments, runs: readonly StoredRun[]): ConfigurationError {
   const names = [...new Set(runs.flatMap((run) => run.results.run.name ?? []))];
   const known =
-    names.length === 0 ? 'none there has a name: give runs one with --name' : `there are ${names.join(', ')}`;
-  const what = name === undefined ? 'no run has a name' : `no run is called "${name}"`;
+    names.length === 0
+      ? 'name your runs with "rkv bench run --name NAME"'
+      : `available names: ${names.join(', ')}`;
+  const what = name === undefined ? 'no run has a name' : `no run is named "${name}"`;
   return new ConfigurationError([{ path: 'history', message: `${what} in ${results}; ${known}` }]);
 }

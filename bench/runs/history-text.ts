@@ -1,16 +1,20 @@
-// A history on a terminal: a bar for each run, and a line for each change where it happened.
+// Renders a history for the terminal: a bar for each run, a line at each change, and the checks.
+import { outcomeLabel } from '../../results/checks.js';
+import { formatChange, formatChangeInterval } from '../../results/findings.js';
+import { counted } from '../../results/format.js';
+import { levelText, outcomeColours } from '../compare/comparison-text.js';
 import { coloursFor } from '../formats.js';
 import { formatMetricOf, type Metric, parseMetric } from '../statistics/index.js';
 import { plainText, startText } from '../terminal/text-table.js';
-import { type History, type HistoryChange, historyRunsMin } from './history.js';
+import type { History, HistoryChange } from './history.js';
 
 const pc = coloursFor(process.stdout);
 const barWidth = 32;
 const eighths = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'];
 
-/** Bars of the newest `shown` runs; changes before them are listed all the same. */
+/** Draws bars for the newest `shown` runs. Earlier changes are still listed. */
 export function historyText(history: History, shown: number): string {
-  const { name, metric, runs, changes, confidence, leftOut } = history;
+  const { name, metric, runs, changes, confidence, leftOut, conclusion } = history;
   const { statistic } = parseMetric(metric) as Metric;
   const first = Math.max(0, runs.length - shown);
   const texts = runs.map((run) => formatMetricOf(run.value, statistic, run.tooFewOperations));
@@ -20,34 +24,27 @@ export function historyText(history: History, shown: number): string {
     const change = changes.find(({ at }) => at === index);
     const marked = change === undefined ? [] : changeLines(change, startText(run.startedAt));
     if (index < first) return marked;
-    const doubt = run.verdict === 'VALID' ? '' : `  ${run.verdict}`;
+    const verdict = run.verdict === 'VALID' ? '' : `  ${run.verdict}`;
     const cells = [
       startText(run.startedAt),
       texts[index]!.padStart(width),
       bar(run.value / top).padEnd(barWidth),
     ];
-    return [...marked, `  ${cells.join('  ')}  ${run.id}${doubt}`];
+    return [...marked, `  ${cells.join('  ')}  ${run.id}${verdict}`];
   });
+  const isGate = conclusion.checks.some(({ required }) => required);
   return [
-    pc.bold(`${metric} of ${plainText(name)}, ${runs.length} ${runs.length === 1 ? 'run' : 'runs'}`),
-    ...(first === 0 ? [] : [`  ${first} older runs are not shown; --limit 0 shows all`]),
+    ...(isGate ? [pc.bold(outcomeColours[conclusion.outcome](plainText(conclusion.headline))), ''] : []),
+    pc.bold(`${metric} of ${plainText(name)}, ${counted(runs.length, 'run')}`),
+    ...(first === 0 ? [] : [`  ${counted(first, 'older run')} not shown; --limit 0 shows all`]),
     ...lines,
     '',
-    conclusion(history),
-    ...(changes.length === 0 && runs.length < historyRunsMin
+    ...(runs.length < history.runsNeeded
       ? []
-      : [
-          `Of histories like this one, at most ${percent(1 - confidence)} have a change marked where there is none.`,
-        ]),
-    ...(leftOut === 0 ? [] : [`Left out: ${leftOut} that are INVALID or have no ${metric}.`]),
+      : [`${counted(changes.length, 'significant change')} at ${levelText(confidence)} confidence.`]),
+    ...(leftOut === 0 ? [] : [`Skipped ${counted(leftOut, 'run')}: INVALID, or without ${metric}.`]),
+    ...conclusion.checks.map((check) => plainText(`${check.name} (${outcomeLabel(check)}): ${check.reason}`)),
   ].join('\n');
-}
-
-function conclusion({ runs, changes }: History): string {
-  if (runs.length < historyRunsMin)
-    return `Too few runs to find a change, however large: it takes ${historyRunsMin}.`;
-  if (changes.length === 0) return 'No change beyond chance.';
-  return `${changes.length} ${changes.length === 1 ? 'change' : 'changes'} beyond chance.`;
 }
 
 function changeLines(
@@ -55,23 +52,14 @@ function changeLines(
   at: string,
 ): string[] {
   const colour = finding === 'better' ? pc.green : pc.red;
-  const span = Number.isFinite(interval.low + interval.high)
-    ? ` (${signed(interval.low)} to ${signed(interval.high)})`
-    : '';
+  const range = formatChangeInterval(interval);
+  const size = formatChange(effect) + (range === undefined ? '' : ` (${range})`);
   const since = differences.length === 0 ? '' : `; what else changed: ${plainText(differences.join('; '))}`;
-  return [colour(`── ${at}: ${finding}, ${signed(effect)}${span}, p ${pValue.toFixed(3)}${since}`)];
+  return [colour(`── ${at}: ${finding}, ${size}, p ${pValue.toFixed(3)}${since}`)];
 }
 
-/** In eighths of a character, from zero. */
+/** Draws a bar from zero, with a resolution of an eighth of a character. */
 function bar(share: number): string {
   const parts = Math.round(Math.max(0, Math.min(1, Number.isFinite(share) ? share : 0)) * barWidth * 8);
   return '█'.repeat(Math.floor(parts / 8)) + eighths[parts % 8]!;
-}
-
-function signed(share: number): string {
-  return `${share >= 0 ? '+' : '-'}${percent(Math.abs(share))}`;
-}
-
-function percent(share: number): string {
-  return `${Number((share * 100).toPrecision(2))} %`;
 }

@@ -1,59 +1,72 @@
-// One metric over all runs of a name, the changes in it that are more than chance, and what else changed at the same time.
+// Tracks one metric over all runs of a name: its statistically significant changes, and what else changed with each. Pure.
+import { type Conclusion, conclude } from '../../results/checks.js';
+import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
-import { loadDifferences } from '../compare/load-differences.js';
+import { settingDifferences } from '../compare/setting-differences.js';
+import { changePointValuesMin } from '../statistics/change-points.js';
 import {
   changePoints,
   type Interval,
   isHigherBetter,
   type Metric,
   metricValue,
-  studentQuantile,
   tooFewOperations,
 } from '../statistics/index.js';
+import { normalQuantile, unbounded } from '../statistics/significance.js';
+import { historyChecks } from './history-checks.js';
 
 export interface HistoryRun {
   readonly id: string;
   readonly startedAt: string;
   readonly commit: string | null;
   readonly verdict: string;
-  /** In the metric's unit: ops/s, a share, or milliseconds. */
+  /** The value is in the metric's unit: ops/s, a share from 0 to 1, or milliseconds. */
   readonly value: number;
-  /** The operations behind a percentile, where they are too few for it. */
+  /** The number of samples, if they are too few for the percentile. */
   readonly tooFewOperations?: number | undefined;
 }
 
 export interface HistoryChange {
-  /** Number of the first run after it, from 0. */
+  /** The index of the first run after the change. */
   readonly at: number;
   readonly finding: 'better' | 'worse';
-  /** (after - before) / before, as runs up to the neighbouring changes typically differ. */
+  /** The typical (after - before) / before, over the runs up to the neighbouring changes. */
   readonly effect: number;
   readonly interval: Interval;
   readonly pValue: number;
-  /** What differs between the runs on both sides, for example `commit (a1b2c3d and e4f5a6b)`. */
+  /** What else differs between the two adjacent runs, such as `commit (a1b2c3d and e4f5a6b)`. */
   readonly differences: readonly string[];
 }
 
 export interface History {
   readonly name: string;
   readonly metric: string;
-  /** At most one minus this share of such histories has a change marked where there is none. */
+  /** The probability that a history without any change has none marked. */
   readonly confidence: number;
-  /** The oldest first. */
+  /** Sorted oldest first. */
   readonly runs: readonly HistoryRun[];
   readonly changes: readonly HistoryChange[];
-  /** Runs without a value, and those whose verdict is INVALID. */
+  /** The number of runs that are INVALID or have no value of the metric. */
   readonly leftOut: number;
+  /** With fewer runs, no change of any size can be detected. */
+  readonly runsNeeded: number;
+  readonly conclusion: Conclusion;
 }
 
-/** With fewer runs no change can be found, however large. */
-export const historyRunsMin = 8;
+interface HistoryOptions {
+  readonly name: string;
+  readonly confidence: number;
+  /** Makes the checks required. Otherwise they are reported, and the exit code is 0. */
+  readonly strict?: boolean;
+  /** One message for each run that may belong to this history but could not be read. */
+  readonly unreadable?: readonly string[];
+}
 
-/** `all` are the runs of one name, the oldest first. */
+/** Takes the runs of one name, oldest first. */
 export function historyOf(
   all: readonly Results[],
   metric: Metric,
-  { name, confidence }: { name: string; confidence: number },
+  { name, confidence, strict = false, unreadable = [] }: HistoryOptions,
 ): History {
   const kept = all.flatMap((results) => {
     const value = metricValue(results, metric);
@@ -82,12 +95,16 @@ export function historyOf(
     value,
     tooFewOperations: tooFewOperations(results, metric),
   }));
-  return { name, metric: metric.name, confidence, runs, changes, leftOut: all.length - kept.length };
+  const runsNeeded = changePointValuesMin(1 - confidence);
+  const checks = historyChecks({ all, values, changes, metric, confidence, runsNeeded, unreadable });
+  const conclusion = conclude(checks.map((check) => ({ kind: 'history', ...check, required: strict })));
+  const leftOut = all.length - kept.length;
+  return { name, metric: metric.name, confidence, runs, changes, leftOut, runsNeeded, conclusion };
 }
 
 /**
- * The median of all differences between a value after and one before, which a single bad run does not move, with its interval
- * (Hodges and Lehmann, Estimates of Location Based on Rank Tests, 1963). Unbounded for very few values.
+ * Returns the Hodges-Lehmann estimate of the shift, which is the median of all pairwise differences, and its confidence
+ * interval. A single bad run does not move it. The interval is unbounded for very few values.
  */
 function typicalShift(
   before: readonly number[],
@@ -96,37 +113,34 @@ function typicalShift(
 ): { shift: number; interval: Interval } {
   const shifts = Float64Array.from(after.flatMap((b) => before.map((a) => b - a))).sort();
   const [n, m] = [before.length, after.length];
-  const z = studentQuantile(1 - (1 - confidence) / 2, 1e5);
+  const z = normalQuantile((1 + confidence) / 2);
   const outside = Math.floor(shifts.length / 2 - z * Math.sqrt((n * m * (n + m + 1)) / 12));
   const middle = (shifts[(shifts.length - 1) >> 1]! + shifts[shifts.length >> 1]!) / 2;
   const interval =
-    outside < 1
-      ? { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY }
-      : { low: shifts[outside - 1]!, high: shifts[shifts.length - outside]! };
+    outside < 1 ? unbounded : { low: shifts[outside - 1]!, high: shifts[shifts.length - outside]! };
   return { shift: middle, interval };
 }
 
-/** A share of errors may be zero, which has no logarithm. */
+/** An error rate can be zero, which has no logarithm. */
 function logarithm(value: number): number {
   return Math.log(Math.max(value, 1e-9));
 }
 
 const commitLength = 10;
 
-/** What may have caused a change. */
+/** Lists the differences that may have caused a change. */
 function runDifferences(a: Results, b: Results): string[] {
   const commit = ({ versions }: Results): string => (versions.commit ?? 'none').slice(0, commitLength);
   const facts: readonly (readonly [name: string, of: (results: Results) => string])[] = [
     ['commit', commit],
-    ['driver', ({ config }) => config.driver],
     ['store', ({ target }) => target.description],
     ['rkv', ({ versions }) => versions.rkv],
     ['Node.js', ({ versions }) => versions.node],
-    ['machine', ({ machine }) => `${machine.cpu}, ${machine.cpus} processors`],
+    ['machine', ({ machine }) => `${machine.cpu}, ${counted(machine.cpus, 'core')}`],
     ['system', ({ machine }) => machine.os],
   ];
   return [
     ...facts.flatMap(([name, of]) => (of(a) === of(b) ? [] : [`${name} (${of(a)} and ${of(b)})`])),
-    ...loadDifferences([a], [b]),
+    ...settingDifferences([a], [b]),
   ];
 }

@@ -1,11 +1,12 @@
-// The arguments that the commands on stored runs share.
+// Parses the arguments that the commands for stored runs share.
+
+import { readNumber } from '../../platform/numbers.js';
 import { oneLine } from '../../results/format.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import { readNumber } from '../input/numbers.js';
 import { type Metric, parseMetric, parseThreshold, type Threshold } from '../statistics/index.js';
 import type { StoredRun } from './stored-runs.js';
 
-/** Collects what is wrong with several arguments, so that all of it is said at once. */
+/** Collects the errors in several arguments, so that they are all reported at once. */
 export class ArgumentReader {
   readonly #problems: ConfigurationProblem[] = [];
   readonly #metrics: { readonly metric: Metric; readonly path: string }[] = [];
@@ -27,17 +28,28 @@ export class ArgumentReader {
     if (!(value >= min && value <= max) || (isWhole && !Number.isInteger(value)))
       this.#problems.push({
         path,
-        message: `"${text}" is not a ${isWhole ? 'whole ' : ''}number from ${min} to ${max}; write for example ${example}`,
+        message: `"${text}" is not a ${isWhole ? 'whole ' : ''}number from ${min} to ${max}; use for example ${example}`,
       });
     return value;
   }
 
-  /** Throws a ConfigurationError where something was wrong. */
+  /** Parses `5%` as 0.05. The percent sign is required, because a bare 0.5 could mean 0.5% or 50%. */
+  percentage(text: string, path: string): number {
+    const digits = /^\s*(\d+(?:\.\d+)?|\.\d+)\s*%\s*$/.exec(text)?.[1];
+    if (digits === undefined) this.reject(path, `"${text}" is not a percentage; use for example 5%`);
+    return Number(`${digits}e-2`);
+  }
+
+  reject(path: string, message: string): void {
+    this.#problems.push({ path, message });
+  }
+
+  /** Throws a ConfigurationError if any argument was invalid. */
   done(): void {
     if (this.#problems.length > 0) throw new ConfigurationError(this.#problems);
   }
 
-  /** A sentence for each metric of an operation that none of the runs has. */
+  /** Returns a message for each metric whose operation occurs in none of the runs. */
   unknownOperations(runs: readonly StoredRun[]): string[] {
     const known = [...new Set(runs.flatMap(({ results }) => Object.keys(results.operations)))];
     return this.#metrics.flatMap(({ metric: { operation }, path }) =>

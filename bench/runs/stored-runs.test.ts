@@ -61,9 +61,9 @@ test('finds runs by folder, id, beginning of the id, and name', async () => {
     expect(await found('ab1')).toBe('ab1');
     expect(await found('c')).toBe('cd1');
     expect(await found(join(base, 'compare-x', 'side', 'cd1'))).toBe('cd1');
-    await expect(found('ab')).rejects.toThrow('is the beginning of 2 runs');
-    await expect(found('zz')).rejects.toThrow('neither the folder of a run nor its id or name');
-    await expect(readRuns(join(base, 'none'))).rejects.toThrow('there is no folder');
+    await expect(found('ab')).rejects.toThrow('matches 2 runs');
+    await expect(found('zz')).rejects.toThrow('is not the folder, ID or name');
+    await expect(readRuns(join(base, 'none'))).rejects.toThrow('cannot read the folder');
   });
 });
 
@@ -136,7 +136,7 @@ test('a percentile of too few operations stands with their number wherever a run
   expect(metricText(whole, p99)).not.toContain(' of ');
   expect(historyText(historyOf([few], p99, { name: 'a', confidence: 0.95 }), 1)).toContain('1.5 ms of 22');
   expect(percentileCautions([{ label: 'a', runs: [whole, few] }], [p99])).toEqual([
-    'make longer runs: too few operations lie beyond p99 of 22 operations',
+    'too few samples for p99 (22 operations); use longer runs',
   ]);
 });
 

@@ -1,4 +1,4 @@
-// The runs on disk: all of a results folder, or the one that a person names.
+// Finds stored runs: all runs in a results folder, or the one that the user names.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RunFileError, readResults } from '../../results/read-run.js';
@@ -11,25 +11,29 @@ export interface StoredRun {
 }
 
 interface StoredRuns {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly runs: readonly StoredRun[];
-  /** Why a folder was left out, a sentence each. */
+  /** One message for each run whose results.json cannot be read. */
   readonly damaged: readonly string[];
+  /** The folders of runs that have no results.json, because they were killed or are still running. */
+  readonly unfinished: readonly string[];
 }
 
 const resultsFile = 'results.json';
-/** Comparisons have the runs of each side in a folder of their own. */
+/** A comparison keeps the runs of each side in a subfolder. */
 const depthMax = 3;
-/** Files that are open at a time. */
+/** Limits the number of open files. */
 const batch = 32;
 
-/** With `nested`, also the runs that comparisons and searches made. */
+/** With `nested`, it includes the runs of comparisons and searches. */
 export async function readRuns(base: string, { nested = false } = {}): Promise<StoredRuns> {
-  const folders = await runFolders(base, nested ? depthMax : 1);
-  if (folders === undefined)
+  const found = await runFolders(base, nested ? depthMax : 1);
+  if (found === undefined)
     throw new ConfigurationError([
-      { path: 'results', message: `there is no folder "${base}"; name one with --results DIR` },
+      { path: 'results', message: `cannot read the folder "${base}"; choose another with --results DIR` },
     ]);
+  const folders = found.filter(({ isFinished }) => isFinished).map(({ folder }) => folder);
+  const unfinished = found.filter(({ isFinished }) => !isFinished).map(({ folder }) => folder);
   const runs: StoredRun[] = [];
   const damaged: string[] = [];
   for (let from = 0; from < folders.length; from += batch) {
@@ -44,21 +48,33 @@ export async function readRuns(base: string, { nested = false } = {}): Promise<S
     await Promise.all(read);
   }
   runs.sort((a, b) => b.results.run.startedAt.localeCompare(a.results.run.startedAt));
-  return { runs, damaged };
+  return { runs, damaged, unfinished };
 }
 
-/** Undefined where there is no such folder. Links are skipped: `current` is a second name of a run. */
-async function runFolders(folder: string, depth: number): Promise<string[] | undefined> {
+interface RunFolder {
+  readonly folder: string;
+  readonly isFinished: boolean;
+}
+
+/** Returns undefined if the folder cannot be read. It skips symbolic links, because `current` is an alias of a run. */
+async function runFolders(folder: string, depth: number): Promise<RunFolder[] | undefined> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => undefined);
   if (entries === undefined) return undefined;
-  if (entries.some(({ name }) => name === resultsFile)) return [folder];
-  if (depth === 0) return [];
-  const below = entries.filter((entry) => entry.isDirectory());
-  const found = await Promise.all(below.map(({ name }) => runFolders(join(folder, name), depth - 1)));
-  return found.flatMap((folders) => folders ?? []);
+  const has = (file: string): boolean => entries.some(({ name }) => name === file);
+  if (has(resultsFile)) return [{ folder, isFinished: true }];
+  const below = depth === 0 ? [] : entries.filter((entry) => entry.isDirectory());
+  const found = await Promise.all(
+    below.map(async ({ name }) => {
+      const path = join(folder, name);
+      // A subfolder that cannot be listed may hold a run. Reading its results.json reports the error.
+      return (await runFolders(path, depth - 1)) ?? [{ folder: path, isFinished: true }];
+    }),
+  );
+  const runs = found.flat();
+  return runs.length === 0 && has('summary.csv') ? [{ folder, isFinished: false }] : runs;
 }
 
-/** The run that a text means: its folder, its id, the beginning of that, or its name, of which the newest run counts. */
+/** Finds a run by its folder, its ID, a prefix of its ID, or its name. A name selects the newest run that has it. */
 export async function findRun(text: string, base: string): Promise<StoredRun> {
   for (const folder of [text, join(base, text)]) {
     const names: string[] = await readdir(folder).catch(() => []);
@@ -66,12 +82,12 @@ export async function findRun(text: string, base: string): Promise<StoredRun> {
   }
   const { runs } = await readRuns(base, { nested: true }).catch(() => ({ runs: [] }));
   const named = runs.find(({ results }) => results.run.name === text);
-  const begun = runs.filter(({ results }) => text !== '' && results.run.id.startsWith(text));
+  const matches = runs.filter(({ results }) => text !== '' && results.run.id.startsWith(text));
   if (named !== undefined) return named;
-  if (begun.length === 1) return begun[0]!;
+  if (matches.length === 1) return matches[0]!;
   const problem =
-    begun.length > 1
-      ? `is the beginning of ${begun.length} runs in ${base}; write more of it`
-      : `is neither the folder of a run nor its id or name in ${base}; rkv bench runs lists them`;
+    matches.length > 1
+      ? `matches ${matches.length} runs in ${base}; use a longer prefix`
+      : `is not the folder, ID or name of a run in ${base}; list the runs with "rkv bench runs"`;
   throw new ConfigurationError([{ path: 'run', message: `"${text}" ${problem}` }]);
 }

@@ -49,6 +49,14 @@ export function changePoints(values: readonly number[], level: number, first = 0
   ]);
 }
 
+/** Returns the length of the shortest series in which the clearest possible step is detected at this level. */
+export function changePointValuesMin(level: number): number {
+  for (let length = 2 * sideMin; ; length++) {
+    const step = Array.from({ length }, (_, index) => (2 * index < length ? 0 : 1));
+    if (changePoints(step, level).length > 0) return length;
+  }
+}
+
 /** Equal values share the mean of their ranks. They are centred, so that all of them add up to zero. */
 function ranksOf(values: readonly number[]): Float64Array {
   const order = values.map((_, index) => index).sort((a, b) => values[a]! - values[b]!);

@@ -106,76 +106,42 @@ export interface Interval {
   readonly high: number;
 }
 
-export interface BootstrapOptions {
-  /** For example 0.95. */
-  readonly confidence: number;
-  readonly resamples?: number;
-  readonly seed?: number;
-}
+export type BootstrapOptions = number;
 
-const resamplesDefault = 2000;
+export const unbounded: Interval = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY };
 
 /**
- * An interval for the mean of the samples' distribution, by the studentized bootstrap (Efron and Tibshirani, An
- * Introduction to the Bootstrap, 1993, chapter 12). Each resample has its own spread, so that few samples do not look
- * more certain than they are. Unbounded for fewer than two samples.
+ * Returns Student's t confidence interval for the mean, or an unbounded interval for fewer than two samples.
+ *
+ * A studentized bootstrap is no alternative here: with four samples, some resamples have almost no variance, and the
+ * interval grows by dozens of orders of magnitude.
  */
-export function meanInterval(samples: readonly number[], options: BootstrapOptions): Interval {
+export function meanInterval(samples: readonly number[], confidence: number): Interval {
   if (samples.length < 2) return unbounded;
-  const center = mean(samples);
-  const error = standardError(samples);
-  const random = new Xoshiro128([options.seed ?? 1, samples.length, 1]);
-  const resample = new Array<number>(samples.length);
-  return fromRatios({ center, error }, options, () => {
-    draw(samples, resample, random);
-    return { shift: mean(resample) - center, error: standardError(resample) };
-  });
+  const margin = studentQuantile((1 + confidence) / 2, samples.length - 1) * standardError(samples);
+  return { low: mean(samples) - margin, high: mean(samples) + margin };
 }
 
-/** The same for the mean of `b` minus the mean of `a`, with independent samples. */
-export function differenceInterval(
-  a: readonly number[],
-  b: readonly number[],
-  options: BootstrapOptions,
-): Interval {
+/** Returns Welch's confidence interval for `mean(b) - mean(a)`. The groups may differ in size and variance. */
+export function differenceInterval(a: readonly number[], b: readonly number[], confidence: number): Interval {
   if (a.length < 2 || b.length < 2) return unbounded;
   const center = mean(b) - mean(a);
-  const error = Math.hypot(standardError(a), standardError(b));
-  const random = new Xoshiro128([options.seed ?? 1, a.length, b.length]);
-  const [left, right] = [new Array<number>(a.length), new Array<number>(b.length)];
-  return fromRatios({ center, error }, options, () => {
-    draw(a, left, random);
-    draw(b, right, random);
-    return {
-      shift: mean(right) - mean(left) - center,
-      error: Math.hypot(standardError(left), standardError(right)),
-    };
-  });
+  const [left, right] = [standardError(a) ** 2, standardError(b) ** 2];
+  if (left + right === 0) return { low: center, high: center };
+  const weight = left / (left + right);
+  const degrees = 1 / (weight ** 2 / (a.length - 1) + (1 - weight) ** 2 / (b.length - 1));
+  // Rounding the degrees of freedom down widens the interval, which protects its coverage for small groups.
+  const margin = studentQuantile((1 + confidence) / 2, Math.floor(degrees + 1e-9)) * Math.sqrt(left + right);
+  return { low: center - margin, high: center + margin };
 }
 
-const unbounded: Interval = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY };
-
-interface Resample {
-  readonly shift: number;
-  readonly error: number;
-}
-
-function fromRatios(
-  { center, error }: { center: number; error: number },
-  { confidence, resamples = resamplesDefault }: BootstrapOptions,
-  next: () => Resample,
-): Interval {
-  if (error === 0) return { low: center, high: center };
-  const ratios = Array.from({ length: resamples }, () => {
-    const one = next();
-    // A resample of a single repeated value has no spread, and counts as extreme.
-    return one.error === 0 ? Math.sign(one.shift) * Number.POSITIVE_INFINITY || 0 : one.shift / one.error;
-  }).sort((x, y) => x - y);
-  const tail = (1 - confidence) / 2;
-  return {
-    low: center - quantile(ratios, 1 - tail) * error,
-    high: center - quantile(ratios, tail) * error,
-  };
+/** Returns the Wilson score interval for a binomial proportion. Unlike the Wald interval, it holds at zero events. */
+export function proportionInterval(events: number, trials: number, confidence: number): Interval {
+  if (trials === 0) return { low: 0, high: 1 };
+  const z = normalQuantile((1 + confidence) / 2);
+  const center = (events + z ** 2 / 2) / (trials + z ** 2);
+  const margin = (z / (trials + z ** 2)) * Math.sqrt((events * (trials - events)) / trials + z ** 2 / 4);
+  return { low: Math.max(0, center - margin), high: Math.min(1, center + margin) };
 }
 
 export function mean(samples: readonly number[]): number {
@@ -189,27 +155,31 @@ export function standardError(samples: readonly number[]): number {
   return Math.sqrt(squares / (samples.length - 1) / samples.length);
 }
 
-function draw(from: readonly number[], to: number[], random: Xoshiro128): void {
-  for (let i = 0; i < to.length; i++) to[i] = from[Math.floor((random.next() / 2 ** 32) * from.length)]!;
-}
-
-function quantile(sorted: readonly number[], share: number): number {
-  return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))]!;
-}
-
 /** Steps of the numerical integration of Student's t distribution. */
 const steps = 2000;
 
-/** The value that a t with `degrees` degrees of freedom exceeds with probability 1 - share; share in (0.5, 1). */
-export function studentQuantile(share: number, degrees: number): number {
+/** Each quantile takes milliseconds to compute, and a comparison needs the same few again and again. */
+const knownQuantiles = new Map<string, number>();
+
+/** Returns the quantile of Student's t distribution at `probability`, which must be between 0.5 and 1. */
+export function studentQuantile(probability: number, degrees: number): number {
+  const key = `${probability} ${degrees}`;
+  const known = knownQuantiles.get(key);
+  if (known !== undefined) return known;
   let [low, high] = [0, 1];
-  while (probabilityUpTo(high, degrees) < share && high < 1e6) high *= 2;
+  while (probabilityUpTo(high, degrees) < probability && high < 1e6) high *= 2;
   for (let i = 0; i < 60; i++) {
     const middle = (low + high) / 2;
-    if (probabilityUpTo(middle, degrees) < share) low = middle;
+    if (probabilityUpTo(middle, degrees) < probability) low = middle;
     else high = middle;
   }
-  return (low + high) / 2;
+  knownQuantiles.set(key, low);
+  return low;
+}
+
+/** Returns the quantile of the standard normal distribution, which is the limit of Student's t. */
+export function normalQuantile(probability: number): number {
+  return studentQuantile(probability, 1e5);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
-import { loadDifferences } from './load-differences.js';
+import { settingDifferences } from './setting-differences.js';
 
 type Config = Results['config'];
 
@@ -18,7 +18,7 @@ function run(changes: Partial<Config> = {}): Results {
     workloadHash: 'a',
     ...changes,
   };
-  return { config } as unknown as Results;
+  return { config, run: {}, generator: {} } as unknown as Results;
 }
 
 function openLoop(rate: number, leadSeconds: number): Partial<Config> {
@@ -30,7 +30,7 @@ function openLoop(rate: number, leadSeconds: number): Partial<Config> {
 
 test.each<[string, Partial<Config>, Partial<Config>, string[]]>([
   ['nothing', {}, {}, []],
-  ['nothing but what older runs did not note', {}, { schedule: undefined, workloadHash: undefined }, []],
+  ['nothing but what older runs did not record', {}, { schedule: undefined, workloadHash: undefined }, []],
   [
     'the values',
     {},
@@ -41,12 +41,22 @@ test.each<[string, Partial<Config>, Partial<Config>, string[]]>([
   ['the mix', {}, { operations: [{ name: 'get', weight: 1 }] }, ['operations (get 9 / put 1 and get 1)']],
   ['the rate', {}, openLoop(50, 1), ['rate (max rate and 50/s, constant arrivals)']],
   ['the warm-up alone', openLoop(50, 2), openLoop(50, 1), []],
+  [
+    'the defaults of their drivers',
+    { driver: 'redis', connections: 'shared' },
+    { driver: 'memcached', connections: 'per-worker' },
+    ['driver (redis and memcached)', 'connections (shared by the workers and one per worker)'],
+  ],
+  ['the timeout', { timeoutMs: 5000 }, { timeoutMs: 200 }, ['timeout (5000 ms and 200 ms)']],
+  ['a timeout that only one recorded', {}, { timeoutMs: 200 }, []],
+  ['the cluster', { cluster: { n: 3, w: 2 } }, { cluster: { n: 3, w: 3 } }, ['cluster.w (2 and 3)']],
+  ['a driver option', {}, { driverOptions: { db: 2 } }, ['driverOptions.db (not set and 2)']],
   ['a file that only the hash knows', {}, { workloadHash: 'b' }, ['workloadHash']],
-])('loads that differ in %s', (_, a, b, expected) => {
-  expect(loadDifferences([run(a)], [run(b)])).toEqual(expected);
+])('settings that differ in %s', (_, a, b, expected) => {
+  expect(settingDifferences([run(a)], [run(b)])).toEqual(expected);
 });
 
-test('sides whose runs drew the same seeds, in whatever order, had the same load', () => {
+test('the order of the seeds within a side does not matter', () => {
   const [one, two] = [run(), run({ randomSeed: [7, 7, 7], workloadHash: 'b' })];
-  expect(loadDifferences([one, two], [two, one])).toEqual([]);
+  expect(settingDifferences([one, two], [two, one])).toEqual([]);
 });

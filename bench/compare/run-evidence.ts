@@ -1,0 +1,90 @@
+// Decides whether a stored run is evidence for a metric. `compare` and `history` share these rules: a run with a flaw can
+// still show a regression, but it can never make a check pass.
+import { counted, oneLine, percent } from '../../results/format.js';
+import type { Results } from '../../results/schema.js';
+import {
+  type LatencyQuantile,
+  latencyQuantiles,
+  type Metric,
+  metricValue,
+  tooFewOperations,
+  unitOf,
+} from '../statistics/index.js';
+
+/** Above this share of misses, an operation measures only how fast the store finds nothing. */
+const missShareMax = 0.99;
+/** Above this error rate, a run without planned faults measures an outage. */
+const errorShareMax = 0.1;
+/** results.json records an outage only in the verdict's reasons, and one that stalls a closed loop causes few errors. */
+const outageReason = /no operation succeeded (?:after|for)|servers (?:were )?lost/i;
+
+/** Returns true if the run attempted operations and all of them failed. */
+export function isDead({ total }: Results): boolean {
+  return total.ok === 0 && total.failed > 0;
+}
+
+/** Describes what makes the run unfit as evidence for any metric, or returns undefined. */
+export function runFlaw(results: Results): string | undefined {
+  const flaw = flawOf(results);
+  return flaw && `run ${results.run.id} ${flaw}`;
+}
+
+function flawOf({ run, total, operations, verdict, config, faults }: Results): string | undefined {
+  if (run.end !== 'completed' && run.end !== 'all-workers-stopped') return `ended early (${run.end})`;
+  if (total.ok === 0) return 'has no successful operation';
+  if (verdict.kind === 'INVALID') return `is INVALID: ${oneLine(verdict.reasons[0] ?? 'no reason given')}`;
+  for (const [name, { ok, missing }] of Object.entries(operations))
+    if (missing > missShareMax * ok)
+      return `found no value in ${missing} of ${counted(ok, `${name} operation`)}`;
+  if ((faults ?? config.faults ?? []).length > 0) return undefined;
+  const errorShare = total.failed / (total.ok + total.failed);
+  if (errorShare > errorShareMax) return `has an error rate of ${percent(errorShare)}`;
+  return verdict.reasons.some((reason) => outageReason.test(reason)) ? 'had a store outage' : undefined;
+}
+
+/** Names a planned operation that succeeded in none of the runs, so that they measured a different workload. */
+export function idleOperation(runs: readonly Results[]): string | undefined {
+  const names = new Set(runs.flatMap(({ operations }) => Object.keys(operations)));
+  return [...names].find((name) => runs.every(({ operations }) => (operations[name]?.ok ?? 0) === 0));
+}
+
+/** Describes why the run has no reliable value of the metric, or returns undefined. */
+export function sampleFlaw(results: Results, metric: Metric): string | undefined {
+  const value = metricValue(results, metric);
+  const run = `run ${results.run.id}`;
+  if (typeof value === 'string') return `${run}: ${value}`;
+  if (value === undefined) return `${run} has no samples of ${metric.name}`;
+  const count = tooFewOperations(results, metric);
+  return count === undefined
+    ? undefined
+    : `${run} has only ${counted(count, 'sample')}, too few for ${metric.name}`;
+}
+
+/**
+ * Returns the operations that timed out or were dropped, relative to the number of operations slower than the metric.
+ * From 1 on, the metric is only a lower bound, because nobody knows how long those operations would have taken.
+ */
+export function censoring(results: Results, { operation, statistic }: Metric): number {
+  const statistics = operation === null ? results.total : results.operations[operation];
+  if (statistics === undefined || unitOf(statistic) !== 'ms' || statistic === 'min') return 0;
+  const unanswered = (statistics.failedTimeMs?.timeout?.count ?? 0) + (statistics.dropped ?? 0);
+  if (unanswered === 0) return 0;
+  if (statistic === 'max') return Number.POSITIVE_INFINITY;
+  // The mean has no rank. It is treated like p999, so that a stray timeout in a long run does not invalidate it.
+  const quantile = latencyQuantiles[statistic === 'mean' ? 'p999' : (statistic as LatencyQuantile)];
+  return unanswered / ((statistics.ok + unanswered) * (1 - quantile));
+}
+
+/** Describes why the run's value of the metric may be too good, or returns undefined. */
+export function censoringFlaw(results: Results, metric: Metric): string | undefined {
+  if (censoring(results, metric) < 1) return undefined;
+  return `timed-out or dropped operations reach into ${metric.name} in run ${results.run.id}`;
+}
+
+/** Returns the first flaw that `flawOf` finds in the runs. */
+export function firstFlaw(
+  runs: readonly Results[],
+  flawOf: (results: Results) => string | undefined,
+): string | undefined {
+  return runs.map((results) => flawOf(results)).find((flaw) => flaw !== undefined);
+}
