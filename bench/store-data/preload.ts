@@ -7,12 +7,14 @@ import { busyWorkers, type LoadContext, runUnmeasured } from '../load/unmeasured
 /** Resolves when every record is there or the signal was aborted; rejects with RkvError when one is not. */
 export async function preloadStore(context: LoadContext & { note(line: string): void }): Promise<void> {
   const { plan, signal, note } = context;
-  if (plan.preload === undefined) return;
-  const { command, ...generators } = plan.preload;
+  const trace = plan.trace?.preload && { ...plan.trace, entries: plan.trace.preload };
+  if (plan.preload === undefined && trace === undefined) return;
+  const { command, ...generators } = plan.preload ?? {};
   note('Loading the records ...');
   const startedMs = performance.now();
   const loaded = await runUnmeasured(context, {
     ...generators,
+    trace,
     operations: [{ name: 'put', weight: 1, ...(command === undefined ? {} : { command }) }],
     concurrentWorkers: busyWorkers(plan),
     // A custom command writes whatever it likes, so it cannot be recorded as a put.

@@ -28,10 +28,11 @@ const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'
 export function describeWrites(plan: BenchPlan, place: string): string | undefined {
   const { preload, trace, keyPrefix = '', setup = [], teardown = [] } = plan;
   const writing = writingOperations(plan);
-  const isSure = preload !== undefined || writing.some(({ command }) => command === undefined);
+  const isSure =
+    (preload ?? trace?.preload) !== undefined || writing.some(({ command }) => command === undefined);
   const keys = new Set<string>();
   const sent = new Set([...setup, ...teardown].filter((command) => !onlyReads(command)).map(shownCommand));
-  if (trace !== undefined && writing.length > 0)
+  if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
     keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each behind ${keyPrefix}`}`);
   const drawn = trace === undefined ? writing : [];
   for (const { keyGenerator, command } of preload === undefined ? drawn : [preload, ...drawn]) {
@@ -67,7 +68,8 @@ export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
   if (own !== undefined) return unknown(shownCommand(own));
   const custom = writing.flatMap(askedOf).find((name) => ![...reads, ...writes].includes(name));
   if (custom !== undefined) return unknown(`the operation "${custom}"`);
-  if (trace !== undefined && writing.length > 0) return unknown(`a replay of ${trace.file}`);
+  if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
+    return unknown(`a replay of ${trace.file}`);
   const lists = new Map<string, KeyList>();
   for (const { keyGenerator = plan.keyGenerator } of preload === undefined
     ? writing
