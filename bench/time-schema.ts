@@ -1,6 +1,6 @@
 // The schema of times in a configuration: spans of time, and `mode`, which decides when operations start.
 import * as z from 'zod';
-import { parseDurationMs, readRate } from './input/numbers.js';
+import { parseDurationMs, readRate } from '../platform/numbers.js';
 import type { RateProfile, RateSpan } from './schedule/index.js';
 
 /** "500ms", "5s", "1m30s", "1h"; a bare number is minutes, as in the tutorial. */

@@ -1,7 +1,7 @@
 // Numbers that a configuration has as texts, such as `10k`, `"50"` or `1,000/s`: replaces them where the schema wants a
 // number, and leaves every other text alone.
 import type { z } from 'zod';
-import { readNumber, readRate } from '../input/numbers.js';
+import { readNumber, readRate } from '../../platform/numbers.js';
 
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];

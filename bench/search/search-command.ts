@@ -11,7 +11,7 @@ import { flagText, modeFlags, type RunArguments, runFlags } from '../config/flag
 import { operationsMaxDefault } from '../config/plan-verification.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import { readRate } from '../input/numbers.js';
+import { readRate } from '../../platform/numbers.js';
 import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../output/index.js';
 import { drawFindings } from '../run/draw-charts.js';
 import { untilInterrupted } from '../run/interruption.js';

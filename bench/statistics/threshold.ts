@@ -5,7 +5,7 @@ import type { CheckOutcome } from '../../results/checks.js';
 import { counted, percent } from '../../results/format.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
-import { parseDurationMs, readNumber, readRate } from '../input/numbers.js';
+import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
 import {
   formatMetric,
