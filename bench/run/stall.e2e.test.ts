@@ -1,7 +1,7 @@
 // Coordinated omission: a stall of the store must appear in the response times of an open loop.
 //
 // Other work on the machine only adds latency, so this test asserts lower bounds, which hold on any machine.
-// `npm run perf -- standstill` checks that the percentiles are not too high either.
+// `npm run perf -- stall` checks that the percentiles are not too high either.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,4 @@
-// A real browser for tests of pages: the Chromium of this machine, without a window.
+// Runs the locally installed Chromium headless, for tests of the live page and the report.
 import { spawnSync } from 'node:child_process';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { missingUnless } from './stores.js';
@@ -9,7 +9,7 @@ const program = ['chromium', 'chromium-browser', 'google-chrome'].find(
 
 export const hasBrowser = missingUnless(program !== undefined, 'chromium') === undefined;
 
-/** Ends the browser, however `use` ends. Fails if a script of the page has failed. */
+/** Launches a browser, calls `use`, and always closes the browser afterwards. */
 export async function withBrowser(use: (browser: Browser) => Promise<void>): Promise<void> {
   const path = spawnSync('which', [program!], { encoding: 'utf8' }).stdout.trim();
   const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] });
@@ -20,7 +20,7 @@ export async function withBrowser(use: (browser: Browser) => Promise<void>): Pro
   }
 }
 
-/** A page that keeps the errors of its scripts. */
+/** Opens a page and collects its uncaught script errors. */
 export async function newPage(
   browser: Browser,
   options: Parameters<Browser['newPage']>[0] = {},

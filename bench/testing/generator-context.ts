@@ -1,4 +1,4 @@
-// The world that tests give to generators.
+// Helpers for testing key and value generators: a fixed context, seeded randomness and a chi-square test.
 
 import {
   createKeyGenerator,
@@ -42,7 +42,7 @@ export function keysOf(input: unknown, world?: TestWorld): KeyGenerator {
   return createKeyGenerator(input, testContext(world));
 }
 
-/** A function that draws integers. */
+/** Returns a function that generates integer keys. */
 export function integersFrom(input: unknown, world?: TestWorld): () => number {
   const keys = keysOf(input, world);
   if (keys.kind !== 'integer') throw new Error('these keys are bytes');
@@ -50,7 +50,7 @@ export function integersFrom(input: unknown, world?: TestWorld): () => number {
   return () => keys.next(random);
 }
 
-/** A function that draws keys as the wire has them; undefined when they are used up. */
+/** Returns a function that generates keys as bytes, or undefined once the generator is exhausted. */
 export function keyBytesFrom(input: unknown, world?: TestWorld): () => Buffer | undefined {
   const keys = keysOf(['concat_binary', ['constant', ''], input], world);
   if (keys.kind !== 'bytes') throw new Error('concatenated keys are bytes');
@@ -66,7 +66,7 @@ export function valuesOf(input: unknown, world?: TestWorld): ValueGenerator {
   return createValueGenerators(input, [testContext(world)])[0]!;
 }
 
-/** A function that draws values; the bytes may be shared. */
+/** Returns a function that generates values. The returned buffers may be shared. */
 export function valuesFrom(input: unknown, world?: TestWorld): () => Buffer {
   const values = valuesOf(input, world);
   const random = testRandom();
@@ -76,7 +76,10 @@ export function valuesFrom(input: unknown, world?: TestWorld): () => Buffer {
   };
 }
 
-/** Pearson's chi-square of counts against expected shares; cells that expect fewer than 5 are put together. */
+/**
+ * Computes Pearson's chi-square of counts against expected shares. Cells with an expected count below 5 are
+ * pooled.
+ */
 export function chiSquare(
   counts: readonly number[],
   shares?: readonly number[],
@@ -101,8 +104,8 @@ export function chiSquare(
 }
 
 /**
- * What chi-square stays below 999 times in 1000 when the counts have the shares that are claimed (Wilson and
- * Hilferty's approximation).
+ * Returns the critical chi-square value at a significance level of 0.001, using the Wilson-Hilferty
+ * approximation.
  */
 export function chiSquareMax(cells: number): number {
   const freedom = cells - 1;

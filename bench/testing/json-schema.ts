@@ -1,14 +1,17 @@
-// The shape of a configuration as a JSON schema, for editors: `"$schema"` of a YAML or JSON configuration.
+// Generates the JSON Schema that editors use for YAML and JSON configurations, through `"$schema"`.
 import * as z from 'zod';
 import { benchConfigSchema } from '../schema.js';
 
-/** What rkv-bench.schema.json holds. Spellings with underscores are accepted as well, but not suggested. */
+/**
+ * Returns the content of rkv-bench.schema.json. rkv also accepts snake_case keys, but the schema does not
+ * suggest them.
+ */
 export function benchJsonSchema(): Record<string, unknown> {
   return {
     ...z.toJSONSchema(benchConfigSchema, {
       io: 'input',
       unrepresentable: 'any',
-      // A number may be a text, `10k`; its bounds hold for numbers only.
+      // A number may be written as a string such as `10k`. Its minimum and maximum then do not apply.
       override: ({ jsonSchema }) => {
         if (jsonSchema.type === 'number' || jsonSchema.type === 'integer')
           Object.assign(jsonSchema, { type: [jsonSchema.type, 'string'] });

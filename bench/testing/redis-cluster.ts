@@ -1,5 +1,5 @@
-// A Redis Cluster for end-to-end tests and figures: masters and replicas on free loopback ports, in a temporary folder, ended by
-// the test that started them.
+// Starts a Redis Cluster for end-to-end tests and benchmarks, on free loopback ports and in a temporary
+// folder. The caller stops it.
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,25 +10,25 @@ import { freePort, startStore } from './stores.js';
 const run = promisify(execFile);
 const slots = 16_384;
 const deadlineMs = 60_000;
-/** A replica gives up a failover after five seconds. */
+/** A replica abandons a manual failover after five seconds. */
 const failoverMsMax = 6000;
 
 export interface ClusterServer {
   readonly port: number;
   readonly pid: number;
-  /** The name that the cluster has for it. */
+  /** The node ID in the cluster. */
   readonly id: string;
-  /** Ends it without notice, as a crash does. */
+  /** Kills the process with SIGKILL. */
   kill(): Promise<void>;
 }
 
 export interface TestCluster {
   readonly masters: readonly ClusterServer[];
-  /** The replica of each master, in their order; none without replicas. */
+  /** The replica of each master, in the same order. Empty if the cluster has no replicas. */
   readonly replicas: readonly ClusterServer[];
-  /** Moves so many slots, with their keys, from one master to another. */
+  /** Moves `count` slots and their keys from one master to another. */
   moveSlots(count: number, from: ClusterServer, to: ClusterServer): Promise<void>;
-  /** Lets a replica take the place of its master. */
+  /** Promotes a replica to master. */
   failOver(replica: ClusterServer): Promise<void>;
   stop(): Promise<void>;
 }
@@ -37,7 +37,7 @@ interface ClusterSettings {
   program?: string;
   masters?: number;
   hasReplicas?: boolean;
-  /** Further flags of each server. */
+  /** Extra flags for every server. */
   flags?: readonly string[];
 }
 
@@ -79,7 +79,7 @@ async function startServer(
   const [port, busPort] = [await freePort(), await freePort()];
   const own = ['--port', `${port}`, '--cluster-port', `${busPort}`, '--bind', '127.0.0.1', '--dir', folder];
   const cluster = ['--cluster-enabled', 'yes', '--cluster-config-file', `${port}.conf`];
-  // A replica takes over from a master that has been silent for this long, and copies it without delay.
+  // These settings make failure detection and the first replica sync fast.
   const quick = ['--cluster-node-timeout', '1000', '--repl-diskless-sync-delay', '0', '--save', ''];
   const store = await startStore(port, program, [...own, ...cluster, ...quick, ...flags], {
     endWith: 'SIGKILL',
@@ -92,7 +92,7 @@ async function startServer(
   return { port, busPort, pid: store.pid, id: await redisCli(port, 'CLUSTER', 'MYID'), kill };
 }
 
-/** Gives each master its share of the slots, and lets all servers know each other. */
+/** Assigns the slots to the masters and connects all nodes to each other. */
 async function introduce(
   masters: readonly ClusterServer[],
   servers: readonly (ClusterServer & { busPort: number })[],
@@ -114,7 +114,7 @@ async function introduce(
 }
 
 async function moveSlots(count: number, from: ClusterServer, to: ClusterServer): Promise<void> {
-  // redis-cli refuses to move slots while the nodes still differ on who has which.
+  // redis-cli refuses to move slots until all nodes agree on the current assignment.
   await until('the nodes to agree on their slots', () =>
     run('redis-cli', ['--cluster', 'check', `127.0.0.1:${to.port}`]).then(
       () => true,
@@ -136,16 +136,16 @@ async function failOver({ port }: ClusterServer): Promise<void> {
   });
 }
 
-/** What a server replies to a command, as redis-cli prints it. */
+/** Runs a command with redis-cli and returns its output. */
 export async function redisCli(port: number, ...words: string[]): Promise<string> {
   const { stdout } = await run('redis-cli', ['-p', String(port), ...words]);
   return stdout.trim();
 }
 
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
   const endMs = performance.now() + deadlineMs;
-  while (!(await isSo())) {
-    if (performance.now() > endMs) throw new Error(`waited ${deadlineMs} ms in vain for ${what}`);
+  while (!(await condition())) {
+    if (performance.now() > endMs) throw new Error(`timed out after ${deadlineMs} ms waiting for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

@@ -1,4 +1,4 @@
-// Runs the compiled command line as its users do, for end-to-end tests.
+// Runs the compiled CLI for end-to-end tests.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-/** The program as its users start it. */
+/** The path of the `rkv` executable. */
 export const rkv = join(dirname(createRequire(import.meta.url).resolve('rkv/package.json')), 'bin', 'rkv.js');
 
 interface EndedRun {
@@ -17,18 +17,18 @@ interface EndedRun {
 
 export interface StartedRun {
   child: ChildProcess;
-  /** What it has printed so far. */
+  /** Returns the output so far. */
   output(): { stdout: string; stderr: string };
   ended: Promise<EndedRun>;
 }
 
 export function startRkv(args: readonly string[], cwd?: string, env: NodeJS.ProcessEnv = {}): StartedRun {
-  // A process group of its own: a signal meant for it must not reach the test runner.
+  // The child gets its own process group, so that signals for it do not reach the test runner.
   const child = spawn(process.execPath, [rkv, ...args], {
     cwd,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // As CI has it: piped output must have no colours there either.
+    // Piped output must have no colors, even when CI is set.
     env: { ...process.env, CI: 'true', FORCE_COLOR: undefined, NO_COLOR: undefined, ...env },
   });
   let stdout = '';
@@ -47,7 +47,9 @@ export function runRkv(args: readonly string[], cwd?: string): Promise<EndedRun>
   return startRkv(args, cwd).ended;
 }
 
-/** Waits until `condition` gives a value; rejects with what was waited for when the deadline passes. */
+/**
+ * Polls until `condition` returns a value other than undefined or false. Rejects when the deadline passes.
+ */
 export async function until<T>(
   what: string,
   condition: () => T | undefined | false,
@@ -57,12 +59,12 @@ export async function until<T>(
   for (;;) {
     const value = condition();
     if (value !== undefined && value !== false) return value;
-    if (performance.now() > endMs) throw new Error(`waited ${deadlineMs} ms in vain for ${what}`);
+    if (performance.now() > endMs) throw new Error(`timed out after ${deadlineMs} ms waiting for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
 
-/** Calls `use` with a new folder that is gone afterwards. */
+/** Calls `use` with a temporary folder and removes the folder afterwards. */
 export async function withFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'rkv-test-'));
   try {

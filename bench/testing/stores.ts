@@ -1,4 +1,5 @@
-// Real stores for end-to-end tests and figures, each on a free loopback port, ended by the test that started it.
+// Starts real stores for end-to-end tests and benchmarks. Each listens on a free loopback port, and the
+// caller stops it.
 import { type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -15,7 +16,6 @@ export interface TestStore {
   stop(): Promise<void>;
 }
 
-/** A store that is a process of its own. */
 interface StoreProcess extends TestStore {
   readonly pid: number;
   signal(name: NodeJS.Signals): void;
@@ -49,7 +49,7 @@ export async function startStore(
   const child = spawn(program, args, { stdio: 'ignore', ...options });
   const exited = once(child, 'exit');
   const stop = async (): Promise<void> => {
-    // A process that stands still does not end.
+    // A stopped process would not handle the signal.
     child.kill('SIGCONT');
     child.kill(endWith);
     await exited;
@@ -64,7 +64,7 @@ export async function startStore(
   }, 50);
   try {
     await until(`${program} to listen`, () => isListening || child.exitCode !== null);
-    if (!isListening) throw new Error(`${program} ended with the code ${child.exitCode}`);
+    if (!isListening) throw new Error(`${program} exited with code ${child.exitCode}`);
   } catch (error) {
     await stop();
     throw error;
@@ -75,13 +75,14 @@ export async function startStore(
 }
 
 /**
- * Above the ports of outgoing connections on Linux, which could take one before its server listens. Each worker of the test
- * runner has its own range. The server's tests have another `freePort`: they need consecutive ports that stay theirs.
+ * These ports are above Linux's ephemeral range, so an outgoing connection cannot take one before its server
+ * listens. Each test worker has its own range. The server tests have a separate `freePort`, because they need
+ * consecutive, reserved ports.
  */
 const portRange = { from: 61_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * 500, count: 500 };
 let portsTried = randomInt(portRange.count);
 
-/** A loopback port that nothing listens on at this moment. */
+/** Returns a loopback port that is currently unused. */
 export async function freePort(): Promise<number> {
   for (let attempt = 1; ; attempt++) {
     const port = portRange.from + (portsTried++ % portRange.count);
@@ -96,11 +97,13 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Why tests that need Redis are skipped here, or undefined when they are not. */
+/**
+ * Each `*Missing` constant is the reason to skip that store's tests, or undefined if the store is installed.
+ */
 export const redisMissing: string | undefined = missingProgram('redis-server', '--version');
 
 export interface TestRedis extends TestStore {
-  /** Stops the process for so long, as a kernel or a hypervisor does that gives it no time. */
+  /** Pauses the process for `ms`, like a stall caused by the kernel or a hypervisor. */
   freeze(ms: number): void;
 }
 
@@ -117,10 +120,9 @@ export async function startRedis(): Promise<TestRedis> {
   };
 }
 
-// PostgreSQL runs in a temporary folder, as the user of the Debian package where the tests are root's.
+// PostgreSQL runs in a temporary folder, and as the user `postgres` if the tests run as root.
 const programs = findPrograms();
 
-/** Why tests that need PostgreSQL are skipped here, or undefined when they are not. */
 export const postgresMissing: string | undefined = missingUnless(programs !== undefined, 'postgresql');
 
 export async function startPostgres(): Promise<TestStore> {
@@ -138,10 +140,10 @@ export async function startPostgres(): Promise<TestStore> {
   const store = await startStore(port, join(programs!, 'postgres'), flags, {
     ...owner,
     cwd: folder,
-    // SIGTERM would wait until every client has gone.
+    // SIGTERM would wait for every client to disconnect.
     endWith: 'SIGINT',
   });
-  // It listens before it answers.
+  // PostgreSQL listens before it accepts queries.
   const isReady = () =>
     spawnSync(join(programs!, 'pg_isready'), ['-q', '-h', '127.0.0.1', '-p', String(port)]).status === 0;
   await until('PostgreSQL to answer', isReady).catch(async (error: unknown) => {
@@ -167,24 +169,23 @@ function findPrograms(): string | undefined {
   return status === 0 ? stdout.trim() : undefined;
 }
 
-/** Why tests that need MariaDB are skipped here, or undefined when they are not. */
 export const mariadbMissing: string | undefined = missingProgram('mariadbd', '--version');
 
-/** The same for MySQL itself; MariaDB installs a program of that name, too. */
+/** MariaDB also installs a `mysqld`, so the version text has to be checked. */
 export const mysqlMissing: string | undefined = missingUnless(
   /^(?!.*MariaDB).* Ver /.test(spawnSync('mysqld', ['--version'], { encoding: 'utf8' }).stdout ?? ''),
   'MySQL',
 );
 
 interface MysqlPrograms {
-  /** The program that makes a data directory, and its flags. */
+  /** The command that creates a data directory. */
   install: readonly [string, ...string[]];
   serve: readonly [string, ...string[]];
-  /** For a small log, which is written at once. */
+  /** The flag for a small redo log, which makes initialization fast. */
   logSize: string;
 }
 
-/** With the user root, who has no password. The flags are further ones of the server. */
+/** Starts MariaDB with the user root and no password. `flags` are passed to the server. */
 export function startMariadb(flags: readonly string[] = []) {
   return startMysqlServer({
     install: ['mariadb-install-db', '--auth-root-authentication-method=normal'],
@@ -193,7 +194,7 @@ export function startMariadb(flags: readonly string[] = []) {
   });
 }
 
-/** As `startMariadb`. */
+/** Starts MySQL with the user root and no password. `flags` are passed to the server. */
 export function startMysql(flags: readonly string[] = []) {
   return startMysqlServer({
     install: ['mysqld', '--initialize-insecure'],
@@ -229,14 +230,13 @@ async function startMysqlServer(programs: MysqlPrograms): Promise<TestStore & { 
   };
 }
 
-/** Why tests that need SQLite are skipped here, or undefined when they are not. */
 export const sqliteMissing: string | undefined = missingUnless(
   existsSync(new URL('../../node_modules/better-sqlite3/build/Release/better_sqlite3.node', import.meta.url)),
   'better-sqlite3',
 );
 
 interface EtcdOptions {
-  /** Files in PEM, for clients alone. */
+  /** Paths of PEM files. TLS applies to client connections only. */
   tls?: { cert: string; key: string };
   flags?: readonly string[];
 }
@@ -262,7 +262,7 @@ export async function startEtcd({ tls, flags = [] }: EtcdOptions = {}): Promise<
   };
 }
 
-/** With JetStream, which keeps the buckets. The flags are further ones of the server. */
+/** Starts NATS with JetStream, which stores the key-value buckets. `flags` are passed to the server. */
 export async function startNats(flags: readonly string[] = []): Promise<TestStore> {
   const port = await freePort();
   const folder = await mkdtemp(join(tmpdir(), 'rkv-nats-'));
@@ -277,7 +277,10 @@ export async function startNats(flags: readonly string[] = []): Promise<TestStor
   };
 }
 
-/** Stands in for DynamoDB, in this process, which then has no keys for another one and looks for none. */
+/**
+ * Starts a DynamoDB emulator in this process. It also sets dummy AWS credentials, so that no test can reach a
+ * real account.
+ */
 export async function startDynalite(): Promise<TestStore> {
   Object.assign(process.env, {
     AWS_ACCESS_KEY_ID: 'test',
@@ -287,7 +290,7 @@ export async function startDynalite(): Promise<TestStore> {
   const name = 'dynalite'; // It comes without types.
   const { default: dynalite } = (await import(name)) as { default: (options: object) => Server };
   const server = dynalite({ createTableMs: 0 }).listen(0, '127.0.0.1');
-  // It would close an idle connection after 5 s, maybe just when a test sends on it.
+  // By default the server closes an idle connection after 5 s, which can race with a test's next request.
   server.keepAliveTimeout = 0;
   await once(server, 'listening');
   const { port } = server.address() as { port: number };
@@ -302,7 +305,10 @@ export async function startDynalite(): Promise<TestStore> {
   };
 }
 
-/** Servers that refuse to run as root run as another user, who then owns the folder. */
+/**
+ * Some servers refuse to run as root. If the tests do, this gives the folder to `user` and returns that
+ * user's ids.
+ */
 function ownerOf(folder: string, user: string): { uid?: number; gid?: number } {
   if (process.getuid?.() !== 0) return {};
   const [uid, gid] = ['-u', '-g'].map((flag) =>

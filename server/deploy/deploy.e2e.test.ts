@@ -50,9 +50,9 @@ function run(program: string, args: readonly string[]): Started {
   return { child, written: () => text, exit };
 }
 
-async function until(what: string, isSo: () => Promise<boolean>, written: () => string): Promise<void> {
+async function until(what: string, condition: () => Promise<boolean>, written: () => string): Promise<void> {
   const endMs = performance.now() + deadlineMs;
-  while (!(await isSo().catch(() => false))) {
+  while (!(await condition().catch(() => false))) {
     if (performance.now() > endMs)
       throw new Error(`${what}: not within ${deadlineMs} ms. The servers wrote:\n${written()}`);
     await new Promise((done) => setTimeout(done, 20));

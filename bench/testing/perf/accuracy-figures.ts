@@ -1,5 +1,5 @@
-// Whether the load generator tells the truth: it loses nothing, keeps to its schedule, reports a store that stood still, and
-// calls nothing different that is the same.
+// Benchmarks of the load generator's accuracy: it must lose no data, keep to its schedule, report stalls
+// correctly, and find no difference between identical configurations.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,7 +51,7 @@ const throwing: Figure = {
   }),
 };
 
-/** A row per second, each beginning where the one before it ended. */
+/** Returns true if there is one row per second and each row starts where the previous one ended. */
 function isWhole(rows: readonly { elapsedSeconds: number; windowSeconds: number }[], seconds: number) {
   const startsInTurn = rows.every(({ elapsedSeconds, windowSeconds }, i) => {
     return Math.abs(elapsedSeconds - windowSeconds - (rows[i - 1]?.elapsedSeconds ?? 0)) < 1e-3;
@@ -80,11 +80,11 @@ const scheduleLag: Figure = {
   }),
 };
 
-/** Of those due in a stall of a tenth of the run, half waited for more than half of it, a tenth for nine tenths. */
-const standstill: Figure = {
-  id: 'standstill',
+/** The stall lasts a tenth of the run, so p95 should be half of the stall and p99 should be 90% of it. */
+const stall: Figure = {
+  id: 'stall',
   title:
-    'redis stopped for 2 of 20 s at 1000/s, 10 workers: worst of |p95 - 1 s| / 5 %, |p99 - 1.8 s| / 3 %, p50 / 2 ms',
+    'Redis stopped for 2 of 20 s at 1000/s, 10 workers: the largest of p95 error / 5%, p99 error / 3% and p50 / 2 ms',
   target: { kind: 'at most', value: 1 },
   unit: '',
   prepare: async ({ isQuick }) => ({
@@ -97,7 +97,7 @@ const standstill: Figure = {
           const load = ['--driver', 'redis', '--endpoint', endpoint, '--rate', '1000', '--workers', '10'];
           const spans = ['--duration', `${stallMs * 10}ms`, '--report-interval', `${stallMs / 2}ms`];
           const ended = rkvBenchInto(folder, [...load, ...spans]);
-          // A run that fails ends the wait for its rows, too.
+          // The race stops the wait if the run fails.
           await Promise.race([ended, eightRows(join(folder, 'current', 'summary.csv'))]);
           process.kill(redis.pid, 'SIGSTOP');
           await pause(stallMs);
@@ -125,7 +125,8 @@ async function eightRows(path: string): Promise<void> {
   for (;;) {
     const text = await readFile(path, 'utf8').catch(() => '');
     if (text.split('\n').length > 9) return;
-    if (performance.now() > deadlineMs) throw new CannotMeasureError(`${path} had no eight rows in 30 s`);
+    if (performance.now() > deadlineMs)
+      throw new CannotMeasureError(`${path} did not reach eight rows within 30 s`);
     await pause(10);
   }
 }
@@ -148,14 +149,14 @@ export const scheduleFigures: readonly Figure[] = [
   openLoopMemory,
   scheduleLag,
   nullMeasured,
-  standstill,
+  stall,
 ];
 
 const comparisonsPerMeasurement = 100;
 
 const falseAlarms: Figure = {
   id: 'false-alarms',
-  title: 'bench compare of a configuration with itself, 100 times: share of those that find a difference',
+  title: 'bench compare of a configuration with itself, 100 times: false positive rate',
   target: { kind: 'at most', value: 0.05 },
   unit: '',
   repeatsMax: 1,
@@ -172,7 +173,7 @@ const falseAlarms: Figure = {
         const comparisons = isQuick ? 2 : comparisonsPerMeasurement;
         for (let i = 0; i < comparisons; i++) {
           const { stdout } = await run(process.execPath, [rkv, 'bench', 'compare', ...files, ...flags]).catch(
-            // Exit code 4 is a finding: an alarm.
+            // Exit code 4 reports a regression, which is a false positive here.
             (error: Error & { code?: number; stdout?: string }) => {
               if (error.code === 4 && error.stdout !== undefined) return { stdout: error.stdout };
               throw new CannotMeasureError(`rkv bench compare failed: ${error.message}`);
@@ -213,7 +214,7 @@ const historyCheck: Figure = {
   },
 };
 
-/** What a right store would have answered to 64 workers at once: each operation takes effect somewhere in its time. */
+/** Generates the history of a correct store: each operation takes effect between its call and its return. */
 function linearizableHistory(operations: number, keys: number, workers: number): History {
   const random = new Xoshiro128([1, 2, 3]);
   const history = new History(operations);
@@ -222,7 +223,7 @@ function linearizableHistory(operations: number, keys: number, workers: number):
   for (let i = 0; i < operations; i++) {
     const worker = i % workers;
     const key = Math.floor((random.next() / 2 ** 32) * keys);
-    // Effects follow each other by a microsecond; calls and returns lie up to 30 µs around them.
+    // Operations take effect 1 µs apart. Calls and returns are up to 30 µs before and after that.
     const [callUs, returnUs] = [i - (random.next() % 30), i + (random.next() % 30)];
     if (random.next() % 2 === 0) {
       sequences[worker]! += 1;
@@ -237,7 +238,7 @@ function linearizableHistory(operations: number, keys: number, workers: number):
 
 const verifyCost: Figure = {
   id: 'verify-cost',
-  title: 'redis driver, 20 workers: ops/s with --verify / without, on one and the same Redis',
+  title: 'redis driver, 20 workers: ops/s with --verify / without, on the same Redis',
   target: { kind: 'at least', value: 0.6 },
   unit: '',
   prepare: async ({ isQuick }) => {

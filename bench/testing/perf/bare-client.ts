@@ -1,13 +1,13 @@
-// The least that a client in Node.js does: it sleeps, sends one fixed GET, and waits for the reply. What that costs is the
-// share of the machine and of Node.js in a figure. Run as a process of its own: PORT RATE SECONDS.
+// A minimal Node.js client that sleeps, sends one fixed GET and waits for the reply. It shows how much of a
+// result is due to the machine and to Node.js. Usage: node bare-client.js PORT RATE SECONDS
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { SocketWriter } from '../../../platform/socket-writer.js';
 
-/** What it prints, as JSON. */
+/** The client prints this as JSON. */
 export interface BareClientReport {
   cpuUsPerOp: number;
-  /** From sending a request to its reply. */
+  /** Mean round-trip time. */
   meanMs: number;
 }
 

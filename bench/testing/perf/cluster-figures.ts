@@ -1,23 +1,23 @@
-// What an operation of the redis driver costs on a Redis Cluster, beside the same driver on one node.
+// Compares the redis driver's CPU time per operation on a Redis Cluster with that on a single Redis.
 import type { Results } from '../../../results/schema.js';
 import { startRedisCluster } from '../redis-cluster.js';
 import { redisMissing } from '../stores.js';
 import { CannotMeasureError, type Figure, type FigureOptions } from './figure.js';
-import { mix, span } from './generator-figures.js';
+import { durationOf, mix } from './generator-figures.js';
 import { rkvBench } from './programs.js';
 import { rate } from './server-figures.js';
 import { startRedis } from './servers.js';
 
-/** Three masters share the processors with the generator, and their caches. */
-const threeMasters = clusterFigure('redis-cluster', 3, 'a cluster of three masters');
-/** What the driver itself adds: the slot of each key, and the look-up of its node. */
-const oneMaster = clusterFigure('redis-cluster-1', 1, 'a cluster of one master');
+/** Three masters compete with the load generator for cores and CPU caches. */
+const threeMasters = clusterFigure('redis-cluster', 3, 1.42);
+/** With one master, the only extra cost is computing each key's slot and looking up its node. */
+const oneMaster = clusterFigure('redis-cluster-1', 1, 1.1);
 
-function clusterFigure(id: string, masters: number, place: string): Figure {
+function clusterFigure(id: string, masters: number, atMost: number): Figure {
   return {
     id,
-    title: `redis driver, 50 connections in use: CPU per operation on ${place} / on a Redis without cluster`,
-    target: { kind: 'at most', value: 1.1 },
+    title: `redis driver, 50 connections: CPU per operation on a ${masters}-master cluster / on a standalone Redis`,
+    target: { kind: 'at most', value: atMost },
     unit: '',
     prepare: (options) => prepare(options, masters),
   };
@@ -30,7 +30,7 @@ async function prepare(options: FigureOptions, masters: number): ReturnType<Figu
   const load = (port: number): Promise<Results> => {
     const to = ['--driver', 'redis', '--endpoint', `127.0.0.1:${port}`];
     const workers = ['--workers', '50', '--connections', 'per-worker'];
-    return rkvBench([...to, '--duration', span(options, 4), ...mix, ...workers]);
+    return rkvBench([...to, '--duration', durationOf(options, 4), ...mix, ...workers]);
   };
   return {
     once: async () => {

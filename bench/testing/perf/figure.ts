@@ -1,32 +1,33 @@
-// One line of `npm run perf`: something measured several times in one run, as a ratio to a named peer where
-// there is one, with the bound that it should keep.
+// A figure is one benchmark of `npm run perf`. Where a comparable tool exists, it is a ratio to that tool
+// (its peer), measured in the same run.
 
 export interface Figure {
   id: string;
   title: string;
-  /** The bound; `unit` says what the numbers are ("" for a ratio). */
-  target: { kind: 'at least' | 'at most'; value: number };
+  /** The regression bound for the median. A figure without one is only reported. */
+  target?: { kind: 'at least' | 'at most'; value: number };
+  /** Empty for a ratio. */
   unit: string;
-  /** Of a figure that takes minutes; without it, as often as the others. */
+  /** Limits `--repeats` for a figure that takes minutes. */
   repeatsMax?: number;
-  /** Starts what is needed; rejects with CannotMeasureError when the machine lacks it. */
+  /** Starts the servers that the figure needs. Rejects with CannotMeasureError if a program is missing. */
   prepare(options: FigureOptions): Promise<PreparedFigure>;
 }
 
 export interface FigureOptions {
-  /** A tenth of the work, to try the harness itself; not a measurement to quote. */
+  /** Does a tenth of the work, to test the harness. The results are not meaningful. */
   isQuick: boolean;
 }
 
 interface PreparedFigure {
-  /** Measures once, the peer and rkv close together in time. */
+  /** Takes one measurement, running the peer and rkv back to back. */
   once(): Promise<Measurement>;
   close(): Promise<void>;
 }
 
 export interface Measurement {
   value: number;
-  /** What the value was made of, for people. */
+  /** The raw numbers behind the value, for display. */
   detail: string;
 }
 
@@ -34,7 +35,8 @@ export class CannotMeasureError extends Error {
   override readonly name = 'CannotMeasureError';
 }
 
-export function isReached({ target }: Figure, value: number): boolean {
+export function isWithinBound({ target }: Figure, value: number): boolean {
+  if (target === undefined) return true;
   return target.kind === 'at least' ? value >= target.value : value <= target.value;
 }
 

@@ -1,4 +1,4 @@
-// The figures that rkv has promised, each with its peer.
+// Every benchmark of `npm run perf`. docs/performance.md has the results and explains the bounds.
 import { comparisonFigures, scheduleFigures, verifyFigures } from './accuracy-figures.js';
 import { charts } from './chart-figure.js';
 import { clusterFigures } from './cluster-figures.js';

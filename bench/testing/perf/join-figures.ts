@@ -1,4 +1,4 @@
-// How fast servers join, and what clients notice of it.
+// Measures how fast servers join a cluster, and how a join affects clients.
 
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,13 +22,15 @@ const valueBytes = 1000;
 const handoffFlags = ['--ring-size', '8', '--n', '1'];
 const flags = ['--n', '3', '--r', '2', '--w', '2'];
 const settledLimitMs = 180_000;
-/** The load is ended when the join is settled. */
+/** This is only an upper limit. The load is stopped once the join has settled. */
 const loadMax = '6m';
-/** Old owners delete what has gone for some seconds after the join is settled, and the load goes on for so long. */
+/**
+ * Previous owners keep deleting transferred data after the join has settled, so the load continues for this
+ * long.
+ */
 const afterMs = 5000;
 
 interface JoinRun {
-  /** Folder of the run. */
   folder: string;
   committedMs: number;
   settledMs: number;
@@ -37,7 +39,8 @@ interface JoinRun {
 
 export const joinThroughput: Figure = {
   id: 'join-throughput',
-  title: 'a fourth server joins three under a closed loop: lowest second from the commit on / before',
+  title:
+    'a fourth server joins three under a closed loop: throughput in the worst second after the commit / before',
   target: { kind: 'at least', value: 0.5 },
   unit: '',
   prepare: async ({ isQuick }) => ({
@@ -79,7 +82,7 @@ export const joinLatency: Figure = {
         {
           keys: isQuick ? 100_000 : 1_000_000,
           beforeMs: 12_000,
-          // Polling for the moments of the schedule would take one of two processors from the servers.
+          // Busy polling would take one of two cores away from the servers.
           load: ['--workers', '64', '--rate', '2000', '--raw', '--no-busy-poll'],
         },
         async ({ folder, committedMs, settledMs, failed }) => {
@@ -100,7 +103,7 @@ export const joinLatency: Figure = {
   }),
 };
 
-/** Loads three servers, lets a fourth join while a benchmark runs, and evaluates the files that this leaves. */
+/** Runs a benchmark on three servers while a fourth joins, then evaluates the result files. */
 async function joinUnderLoad<T>(
   { keys, beforeMs, load }: { keys: number; beforeMs: number; load: string[] },
   evaluate: (run: JoinRun) => Promise<T>,
@@ -118,7 +121,8 @@ async function joinUnderLoad<T>(
     const value = ['--value-generator', 'fixed_bin:100', '--duration', loadMax];
     const run = ['--driver', 'rkv', ...endpoints, ...what, ...value, ...load];
     const bench = rkvBenchInto(folder, run, end.signal);
-    // A failure here must not be one that nobody has seen while the servers are being watched.
+    // This avoids an unhandled rejection while the servers are polled. The error is thrown by the await
+    // below.
     bench.catch(() => undefined);
     await new Promise((resolve) => setTimeout(resolve, beforeMs));
     const committedMs = Date.now();
@@ -140,7 +144,7 @@ async function joinUnderLoad<T>(
 }
 
 interface Sample {
-  /** When it was answered, in milliseconds since 1970. */
+  /** Unix time of the reply. */
   atMs: number;
   us: number;
 }
@@ -158,14 +162,17 @@ async function readSamples(folder: string): Promise<Sample[]> {
   return samples;
 }
 
-/** In milliseconds. */
+/** Returns the p99 in milliseconds. */
 function percentile99(samples: readonly Sample[]): number {
   if (samples.length < 1000) throw new CannotMeasureError(`${samples.length} samples are too few for a p99`);
   const sorted = Float64Array.from(samples, ({ us }) => us).sort();
   return sorted[Math.ceil(sorted.length * 0.99) - 1]! / 1000;
 }
 
-/** A second server joins one that holds all keys; one transfer at a time, so that the rate is that of one. */
+/**
+ * A second server joins one that holds all keys. Transfers run one at a time, so this is the rate of a single
+ * transfer.
+ */
 export const handoffRate: Figure = {
   id: 'handoff',
   title: `partitions of ${valueBytes} B values to a joining server, one at a time: bytes per second`,
@@ -186,7 +193,8 @@ export const handoffRate: Figure = {
         await request(owner.port, 'RKV.COMMIT');
         let arrived = 0;
         let arrivedMs = startedMs;
-        // The old owner tells of a transfer when it has deleted everything, which it does at leisure.
+        // The previous owner counts a transfer only after it has slowly deleted its copy, so the time of the
+        // last arrival is tracked separately.
         await until('four partitions are handed over', settledLimitMs, async () => {
           const records = await joining.counter('records');
           if (records > arrived) arrivedMs = performance.now();
@@ -205,10 +213,10 @@ export const handoffRate: Figure = {
   }),
 };
 
-/** Three empty nodes on a ring of 64; the original takes a minute or more. */
+/** Riak Core takes a minute or more for the same joins. */
 export const joinToSettled: Figure = {
   id: 'join-settled',
-  title: 'three empty nodes, ring of 64: from the first join, with plan and commit, to settled at each',
+  title: 'three empty nodes, ring size 64: time from the first join until every node has settled',
   target: { kind: 'at most', value: 3 },
   unit: 's',
   prepare: async () => ({

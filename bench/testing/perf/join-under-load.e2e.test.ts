@@ -1,6 +1,6 @@
 /**
- * A fourth server joins three that are written to and read from: no request fails, and what each client has written
- * last is at the new one.
+ * A fourth server joins three under load. No request may fail, and the new server must have each client's
+ * latest write.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,7 @@ const servers: RkvServer[] = [];
 afterEach(() => endAll(servers.splice(0)));
 
 describe('a server that joins three under load', () => {
-  it('fails no request, and has all keys with what was written last when it has joined', async () => {
+  it('fails no request, and returns the latest value of every key afterwards', async () => {
     servers.push(...(await startMembers(3, () => flags)));
     servers.push(await startRkvServer(flags, 'node4@127.0.0.1'));
     const [first, , , joining] = servers;
@@ -54,7 +54,7 @@ describe('a server that joins three under load', () => {
     const client = await RkvClient.connect({ host: '127.0.0.1', port: joining!.port });
     for (let i = 0; i < keys; i++) observed.written.set(`${i}`, 'v'.repeat(100));
     for (const [key, value] of observed.written) {
-      // What an old owner has acknowledged last may be on its way for a moment.
+      // The last writes that a previous owner acknowledged may still be in transit.
       await until(`${key} is ${value}`, 30_000, async () => {
         return (await client.get(key)).value?.toString() === value;
       });
@@ -64,7 +64,7 @@ describe('a server that joins three under load', () => {
 });
 
 describe('the rkv driver', () => {
-  it('goes to a server that has joined, and no more to one that has left', async () => {
+  it('follows membership changes: it uses a server that joined and stops using one that left', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'rkv-follow-'));
     const end = new AbortController();
     try {
@@ -72,7 +72,7 @@ describe('the rkv driver', () => {
       servers.push(await startRkvServer(flags, 'node4@127.0.0.1'));
       const [first, leaving, , joining] = servers as [RkvServer, RkvServer, RkvServer, RkvServer];
       const endpoints = [first, leaving].flatMap(({ endpoint }) => ['--endpoint', endpoint]);
-      // Gentle, so that the servers have time for the change.
+      // A light load leaves the servers CPU time for the transfers.
       const pace = ['--workers', '4', '--think-time', '10ms', '--duration', '4m'];
       const load = ['--driver', 'rkv', ...endpoints, ...pace];
       const bench = rkvBenchInto(folder, load, end.signal);
@@ -86,7 +86,7 @@ describe('the rkv driver', () => {
         (await request(first.port, 'RKV.COMMIT')).includes('committed'),
       );
       await until('a settled cluster', 120_000, () => isSettled(first, 3));
-      // The first of them may tell of requests that failed while the driver did not know of it.
+      // The first of these rows may include requests that failed before the driver learned of the change.
       const rows = async () => (await readFile(join(folder, 'current', 'summary.csv'), 'utf8')).split('\n');
       const { length } = await rows();
       await until('three more seconds of load', 60_000, async () => (await rows()).length >= length + 3);
@@ -102,7 +102,7 @@ describe('the rkv driver', () => {
   }, 400_000);
 });
 
-/** Gets and puts that a server has had from clients. */
+/** Counts the gets and puts that a server has received from clients. */
 async function operations({ port }: RkvServer): Promise<number> {
   const text = await request(port, 'INFO', 'commandstats');
   return [...text.matchAll(/^cmdstat_[gs]et:calls=(\d+)/gm)].reduce(
@@ -113,7 +113,7 @@ async function operations({ port }: RkvServer): Promise<number> {
 
 interface Observed {
   failures: string[];
-  /** By key: what was acknowledged last. */
+  /** The last acknowledged value of each key. */
   written: Map<string, string>;
   done: number;
   isStopping: boolean;

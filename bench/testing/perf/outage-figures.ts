@@ -1,5 +1,5 @@
-// What becomes of a server that was away or killed: of its clients' requests, of the writes that others took for it, and of
-// the data that it has lost.
+// Measures what happens when a server is killed or unreachable: failed requests, hinted handoff, and the
+// refill of lost data.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -17,10 +17,13 @@ const outageLimitMs = 120_000;
 const valueBytes = 1000;
 const clients = 8;
 
-/** Seconds from the moment when it serves again to the first hints that it gets; the rest is in the detail. */
+/**
+ * Measures the time from a server's return until hinted handoff starts. The detail line has the transfer
+ * rate.
+ */
 export const hintsDrained: Figure = {
   id: 'outage',
-  title: 'a server returns after 60 s, others hold writes for it: until they begin to hand these over',
+  title: 'a server returns after 60 s: time until hinted handoff starts',
   target: { kind: 'at most', value: 2 },
   unit: 's',
   repeatsMax: 2,
@@ -36,7 +39,8 @@ export const hintsDrained: Figure = {
           (typeof servers)[0],
           (typeof servers)[0],
         ];
-        // With an empty store it would be taken for one that has lost its data, and be refilled as well.
+        // A server that returns with an empty store is assumed to have lost its data, and would be refilled
+        // as well.
         await putKeys(first.port, 1000, valueBytes, 'before');
         await away.end('SIGKILL');
         const goneMs = performance.now();
@@ -76,7 +80,7 @@ export const hintsDrained: Figure = {
 export const memoryRestarts: Figure = {
   id: 'memory-restarts',
   title:
-    'memory only, n=3 w=3: each of three servers killed and started empty, a minute apart; of 3,000 keys',
+    'memory only, n=3 w=3: three servers killed and restarted empty, a minute apart: keys left out of 3,000',
   target: { kind: 'at least', value: 3000 },
   unit: 'keys',
   repeatsMax: 1,
@@ -98,7 +102,7 @@ export const memoryRestarts: Figure = {
         }
         const left: number[] = [];
         for (const { port } of servers) left.push(await keysLeft(port, keys));
-        const detail = `read at each: ${left.join(', ')}; refilled, as their logs say, after ${seconds.join(', ')} s`;
+        const detail = `keys read at each server: ${left.join(', ')}; refilled after ${seconds.join(', ')} s`;
         return { value: Math.min(...left), detail };
       } finally {
         await endAll(servers);
@@ -135,12 +139,12 @@ export interface Observed {
 }
 
 /**
- * From kill -9 to the end of the last request that failed. Half of the clients were connected to the server that dies, and go
- * to another.
+ * Measures the time from kill -9 until the last failed request. Half of the clients start on the killed
+ * server and fail over to another.
  */
 export const failureWindow: Figure = {
   id: 'kill',
-  title: 'three nodes, n=3 r=2 w=2, kill -9 of one under load: to the last failed request',
+  title: 'three nodes, n=3 r=2 w=2, kill -9 of one under load: time until the last failed request',
   target: { kind: 'at most', value: 1 },
   unit: 's',
   prepare: async ({ isQuick }) => ({
@@ -170,7 +174,7 @@ export const failureWindow: Figure = {
   }),
 };
 
-/** Writes and reads keys of its own, one request at a time; after a failure at the next node. */
+/** Writes and reads its own keys, one request at a time. After a failure it moves on to the next node. */
 export async function runClient(
   number: number,
   members: readonly Member[],
@@ -205,7 +209,7 @@ export async function open({ host, clientPort }: Member): Promise<Socket> {
   return socket;
 }
 
-/** One inline command, and its reply without the last line end. */
+/** Sends one inline command and returns the reply without its final CRLF. */
 export function request(socket: Socket, command: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
@@ -221,7 +225,7 @@ export function request(socket: Socket, command: string): Promise<string> {
       if (isWhole) end(() => resolve(text.slice(0, -2)));
     });
     socket.on('error', (error) => end(() => reject(error)));
-    socket.on('close', () => end(() => reject(new Error('the connection ended'))));
+    socket.on('close', () => end(() => reject(new Error('the connection closed'))));
     socket.write(`${command}\r\n`);
   });
 }
@@ -237,7 +241,7 @@ export async function startCluster(): Promise<{ members: Member[]; close(): Prom
       text += chunk;
       if (text.includes('\n')) resolve((JSON.parse(text) as { members: Member[] }).members);
     });
-    child.once('exit', (code) => reject(new Error(`rkv cluster ended with ${code}`)));
+    child.once('exit', (code) => reject(new Error(`rkv cluster exited with code ${code}`)));
   });
   return {
     members,

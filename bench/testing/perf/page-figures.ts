@@ -1,4 +1,5 @@
-// What the page of a run costs the load, and how quick page and report are in a real browser, with an hour of windows.
+// Measures the live page's overhead on the load, and how fast the page and the report of a one-hour run are
+// in a real browser.
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
@@ -12,7 +13,7 @@ import { hasBrowser, newPage, withBrowser } from '../browser.js';
 import { rkv, startRkv, until, withFolder } from '../run-rkv.js';
 import { writeSampleRun } from './chart-figure.js';
 import { CannotMeasureError, type Figure } from './figure.js';
-import { span } from './generator-figures.js';
+import { durationOf } from './generator-figures.js';
 import { run } from './programs.js';
 
 const hourSeconds = 3600;
@@ -25,8 +26,8 @@ const reader: Figure = {
   prepare: async (options) => ({
     once: async () => {
       const [without, withOne] = [
-        await watchedRun(span(options, 5), false),
-        await watchedRun(span(options, 5), true),
+        await watchedRun(durationOf(options, 5), false),
+        await watchedRun(durationOf(options, 5), true),
       ];
       return { value: withOne / without, detail: `${withOne.toFixed(2)} to ${without.toFixed(2)} µs` };
     },
@@ -34,7 +35,7 @@ const reader: Figure = {
   }),
 };
 
-/** CPU time per operation in µs. */
+/** Returns the CPU time per operation in µs. */
 async function watchedRun(duration: string, isRead: boolean): Promise<number> {
   let cpuUsPerOp = 0;
   await withFolder(async (folder) => {
@@ -55,7 +56,7 @@ async function watchedRun(duration: string, isRead: boolean): Promise<number> {
   return cpuUsPerOp;
 }
 
-/** A folder of runs with one run of an hour, made up but plausible. */
+/** Creates a results folder with one synthetic run of an hour. */
 async function startHour() {
   if (!hasBrowser) throw new CannotMeasureError('this machine has no Chromium');
   const folder = await mkdtemp(join(tmpdir(), 'rkv-perf-hour-'));
@@ -118,7 +119,10 @@ const frames: Figure = {
   },
 };
 
-/** In the page: drags over the first panel, frame by frame, and now and then shows the whole run again. */
+/**
+ * This script runs in the page. It drags across the first panel on every frame, and resets the zoom
+ * periodically.
+ */
 const zoomForSeconds = `(async () => {
   const over = document.querySelector('.panel .u-over');
   const { left, top } = over.getBoundingClientRect();
@@ -177,7 +181,7 @@ const report: Figure = {
           await page.goto(pathToFileURL(file).href);
           openMs = await page.evaluate<number>("performance.getEntriesByType('navigation')[0].loadEventEnd");
         });
-        return { value: openMs / 1000, detail: `${megabytes.toFixed(2)} MB, of which 2 are allowed` };
+        return { value: openMs / 1000, detail: `${megabytes.toFixed(2)} MB` };
       },
       close: hour.close,
     };

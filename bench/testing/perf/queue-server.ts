@@ -1,17 +1,20 @@
-// A store with a known answer: one queue for all connections, and a service that takes exactly so long by the clock. It
-// speaks enough of Redis' protocol for the `redis` driver. Run as a process of its own: PORT SERVICE_MS.
+// A store with known response times: one queue for all connections and a fixed service time. It speaks enough
+// RESP for the `redis` driver. Usage: node queue-server.js PORT SERVICE_MS
 import { createServer, type Socket } from 'node:net';
 import { replyEnd } from './requests.js';
 
 const [port, serviceMs] = process.argv.slice(2).map(Number) as [number, number];
 
-/** A sleep ends late by less than this; the rest is spent looking at the clock. */
+/** A sleep overshoots by less than this. The server busy-waits for the remaining time. */
 const lateMsMax = 0.2;
 
 const never = new Int32Array(new SharedArrayBuffer(4));
-/** When the last service ended. */
+/** The time at which the last request finished. */
 let freeMs = 0;
-/** Since then, the sockets have not been read: what they have arrived during the service. */
+/**
+ * True until the sockets have been read after a request. Data read until then arrived while the server was
+ * busy.
+ */
 let isBehind = false;
 let services = 0;
 
@@ -27,7 +30,7 @@ createServer({ noDelay: true }, (socket) => {
   socket.on('error', () => socket.destroy());
 }).listen(port, '127.0.0.1');
 
-/** Nothing else is read meanwhile, so all requests wait in one queue. */
+/** Blocks the event loop on purpose, so that all requests wait in one queue. */
 function serve(socket: Socket): void {
   const startMs = isBehind ? freeMs : performance.now();
   freeMs = startMs + serviceMs;
@@ -37,7 +40,7 @@ function serve(socket: Socket): void {
   socket.write('+OK\r\n');
   isBehind = true;
   const service = ++services;
-  // The second turn comes after the sockets have been read.
+  // The second setImmediate callback runs after the sockets have been polled.
   setImmediate(() =>
     setImmediate(() => {
       if (service === services) isBehind = false;
@@ -45,7 +48,7 @@ function serve(socket: Socket): void {
   );
 }
 
-/** Behind the first command, which is an array of bulk strings, or 0 if it is not whole yet. */
+/** Returns the offset after the first command (an array of bulk strings), or 0 if it is incomplete. */
 function commandEnd(text: string): number {
   let at = text.indexOf('\r\n') + 2;
   if (at < 2) return 0;

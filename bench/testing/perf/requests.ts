@@ -1,20 +1,20 @@
-// Requests to the servers of figures, over connections of their own.
+// A small RESP client for benchmarks. Every call opens its own connection.
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { CannotMeasureError } from './figure.js';
 
 export const replyTimeoutMs = 30_000;
-/** Requests that are sent before the first of them is answered. */
+/** Maximum number of requests in flight. */
 const pipelineMax = 500;
 
-/** As `requestRaw`, for a command that must not fail. */
+/** Like `requestRaw`, but throws on an error reply. */
 export async function request(port: number, ...words: string[]): Promise<string> {
   const text = await requestRaw(port, ...words);
   if (text.startsWith('-')) throw new CannotMeasureError(`${words.join(' ')}: ${text}`);
   return text;
 }
 
-/** One command over a connection of its own, and its raw reply without the last line end. */
+/** Sends one command and returns the raw reply without its final CRLF. */
 export async function requestRaw(port: number, ...words: string[]): Promise<string> {
   return await pipeline(
     port,
@@ -24,7 +24,7 @@ export async function requestRaw(port: number, ...words: string[]): Promise<stri
   );
 }
 
-/** Puts so many keys `prefix0`, `prefix1`, ... with values of so many bytes; all must be acknowledged. */
+/** Writes the keys `prefix0`, `prefix1` and so on. Throws unless every write is acknowledged. */
 export async function putKeys(port: number, count: number, valueBytes: number, prefix = ''): Promise<void> {
   const value = 'v'.repeat(valueBytes);
   await pipeline(
@@ -37,7 +37,7 @@ export async function putKeys(port: number, count: number, valueBytes: number, p
   );
 }
 
-/** Sends so many commands, some hundred ahead of their replies; gives the last reply. */
+/** Sends `count` pipelined commands and returns the last reply. */
 export async function pipeline(
   port: number,
   count: number,
@@ -85,12 +85,14 @@ export function exchange(
       }
     });
     socket.once('error', reject);
-    socket.once('close', () => reject(new Error('the connection ended')));
+    socket.once('close', () => reject(new Error('the connection closed')));
     send();
   });
 }
 
-/** Behind the reply that begins at `at`, or 0 if it is not whole yet; simple replies and bulk strings only. */
+/**
+ * Returns the offset after the reply that starts at `at`, or 0 if it is incomplete. Arrays are not supported.
+ */
 export function replyEnd(text: string, at: number): number {
   const line = text.indexOf('\r\n', at);
   if (line < 0) return 0;

@@ -1,5 +1,5 @@
-// The servers that figures are measured on: rkv as its users start it, alone or as a cluster, and Redis as its peer. Each is
-// a process of its own that listens on loopback, and that the figure ends.
+// Starts the servers for benchmarks: rkv through its CLI, alone or as a cluster, and Redis for comparison.
+// Each runs in its own process on loopback, and the caller stops it.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rkv } from '../run-rkv.js';
@@ -24,12 +24,12 @@ export async function startRedis(flags: readonly string[] = []): Promise<Running
   return { port, pid, close: stop };
 }
 
-/** An `rkv server`, which can be killed and started again on its ports. */
+/** An `rkv server` process that can be killed and restarted on the same ports. */
 export class RkvServer implements RunningServer {
   readonly name: string;
   readonly port: number;
   readonly linkPort: number;
-  /** Lines of its log since it was started last. */
+  /** The log since the last start. */
   logLines: string[] = [];
   readonly #flags: readonly string[];
   #child: ChildProcess | undefined;
@@ -48,7 +48,7 @@ export class RkvServer implements RunningServer {
     return `127.0.0.1:${this.port}`;
   }
 
-  /** Resolves when it answers clients. */
+  /** Resolves once the server replies to PING. */
   async start(): Promise<void> {
     this.logLines = [];
     const child = spawn(process.execPath, [rkv, 'server', ...this.#flags], {
@@ -79,14 +79,14 @@ export class RkvServer implements RunningServer {
     return this.end('SIGTERM');
   }
 
-  /** A line of INFO that is a number; 0 if there is none. */
+  /** Returns a numeric field of INFO, or 0 if the field is missing. */
   async counter(name: string): Promise<number> {
     const [, value] = new RegExp(`^${name}:(\\d+)`, 'm').exec(await requestRaw(this.port, 'INFO')) ?? [];
     return Number(value ?? 0);
   }
 }
 
-/** So many servers that are one cluster from the start; `flagsOf` gives further flags of each. */
+/** Starts `count` servers that form one cluster. `flagsOf` returns extra flags for each. */
 export async function startMembers(
   count: number,
   flagsOf: (number: number) => readonly string[],
@@ -101,7 +101,7 @@ export async function startMembers(
   return servers;
 }
 
-/** A server alone on its ring, which may join others. */
+/** Starts a single-node cluster, which can later join another one. */
 export async function startRkvServer(
   flags: readonly string[] = ['--n', '1'],
   name = 'perf@127.0.0.1',
@@ -115,7 +115,7 @@ export async function endAll(servers: readonly RkvServer[]): Promise<void> {
   await Promise.all(servers.map((server) => server.end('SIGKILL')));
 }
 
-/** Joins, plans and commits; resolves when the change has been decided. */
+/** Joins, plans and commits. Resolves once the change is committed. */
 export async function joinAndCommit(joining: RkvServer, member: RkvServer): Promise<void> {
   await request(joining.port, 'RKV.JOIN', member.endpoint);
   await until('the plan', replyTimeoutMs, async () =>
@@ -126,25 +126,29 @@ export async function joinAndCommit(joining: RkvServer, member: RkvServer): Prom
   );
 }
 
-/** Whether so many members are valid, and nothing is on its way to a new owner. */
+/** Returns true if the cluster has this many valid members and no pending transfers. */
 export async function isSettled({ port }: RkvServer, members: number): Promise<boolean> {
   const text = await request(port, 'RKV.MEMBER-STATUS');
   return text.includes(`Valid:${members} /`) && text.split('  --  ').length === members + 1;
 }
 
-/** Until a write is acknowledged there, by as many members as writes need; it leaves one key. */
+/** Waits until a write reaches its quorum. This leaves one key behind. */
 async function untilReady(port: number): Promise<void> {
   await until('a write is acknowledged', startTimeoutMs, async () => {
     return (await requestRaw(port, 'SET', 'ready?', 'yes')) === '+OK';
   });
 }
 
-/** Polls until it is so; gives the milliseconds that this took. */
-export async function until(what: string, limitMs: number, isSo: () => Promise<boolean>): Promise<number> {
+/** Polls until the condition holds, and returns the elapsed milliseconds. */
+export async function until(
+  what: string,
+  limitMs: number,
+  condition: () => Promise<boolean>,
+): Promise<number> {
   const startedMs = performance.now();
-  while (!(await isSo())) {
+  while (!(await condition())) {
     if (performance.now() - startedMs > limitMs)
-      throw new CannotMeasureError(`${what}: not within ${limitMs} ms`);
+      throw new CannotMeasureError(`timed out after ${limitMs} ms waiting for: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
   return performance.now() - startedMs;

@@ -1,9 +1,9 @@
-// What an operation on a database costs, beside the tools of these databases: the same statement, prepared, on 16 connections
-// with one in flight each.
+// Compares the SQL drivers' CPU time per operation with pgbench and sysbench. All run the same prepared
+// statement on 16 connections, with one request in flight per connection.
 import { mariadbMissing, postgresMissing, startMariadb, startPostgres, type TestStore } from '../stores.js';
 import { CannotMeasureError, type Figure, type FigureOptions } from './figure.js';
-import { span } from './generator-figures.js';
-import { rkvBench, run } from './programs.js';
+import { durationOf } from './generator-figures.js';
+import { rkvBench, run, runTimed } from './programs.js';
 import { rate, requests } from './server-figures.js';
 
 const connections = 16;
@@ -12,9 +12,9 @@ const rows = 100_000;
 interface SqlPeer {
   missing: string | undefined;
   start(): Promise<TestStore>;
-  /** Makes the table that both read. */
+  /** Creates the table that both clients read. */
   fill(port: number): Promise<unknown>;
-  /** The peer's command line for so many reads. */
+  /** Returns the peer's command line for `count` reads. */
   read(port: number, count: number): readonly [program: string, ...args: string[]];
   endpoint(port: number): string;
   statement: string;
@@ -72,14 +72,15 @@ async function compare(options: FigureOptions, peer: SqlPeer) {
   const { port } = store;
   await peer.fill(port).catch(async (error: Error) => {
     await store.stop();
-    throw new CannotMeasureError(`the table could not be made: ${error.message}`);
+    throw new CannotMeasureError(`could not create the table: ${error.message}`);
   });
   return {
     once: async () => {
       const count = requests(options, 160_000);
-      const peerUs = ((await cpuSecondsOf(peer.read(port, count))) * 1e6) / count;
-      // Long enough that compiling the load generator's code weighs little.
-      const load = ['--workers', `${connections}`, '--duration', span(options, 15)];
+      const [program, ...args] = peer.read(port, count);
+      const peerUs = ((await runTimed(program, args)).cpuSeconds * 1e6) / count;
+      // The run is long enough that JIT compilation barely affects the result.
+      const load = ['--workers', `${connections}`, '--duration', durationOf(options, 15)];
       const { generator, total } = await rkvBench([
         ...['--endpoint', peer.endpoint(port), '--command', `read=${peer.statement}`],
         ...load,
@@ -89,21 +90,4 @@ async function compare(options: FigureOptions, peer: SqlPeer) {
     },
     close: () => store.stop(),
   };
-}
-
-/** Processor time of a finished program, user and system: the shell's `times` knows what its children have used. */
-async function cpuSecondsOf(command: readonly string[]): Promise<number> {
-  const { stdout } = await run('sh', ['-c', '"$@" >/dev/null && times', 'sh', ...command]).catch(
-    (error: Error) => {
-      throw new CannotMeasureError(`${command[0]} failed: ${error.message}`);
-    },
-  );
-  const spent = [
-    ...stdout
-      .trim()
-      .split('\n')
-      .at(-1)!
-      .matchAll(/(\d+)m([\d.]+)s/g),
-  ];
-  return spent.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0);
 }
