@@ -1,19 +1,25 @@
-// The driver interface: all that rkv needs to know to put load on a store. A driver module has a `Driver` as its default
-// export. Write `open`; built-in drivers also have `openTicketed`, a faster path without a promise per operation.
+// The interface between rkv and a store. A driver module has a `Driver` as its default export. Custom drivers
+// normally implement `open`. Built-in drivers may use `openTicketed`, a faster path that needs no promise per
+// operation.
 import type { CommandSyntax, StoreCommand } from './commands/command-template.js';
 import type { Outcomes } from './commands/outcomes.js';
 import type { BenchConfigInput } from './schema.js';
 
 /**
- * How one operation ended.
- * - ok: it succeeded. `units` (default 1) is the number that it counts for. `value` is the value of a read, which `--verify`
- *   checks. `elapsedUs` is a latency in microseconds that the driver has measured, and replaces that of rkv.
- * - missing: a read that succeeded and found no value. It counts as a success, and is reported separately.
- * - failed: with `definite`, the operation certainly had no effect; when in doubt, leave it out.
- * - silent: not counted at all.
- * - stop: this worker starts no further operation, for example because its keys are used up.
- * - abort: the whole run ends now, with exit code 1 and the reason; this operation is not counted.
- * `deletion` belongs to a delete, and to a read that found nothing.
+ * The result of one operation.
+ * - `ok`: it succeeded. `units` is how many units of work it counts as (default 1). `value` is the value that
+ * was read, which `--verify` checks. `elapsedUs` replaces the latency that rkv measured, except in a
+ * multi-step operation.
+ * - `missing`: a read found no value. It counts as a success, and is also reported separately.
+ * - `failed`: it failed. Set `definite` only if it certainly had no effect.
+ * - `silent`: it is not counted at all.
+ * - `stop`: this worker starts no more operations, for example because it has run out of keys.
+ * - `abort`: the whole run stops with exit code 1 and the given reason. The operation is not counted.
+ *
+ * `deletion` applies to deletes, and to reads that found nothing.
+ *
+ * @example
+ * return value === null ? { kind: 'missing' } : { kind: 'ok', value };
  */
 export type Outcome =
   | {
@@ -30,15 +36,22 @@ export type Outcome =
   | { kind: 'abort'; reason: string };
 
 /**
- * The delete that emptied a key, if the store reports it; `--verify` needs it to check deleted keys. Either a text that
- * identifies the delete, the same in its own outcome and in those of reads; or the revision of the store at that moment, a
- * number that every write raises. Null: the delete found nothing, and changed nothing.
+ * Identifies the delete that removed a key, which `--verify` needs in order to check deleted keys.
+ * - A string is an ID that the delete and later reads of the key both report.
+ * - A number is the store's revision at that moment, which every write must increase.
+ * - Null means that the delete found nothing and changed nothing.
  */
 export type Deletion = string | number | null;
 
-/** Draws the next key: a number for integer generators, bytes for the others and with `--key-prefix`. */
+/**
+ * Generates the next key. It is a number for integer generators, and a Buffer for other generators or with
+ * `--key-prefix`.
+ */
 export type DrawKey = () => number | Buffer;
-/** Draws the next value. The bytes may be shared with later values: copy them to keep or change them. */
+/**
+ * Generates the next value. The Buffer may share memory with later values, so copy it before you keep or
+ * modify it.
+ */
 export type DrawValue = () => Buffer;
 
 /** One worker's connection to the store. `run` is never called again before its promise has settled. */
@@ -52,46 +65,53 @@ export interface Session {
   close?(): void | Promise<void>;
 }
 
-/** The settings of the run for a driver. */
+/** The run's settings, as passed to a driver. */
 export interface DriverOptions {
-  /** Host and port of each endpoint, in their order; the driver's default when none was set. */
+  /** The endpoints in the order given, or the driver's default endpoint if none was given. */
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
-  /** One connection per load thread and endpoint, or one per worker. */
+  /** `shared` means one connection per load thread and endpoint, and `per-worker` one per worker. */
   readonly connections: 'shared' | 'per-worker';
-  /** With `shared`, for a driver that `takesConnectionCount`: this many per load thread and endpoint, instead of one. */
+  /**
+   * The number of shared connections per load thread and endpoint. Set only if the driver has
+   * `takesConnectionCount`.
+   */
   readonly connectionsPerServer?: number | undefined;
   /** An operation that takes longer fails with the code `timeout`. */
   readonly timeoutMs: number;
   readonly concurrentWorkers: number;
-  /** The endpoints are a cluster that rkv has started for this run, which has no logins. */
+  /** Whether the endpoints are a cluster that rkv started for this run, which needs no credentials. */
   readonly isBundled?: boolean | undefined;
-  /** `driverOptions` of the configuration. */
+  /** The `driverOptions` from the configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
 /** The settings of the run, and the state of one worker. */
 export interface WorkerOptions extends DriverOptions {
-  /** The keys that this worker has put, for `get_own_puts`; both calls take constant time. */
+  /** The keys that this worker has put, which `get_own_puts` reads. Both methods take constant time. */
   readonly ownPuts: {
     add(key: number): void;
-    /** One of the distinct keys added, each equally likely; undefined when there is none. */
+    /** Picks uniformly from the distinct keys added. Returns undefined if there are none. */
     pick(): number | undefined;
   };
 }
 
 /**
- * What a driver knows of its store outside of the load, on a connection of its own. Leave out what the store cannot say or do:
- * without `countKeys`, users are not told what it holds; without the other two, `--clean-up` reads and deletes single keys
- * with `get` and `delete`. Any of these may reject with an error of one sentence.
+ * Inspects and cleans up the store outside the measured load, on a separate connection. Omit what the store
+ * does not support. Without `countKeys`, rkv does not report how many keys the store holds. Without
+ * `findKeys` and `deleteKeys`, `--clean-up` falls back to `get` and `delete` on single keys. Any method may
+ * reject with a one-sentence error.
  */
 export interface StoreMaintenance {
-  /** Where in the store the keys are, for people: `db 0`, `table rkv_bench`. */
+  /** Describes where the keys are stored, such as `db 0` or `table rkv_bench`. */
   readonly place?: string;
-  /** How many keys it holds, about. It must be cheap: the run waits for it, a second at most. */
+  /**
+   * Returns the approximate number of keys. It must be cheap, because the run waits at most one second for
+   * it.
+   */
   countKeys?(): Promise<number | undefined>;
-  /** Some of the keys that begin with `prefix`; none only if there is none. */
+  /** Returns some of the keys that start with `prefix`. The result may be empty only if there are none. */
   findKeys?(prefix: Buffer): Promise<readonly Buffer[]>;
-  /** Deletes every key that begins with `prefix`, and nothing else; resolves with their number. */
+  /** Deletes exactly the keys that start with `prefix`, and returns how many there were. */
   deleteKeys?(prefix: Buffer): Promise<number>;
   close(): void | Promise<void>;
 }
@@ -100,80 +120,115 @@ export interface Driver {
   readonly name: string;
   /** One sentence for `rkv bench drivers` and for error messages. */
   readonly description?: string;
-  /** The operations that `run` understands; omit to accept any name, also `get_own_puts` of the default load. */
+  /**
+   * The operations that `run` supports. If omitted, any name is accepted, including `get_own_puts` from the
+   * default load.
+   */
   readonly operations?: readonly string[];
-  /** Where the driver connects when no endpoint is given, as `host:port`; omit if it connects nowhere. */
+  /** The `host:port` to use if no endpoint is given. Omit it if the driver makes no connections. */
   readonly defaultEndpoint?: string;
-  /** rkv starts a cluster of its own for this driver when no endpoint is given. */
+  /** If true, rkv starts its bundled cluster when no endpoint is given. */
   readonly bundledCluster?: boolean;
-  /** It supports logins and TLS: the flags for them become `user`, `passwordFile` and `tls` in its settings. */
+  /**
+   * If true, the authentication and TLS flags are passed in `settings` as `user`, `passwordFile` and `tls`.
+   */
   readonly logsIn?: boolean;
   /**
-   * It sends any command of its store, as `--command` gives it; with `openTicketed` only. `text`: a command is one text, in
-   * which quotes and spaces are the store's; `sql`: statements, whose placeholders become parameters; otherwise words.
+   * Whether the driver can send arbitrary commands from `--command`, which requires `openTicketed`. With
+   * `true`, a command is split into words. With `text`, it is passed verbatim. With `sql`, it is split into
+   * statements, and placeholders become parameters.
    */
   readonly takesCommands?: boolean | CommandSyntax;
-  /** It opens `connectionsPerServer` connections; otherwise a number for `--connections` is refused. */
+  /** Whether the driver honors `connectionsPerServer`. If not, a numeric `--connections` is rejected. */
   readonly takesConnectionCount?: boolean;
-  /** False: it never reports the values of reads, so `--verify` is refused. */
+  /** Set this to false if the driver never reports the values it reads. `--verify` is then rejected. */
   readonly handsOverReads?: boolean;
-  /** All records are gone when the sessions close, so nothing can be loaded before a run. */
+  /** Set this if all data is lost when the sessions close, which rules out preloading. */
   readonly forgetsAtClose?: boolean;
-  /** Default settings of benchmarks with this driver; a configuration and flags override them. */
+  /** Default benchmark settings for this driver. The configuration and flags override them. */
   readonly defaults?: BenchConfigInput;
-  /** Opens worker `workerId` (1 to N). An error ends the run before it begins, with its message. */
+  /**
+   * Opens the session of worker `workerId` (1 to N). If it throws, the run does not start and the message is
+   * shown.
+   */
   open?(workerId: number, options: WorkerOptions): Session | Promise<Session>;
-  /** For what happens to the store before and after the load. */
+  /** Opens a connection for inspecting and cleaning up the store before and after the load. */
   openMaintenance?(options: DriverOptions): Promise<StoreMaintenance>;
-  /** The fast path; used instead of `open` when present. */
+  /** Opens the fast path. If present, it is used instead of `open`. */
   openTicketed?(context: TicketedContext): Promise<TicketedSession>;
 }
 
-/** Checks the shape at compile time and returns its argument. */
+/**
+ * Type-checks a driver and returns it unchanged.
+ *
+ * @example
+ * export default defineDriver({
+ *   name: 'map',
+ *   operations: ['get', 'put'],
+ *   open() {
+ *     const map = new Map<string, Buffer>();
+ *     return {
+ *       run(operation, drawKey, drawValue) {
+ *         const key = String(drawKey());
+ *         if (operation === 'put') map.set(key, Buffer.from(drawValue()));
+ *         return map.has(key) ? { kind: 'ok' } : { kind: 'missing' };
+ *       },
+ *     };
+ *   },
+ * });
+ */
 export function defineDriver(driver: Driver): Driver {
   return driver;
 }
 
-/** How an operation of a ticketed session ended; see `Outcome`. */
+/** The results of a ticketed operation, which correspond to the kinds of `Outcome`. */
 export const ticketOk = 0;
 export const ticketMissing = 1;
-/** Failures are `ticketFailed + index`, where the index comes from `TicketedContext.failure`. */
+/** Results from this value up are failures. `TicketedContext.failure` returns them. */
 export const ticketFailed = 16;
 
 /**
- * The fast path. A ticket is the number of a worker within its load thread (0 to workers - 1). A worker has at most one
- * operation in flight, so the ticket identifies the operation, and the loop keeps its state in arrays indexed by ticket.
+ * The load loop's side of the fast path. A ticket is a worker's index within its load thread (0 to workers -
+ * 1). A worker has at most one operation in flight, so the ticket also identifies the operation.
  */
 export interface TicketedContext {
   readonly options: DriverOptions;
   /** Number of tickets in this load thread. */
   readonly workers: number;
-  /** The operations by index; resolved once, so that the hot path compares integers. */
+  /** The operations, which `submit` refers to by index so that the hot path compares only integers. */
   readonly operations: readonly TicketedOperation[];
-  /** Key and value of each ticket, drawn before the clock starts, valid until `complete`. */
+  /**
+   * Each ticket's key and value. They are generated before timing starts, and stay valid until `complete`.
+   */
   readonly keys: ByteSlots;
   readonly values: ByteSlots;
-  /** Both, and the further fields of commands; present where an operation has commands. */
+  /**
+   * The keys, the values, and then the other placeholders of commands. Present only if an operation has
+   * commands.
+   */
   readonly slots?: readonly ByteSlots[] | undefined;
-  /** The key as an integer when the key generator draws integers; otherwise -1. */
+  /** Each ticket's key as an integer, or -1 if the key generator does not produce integers. */
   readonly keyIntegers: Float64Array;
-  /** Registers a kind of failure once and returns its index. `example` is a message for people. */
+  /**
+   * Registers a kind of failure and returns the result to pass to `complete`. `example` is a sample error
+   * message.
+   */
   failure(code: string, definite: boolean, example: string): number;
-  /** Replies have arrived: reads the clock once for all the completions that follow. */
+  /** Call this when replies have arrived. It reads the clock once for all the completions that follow. */
   arrived(): void;
   /**
-   * The operation of `ticket` ended with `result` (ticketOk, ticketMissing or ticketFailed + index).
-   * The worker's next operation is submitted from within this call, unless the session has `batchesConnections`.
+   * Completes the operation of `ticket` with `ticketOk`, `ticketMissing` or a result from `failure`. The
+   * worker's next operation is submitted from within this call, unless the session has `batchesConnections`.
    */
   complete(ticket: number, result: number): void;
   /**
-   * Present with `--verify`: pass the value of each read, `source[start..end)`, before its `complete`. The bytes are not
-   * needed afterwards. If it is absent, skip the values: that is faster.
+   * Present with `--verify`. Call it with the value of each read, `source[start..end)`, before `complete`.
+   * The bytes are not retained. If it is absent, the driver can skip over values, which is faster.
    */
   readonly observe?: ((ticket: number, source: Buffer, start: number, end: number) => void) | undefined;
   /**
-   * Present with `--verify` if keys are deleted: pass the name of the delete that emptied a key, before the `complete` of
-   * that delete, and of each read that found nothing.
+   * Present with `--verify` if the load deletes keys. Call it with the ID of the delete that removed a key,
+   * before completing that delete or any read that found nothing.
    */
   readonly observeDeletion?:
     | ((ticket: number, source: Buffer, start: number, end: number) => void)
@@ -183,16 +238,25 @@ export interface TicketedContext {
    * counted as a retry, so that the results show it.
    */
   resent?(ticket: number): void;
-  /** All arrived replies are completed: takes the start time of the operations submitted meanwhile, then flushes. */
+  /**
+   * Call this after completing all replies that arrived. It timestamps the operations submitted since, and
+   * flushes them.
+   */
   settled(): void;
 }
 
 export interface TicketedOperation {
   readonly name: string;
   readonly kind: 'get' | 'put' | 'delete';
-  /** In place of the driver's operation of that name: commands to send together, whose numbers are places in `slots`. */
+  /**
+   * Commands to send together instead of the driver's own operation. Numbers in them are indexes into
+   * `slots`.
+   */
   readonly commands?: readonly StoreCommand[];
-  /** What the user says its replies count as. The load loop sees to errors and to `missing`; only a driver knows `zero`. */
+  /**
+   * The user's rules for counting replies. The load loop applies them to errors and `missing`, but the driver
+   * must apply `zero`.
+   */
   readonly outcomes?: Outcomes;
   /**
    * Set when this is one step of a multi-step operation. Every step has its own entry in `operations`, and waits do not
@@ -202,7 +266,7 @@ export interface TicketedOperation {
   readonly step?: { readonly isFirst: boolean; readonly isLast: boolean };
 }
 
-/** Bytes of slot i are buffer[i] from start[i] to end[i]; a view, so nothing is copied to hand them over. */
+/** Slot i consists of the bytes of `buffers[i]` from `start[i]` to `end[i]`. Nothing is copied. */
 export interface ByteSlots {
   readonly buffers: Buffer[];
   readonly start: Int32Array;
@@ -210,18 +274,21 @@ export interface ByteSlots {
 }
 
 /**
- * All the workers of one load thread on one session. While none of its operations is in flight, the thread may be blocked for
- * three milliseconds at a time.
+ * One session that serves all workers of a load thread. While no operation is in flight, the thread may be
+ * blocked for up to 3 ms at a time.
  */
 export interface TicketedSession {
   /**
-   * Set it when replies arrive on several connections. A closed loop with many operations in flight then reads the replies
-   * of all connections before it submits the next operations, in the same turn of the event loop.
+   * Set this if replies arrive on several connections. A closed loop with many operations in flight then
+   * reads the replies on all connections before it submits more, within the same turn of the event loop.
    */
   readonly batchesConnections?: boolean;
-  /** Queues one operation; it must not complete before `flush`. */
+  /** Queues one operation. It must not be completed before `flush`. */
   submit(ticket: number, operation: number): void;
-  /** Sends the queued operations. Called once per batch, directly after the start time was taken; completes nothing. */
+  /**
+   * Sends the queued operations. It is called once per batch, just after they are timestamped, and must not
+   * complete any.
+   */
   flush(): void;
   /**
    * The request of `ticket` has timed out. Cancel it and call `complete`, either now or as soon as the store confirms the

@@ -32,7 +32,7 @@ export function storedPageRun(
   };
 }
 
-function loadText({ concurrentWorkers, mode }: NonNullable<RunTables['results']>['config']): string {
+export function loadText({ concurrentWorkers, mode }: NonNullable<RunTables['results']>['config']): string {
   const workers = `${concurrentWorkers} ${concurrentWorkers === 1 ? 'worker' : 'workers'}`;
   return `${workers}, ${mode === 'max' ? 'closed loop' : 'open loop'}`;
 }

@@ -2,11 +2,12 @@
 import { basename, relative } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import type { RunEntry } from '../../charts/page/page-run.js';
+import { loadText } from '../../charts/stored-page-run.js';
 import { compareFolders, comparisonText } from '../compare/index.js';
 import { runFlags } from '../config/flags.js';
 import { openBrowser, openOnPort } from '../live/open-page.js';
 import { openPageServer, type StoredRuns } from '../live/page-server.js';
-import { readPageRun } from '../live/stored-run.js';
+import { readPageRun, summaryOf } from '../live/stored-run.js';
 import { untilInterrupted } from '../run/interruption.js';
 import { readRuns, type StoredRun } from '../runs/stored-runs.js';
 import { parseMetric } from '../statistics/index.js';
@@ -94,20 +95,15 @@ function runsOf(base: string): StoredRuns {
 }
 
 function entryOf(id: string, { results }: StoredRun): RunEntry {
-  const { run, config, target, total, operations, verdict } = results;
-  const slowest = Object.values(operations).map(({ responseTimeMs }) => responseTimeMs?.p99 ?? 0);
-  const p99Ms = Math.max(0, ...slowest);
-  const workers = `${config.concurrentWorkers} ${config.concurrentWorkers === 1 ? 'worker' : 'workers'}`;
+  const { run, config, target, verdict } = results;
   return {
     id,
     name: run.name ?? null,
     tags: run.tags ?? [],
     startedAt: run.startedAt,
     store: target.description,
-    load: `${workers}, ${config.mode === 'max' ? 'closed loop' : 'open loop'}`,
-    opsPerSecond: total.opsPerSecond,
-    p99Ms: p99Ms === 0 ? null : p99Ms,
-    failed: total.failed,
+    load: loadText(config),
+    ...summaryOf(results),
     verdict: verdict.kind,
   };
 }

@@ -1,4 +1,6 @@
 // The page of stored runs in a real browser.
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
@@ -30,7 +32,7 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
         await page.getByRole('checkbox', { name: 'Compare before' }).check();
         await page.getByRole('checkbox', { name: 'Compare after' }).check();
         await page.getByRole('button', { name: 'Compare' }).click();
-        await page.getByText(/95 % interval/).waitFor();
+        await page.getByText(/95 ?% interval/).waitFor();
         expect(errors).toEqual([]);
       });
       ui.child.kill('SIGINT');
@@ -39,7 +41,45 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
   });
 });
 
-test('rkv ui names a folder that is not there', async () => {
+describe.skipIf(!hasBrowser)('the pages of rkv ui', () => {
+  test('show the p99 and the conclusion that results.json has', async () => {
+    await withFolder(async (folder) => {
+      // One operation in 500 is slow, so the p99 of the run differs from that of its slowest operation.
+      const run = "(name) => ({ kind: 'ok', elapsedUs: name === 'put' ? 500000 : 1000 })";
+      await writeFile(
+        join(folder, 'fixed.mjs'),
+        `export default { name: 'fixed', open: () => ({ run: ${run} }) };`,
+      );
+      const load = ['--driver', './fixed.mjs', '--operations', 'get=499,put=1', '--order', 'even'];
+      const limits = [
+        '--max-operations',
+        '5000',
+        '--threshold',
+        'max < 100ms',
+        '--name',
+        'mixed',
+        '--no-charts',
+      ];
+      expect((await runRkv(['bench', 'run', ...load, ...limits], folder)).code).toBe(4);
+      const { conclusion } = JSON.parse(await readFile(join(folder, 'results/current/results.json'), 'utf8'));
+      const ui = startRkv(['ui'], folder);
+      const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
+      await withBrowser(async (browser) => {
+        const { page } = await newPage(browser);
+        await page.goto(address);
+        expect(await page.locator('td.failed').textContent()).toBe(conclusion.headline);
+        expect(await page.locator('td').allTextContents()).toContain('1 ms');
+        await page.getByRole('link', { name: 'mixed' }).click();
+        expect(await page.locator('.conclusion.failed').textContent()).toBe(conclusion.headline);
+        expect(await page.locator('header dd').allTextContents()).toContain('1 ms');
+      });
+      ui.child.kill('SIGINT');
+      await ui.ended;
+    });
+  });
+});
+
+test('rkv ui reports a missing folder', async () => {
   await withFolder(async (folder) => {
     const { code, stderr } = await runRkv(['ui', 'nowhere'], folder);
     expect(code).toBe(3);

@@ -7,10 +7,12 @@ import { recoveryOf } from './recovery-checks.js';
 
 export { faultReports } from './measure-faults.js';
 
-/** A server that starts in less time than this is not shown as starting. */
+/** A restart faster than this gets no span of its own. */
 const startingSecondsMin = 0.2;
 
-/** The span of each fault; behind it the one in which servers started again, and the one until the load has recovered. */
+/**
+ * Returns the spans to shade for each fault: the fault itself, the restart of its servers, and the recovery.
+ */
 export function faultAnnotations(faults: readonly FaultReport[], endSeconds: number): Annotation[] {
   return faults.flatMap((fault, index): Annotation[] => {
     const { label, state, fromSeconds, toSeconds, effect } = fault;
@@ -34,7 +36,7 @@ export function faultAnnotations(faults: readonly FaultReport[], endSeconds: num
   });
 }
 
-/** From when killed servers were started again until they were ready. */
+/** Returns the span from the restart of killed servers until they were ready. */
 function startingSpan(
   { kind, target, undoneFromSeconds, toSeconds }: FaultReport,
   endSeconds: number,
@@ -46,7 +48,10 @@ function startingSpan(
   return { kind: 'starting', label, fromSeconds: undoneFromSeconds, toSeconds: until };
 }
 
-/** A silence that begins after a fault has begun, and before the load has recovered, is an effect of the fault. */
+/**
+ * A period without successes is attributed to a fault if it starts between that fault's start and the
+ * recovery.
+ */
 export function explainsSilence(
   { state, fromSeconds, undoneFromSeconds, toSeconds, effect }: FaultReport,
   { fromMs }: { fromMs: number },
@@ -57,11 +62,10 @@ export function explainsSilence(
   const wasInjected = state !== 'failed' || undoneFromSeconds !== undefined;
   const back = wasInjected ? (effect?.backSeconds ?? Number.POSITIVE_INFINITY) : 0;
   const overSeconds = Math.max(toSeconds ?? fromSeconds, fromSeconds + back);
-  // A silence begins with a window, and the fault comes a little later than the boundary it was planned for.
+  // A silence starts at a window boundary, and a fault planned for that boundary starts slightly later.
   return fromMs + reportIntervalMs > fromSeconds * 1000 && fromMs < overSeconds * 1000;
 }
 
-/** For the console report. */
 export function faultLines(faults: readonly FaultReport[] = []): string[] {
   if (faults.length === 0) return [];
   return [`Faults (recovered: ${recoveryRule}):`, ...faults.map(lineOf)];

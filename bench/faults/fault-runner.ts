@@ -1,25 +1,27 @@
-// Performs the faults of a plan at their times, and undoes them after their duration, at the end of the run, or when the run
-// is interrupted. Faults may overlap, but changes of the members wait for one another. A fault that fails is reported, and
-// the run goes on. The commands of users run here, too; faults on the bundled cluster are in bench/run/bundled-cluster.ts.
+// Injects the planned faults on time, and undoes each after its duration or when the run ends for any reason.
+// Faults may overlap, but membership changes run one at a time. A fault that fails is reported, and the run
+// continues. Command faults run here. Faults on the bundled cluster are in bench/stores/bundled-cluster.ts.
 import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandWithoutSecrets, reasonOfFailure } from '../output/index.js';
 import { type CommandFault, faultOutputFile, type PlannedFault, rulesOf } from './planned-fault.js';
 
-/** Undoes a fault. */
 export type Undo = () => Promise<void>;
 
 interface FaultActions {
-  /** Resolves when the fault is done, with what undoes it. Rejects with an Error that says why it cannot be done. */
+  /**
+   * Injects the fault and resolves with a function that undoes it. Rejects with the reason if it cannot be
+   * injected.
+   */
   perform(fault: PlannedFault, number: number): Promise<Undo | undefined>;
 }
 
 /**
- * - done: the fault took place as planned.
- * - cut-short: the run ended during the fault, which was undone then.
- * - failed: it could not be performed, or not be undone; `message` has the reason.
- * - not-begun: the run ended before its time.
+ * - done: the fault ran as planned.
+ * - cut-short: the run ended during the fault, which was then undone.
+ * - failed: the fault could not be injected or undone, and `message` has the reason.
+ * - not-begun: the run ended before the fault was due.
  */
 type FaultState = 'done' | 'cut-short' | 'failed' | 'not-begun';
 
@@ -27,9 +29,12 @@ export interface FaultOutcome {
   fault: PlannedFault;
   state: FaultState;
   message: string | null;
-  /** Milliseconds since the start of the run; `toMs` is null if the fault lasted to its end. */
+  /** Times are since the start of the run. `toMs` is null if the fault lasted until the end. */
   fromMs: number;
-  /** When it began to be undone: a killed server is started again, and is ready at `toMs`. Null if it was not undone. */
+  /**
+   * When the undo started, or null if there was none. A killed server is restarted at this time and is ready
+   * at `toMs`.
+   */
   undoneFromMs: number | null;
   toMs: number | null;
   /** Set for a fault that was injected from the live page. */
@@ -40,7 +45,7 @@ interface FaultRunnerOptions {
   faults: readonly PlannedFault[];
   actions: FaultActions;
   note(line: string): void;
-  /** A fault has begun, begins to be undone, or is over. */
+  /** Called when a fault starts, when its undo starts, and when it ends. */
   onChange?(outcomes: readonly FaultOutcome[]): void;
 }
 
@@ -58,12 +63,12 @@ export class FaultRunner {
     this.#outcomes = options.faults.map(notBegun);
   }
 
-  /** As they stand. */
+  /** The current state of every fault. */
   get outcomes(): readonly FaultOutcome[] {
     return this.#outcomes;
   }
 
-  /** The run begins at this reading of `performance.now()`. */
+  /** `startedMs` is the start of the run on the `performance.now()` clock. */
   begin(startedMs: number): void {
     this.#startedMs = startedMs;
     this.#outcomes.forEach((outcome, index) => {
@@ -72,7 +77,7 @@ export class FaultRunner {
     });
   }
 
-  /** Begins a fault that was not planned, now. Does nothing when the run is over. */
+  /** Injects an unplanned fault now. Does nothing if the run has ended. */
   add(fault: PlannedFault): void {
     if (this.#ending.signal.aborted) return;
     const outcome: FaultOutcome = { ...notBegun(fault), unplanned: true };
@@ -80,7 +85,10 @@ export class FaultRunner {
     this.#running.push(this.#start(outcome, this.#outcomes.length - 1));
   }
 
-  /** Begins no more faults, undoes those in progress, and waits for that. Never rejects; may be called again. */
+  /**
+   * Cancels pending faults, undoes active ones, and waits for that. It never rejects, and may be called more
+   * than once.
+   */
   async end(): Promise<FaultOutcome[]> {
     this.#ending.abort();
     for (const timer of this.#timers) clearTimeout(timer);
@@ -104,7 +112,7 @@ export class FaultRunner {
     if (this.#ending.signal.aborted) return;
     outcome.fromMs = this.#nowMs();
     note(`At ${(outcome.fromMs / 1000).toFixed(1)} s: ${fault.label}`);
-    // As long as it is not over.
+    // The state stays `cut-short` unless the fault gets to finish.
     outcome.state = 'cut-short';
     onChange?.(this.#outcomes);
     try {
@@ -116,7 +124,7 @@ export class FaultRunner {
         await undo();
         outcome.state = wasCut ? 'cut-short' : 'done';
       } else outcome.state = 'done';
-      // A server that stays down is a fault until the end.
+      // If a server stays down, the fault lasts until the end of the run.
       const lasts = rulesOf(fault.kind).leaves === 'down' && fault.durationMs === null;
       outcome.toMs = lasts ? null : this.#nowMs();
     } catch (error) {
@@ -128,7 +136,10 @@ export class FaultRunner {
     onChange?.(this.#outcomes);
   }
 
-  /** For the duration (null: until the end), or until the run ends: then true. */
+  /**
+   * Waits for the duration, or until the run ends if it is null. Resolves with true if the end of the run cut
+   * the wait short.
+   */
   #wait(durationMs: number | null): Promise<boolean> {
     const { signal } = this.#ending;
     if (signal.aborted) return Promise.resolve(durationMs !== null);
@@ -160,13 +171,13 @@ function notBegun(fault: PlannedFault): FaultOutcome {
   };
 }
 
-/** Limit of the output that is kept of a command. */
+/** Maximum amount of a command's output that is saved. */
 const outputBytesMax = 1024 * 1024;
 
 /**
- * Runs a user's command in a process group of its own, with a time limit, and keeps its output in the results folder.
- * Resolves with what undoes it; the undo also runs when a second Ctrl-C ends this process. Rejects with an Error if the
- * command cannot be run or fails.
+ * Runs a user's command in its own process group with a timeout, and saves its output in the results folder.
+ * Resolves with the undo function, which also runs if a second Ctrl-C exits this process. Rejects if the
+ * command fails.
  */
 export async function performCommand(
   fault: CommandFault,
@@ -182,11 +193,11 @@ export async function performCommand(
     await undoCommand?.().catch(() => undefined);
     throw error;
   }
-  // Without an undo, the duration is that of the effect, which ends by itself.
+  // Without an undo command, the duration describes an effect that ends by itself.
   return undoCommand ?? (durationMs === null ? undefined : async () => {});
 }
 
-/** Runs the undo also when this process exits suddenly, and cannot wait for promises. */
+/** Returns the undo function. The undo also runs synchronously if this process exits first. */
 function undoOnce(undo: readonly string[], timeoutMs: number, path: string): Undo {
   const [program = '', ...words] = undo;
   const atExit = (): void => void spawnSync(program, words, { stdio: 'ignore', timeout: timeoutMs });
@@ -197,7 +208,7 @@ function undoOnce(undo: readonly string[], timeoutMs: number, path: string): Und
   };
 }
 
-/** A full disk must not end the run because of a command's output. */
+/** Write errors are ignored, because a command's output is not worth failing the run for. */
 function keepOutput(path: string, output: string | Uint8Array): void {
   try {
     appendFileSync(path, output);
@@ -218,7 +229,7 @@ function run(command: readonly string[], timeoutMs: number, path: string): Promi
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
       } catch {
-        // The group has ended by itself.
+        // The process group has already exited.
       }
     };
     const keep = (chunk: Buffer): void => {
@@ -235,7 +246,7 @@ function run(command: readonly string[], timeoutMs: number, path: string): Promi
     const end = (problem: string | undefined): void => {
       clearTimeout(timer);
       process.off('exit', killGroup);
-      // Processes that it has left running may hold its output open.
+      // Background processes that the command started may keep its output open.
       child.stdout.destroy();
       child.stderr.destroy();
       keepOutput(path, `# ${problem ?? 'ended with exit code 0'}\n`);
@@ -246,7 +257,7 @@ function run(command: readonly string[], timeoutMs: number, path: string): Promi
       end(error.code === 'ENOENT' ? `cannot be run: there is no program "${program}"` : error.message),
     );
     child.once('exit', (code, signal) => {
-      // Its last output is read in the next turns of the event loop.
+      // Allow a moment for the last output to be read.
       setTimeout(() => {
         if (isLate) end(`took longer than ${timeoutMs} ms and was killed`);
         else if (code !== 0) end(`ended with ${signal ?? `exit code ${code}`}`);

@@ -1,4 +1,4 @@
-/** Faults during a run: their kinds, and their effect on the load. */
+/** Fault injection during a run, and the measurement of its effect on the load. */
 export {
   type FaultEffect,
   type FaultSpan,

@@ -2,10 +2,12 @@
 import { existsSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { PageRun } from '../../charts/page/page-run.js';
+import type { PageRun, RunSummary } from '../../charts/page/page-run.js';
 import { storedPageRun } from '../../charts/stored-page-run.js';
 import { type HistogramWindow, readHistograms } from '../../results/histogram-windows.js';
 import { readResults, readRun } from '../../results/read-run.js';
+import type { Results } from '../../results/schema.js';
+import { conclusionOf } from '../run/conclude-run.js';
 
 /** The page may link to these types of file. */
 const linkedFiles = /\.(html|png|csv|json)$/;
@@ -15,7 +17,15 @@ export async function readPageRun(folder: string): Promise<PageRun> {
   const log = join(folder, 'histograms.hlog');
   const histograms = existsSync(log) ? await readHistograms(log) : new Map<string, HistogramWindow[]>();
   const files = (await readdir(folder)).filter((name) => linkedFiles.test(name)).sort();
-  return { ...storedPageRun(await readRun(folder), basename(folder), histograms), files };
+  const tables = await readRun(folder);
+  const run = { ...storedPageRun(tables, basename(folder), histograms), files };
+  return tables.results === null ? run : { ...run, summary: summaryOf(tables.results) };
+}
+
+export function summaryOf(results: Results): RunSummary {
+  const { outcome, headline } = conclusionOf(results);
+  const { opsPerSecond, responseTimeMs, failed } = results.total;
+  return { outcome, headline, opsPerSecond, p99Ms: responseTimeMs?.p99 ?? null, failed };
 }
 
 /** The search for a previous run covers only this many of the newest folders. */

@@ -1,4 +1,5 @@
-// Which worker of a load thread starts when, by the plan's schedule, and what became of the operations that were due.
+// Creates the dispatch for a load thread's schedule, and counts how many operations were offered, started and
+// dropped.
 import {
   type ArrivalSource,
   ClosedLoopDispatch,
@@ -10,13 +11,16 @@ import {
 import { type LoadPlan, type ScheduleReport, threadOperationsMax } from './load-plan.js';
 import type { Workload } from './workload.js';
 
-/** Whether operations start at given times; in a closed loop without think time, the next one follows at once. */
+/**
+ * Returns true if operations start at set times. In a closed loop without think time, they run back to back
+ * instead.
+ */
 export function isPaced({ mode, operations }: Pick<LoadPlan, 'mode' | 'operations'>): boolean {
   if (mode.kind === 'rate' || mode.thinkTime !== null) return true;
   return operations.some((operation) => operation.thinkTime !== undefined);
 }
 
-/** Decides which worker starts when; undefined for a load that is not paced. */
+/** Returns undefined for a load that is not paced. */
 export function createDispatch(
   plan: LoadPlan,
   workload: Workload,
@@ -57,15 +61,15 @@ export function progressOf(dispatch: Dispatch): 'running' | 'blocked' | 'done' {
   return dispatch.isExhausted ? 'done' : 'blocked';
 }
 
-/** Turns the running counts of a dispatch into those of each window. */
+/** Converts the cumulative counts of a dispatch into counts per window. */
 export class ScheduleMeter {
   readonly #dispatch: Dispatch;
   readonly #measuredUs: { from: number; to: number };
   readonly #endUs: () => number;
-  /** Operations counted so far, and those of the measured phase among them. */
+  /** The number of operations offered so far, and how many of them were due in the measured phase. */
   #counted = 0;
   #countedMeasured = 0;
-  /** The sums at the end of the last window. */
+  /** The cumulative counts at the end of the previous window. */
   #offered = 0;
   #offeredMeasured = 0;
   #dropped = 0;
@@ -78,7 +82,10 @@ export class ScheduleMeter {
     this.#endUs = endUs;
   }
 
-  /** Counts what has become due. Call it often: to count a whole window at its end delays operations by milliseconds. */
+  /**
+   * Counts the operations that have become due. Call this often, because counting a whole window at once
+   * takes milliseconds.
+   */
   count(nowUs: number): DispatchCounts {
     const untilUs = Math.min(nowUs, this.#endUs());
     const { from, to } = this.#measuredUs;
@@ -107,7 +114,7 @@ export class ScheduleMeter {
     return report;
   }
 
-  /** The counter only moves forward: for a time in the past it returns the current count. */
+  /** The counter only moves forward, so a time in the past returns the current count. */
   #offeredUntil(untilUs: number): number {
     return this.#dispatch.counts(untilUs).offered;
   }

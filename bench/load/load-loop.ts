@@ -1,20 +1,23 @@
-// What the two load loops share: the clock, the end of windows and of the run, and timeouts. One timer serves all of
-// these, so a store that never replies still gets its rows.
+// The part that both load loops share: the clock, timeouts, and the end of each window and of the run. One
+// timer drives all of these, so windows are reported even if the store never replies.
 import { hrtime } from 'node:process';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import type { WindowRecorder } from './window-recorder.js';
 
 /**
- * Operations that were due before the end and waited for a worker may still start this long after it: they are part
- * of the offered load, and the slowest part. Those that still wait then count as backlog.
+ * Operations that were due before the end but waited for a worker may still start this long after it. They
+ * are the slowest part of the offered load and must not be omitted. Any that are still waiting then count as
+ * backlog.
  */
 const drainUsMax = 1_000_000;
-/** Interval of the check for timeouts; an operation times out at most this much late. */
+/** The interval between timeout checks, which is also how late a timeout can be detected. */
 const timeoutCheckMs = 50;
-/** After this long without that check, operations keep the event loop busy: the driver replies without waiting. */
+/**
+ * If the timer has not fired for this long, a driver that replies synchronously is starving the event loop.
+ */
 const starvedUs = 100_000;
 
-/** A run that only an operation count can end waits at least this long, or five timeouts, for a stuck worker. */
+/** A run with an operation limit waits this long for a stuck worker, or five timeouts if that is longer. */
 const stuckUsMin = 10_000_000;
 
 export interface LoadLoopOptions {
@@ -23,18 +26,18 @@ export interface LoadLoopOptions {
   plan: LoadPlan;
   clock: LoadClock;
   recorder: WindowRecorder;
-  /** Called once, when no operation is in flight any more; `reason` is from a driver that aborted the run. */
+  /** Called once, when the last operation has completed. `reason` is set if the run was aborted. */
   onEnd(end: LoopEnd, reason?: string): void;
 }
 
 interface LoadLoopHooks {
   /** Starts the workers from `from` up to, but not including, `to`. */
   start(from: number, to: number): void;
-  /** The worker's operation has timed out. */
+  /** Called when the worker's operation has exceeded the timeout. */
   expire(worker: number): void;
   /**
-   * Called after the end of the run: starts operations that were due before it. True when more follow without another
-   * call.
+   * Starts operations that were due before the end of the run. Returns true if more will start without
+   * another call.
    */
   drain(): boolean;
   /**
@@ -45,13 +48,13 @@ interface LoadLoopHooks {
 }
 
 export class LoadLoop {
-  /** The last reading of the clock, which is the time of completions. */
+  /** The latest clock reading, which is used as the completion time of operations. */
   nowUs = 0;
   endUs: number;
   inFlight = 0;
   /** Number of workers whose operation was counted as a timeout, but whose driver has not returned yet. */
   stuck = 0;
-  /** The start of each worker's operation in flight; Infinity when it has none. */
+  /** The start time of each worker's current operation, or Infinity if it has none. */
   readonly startedUs: Float64Array;
   readonly #options: LoadLoopOptions;
   readonly #hooks: LoadLoopHooks;
@@ -81,7 +84,7 @@ export class LoadLoop {
     this.#startFrom(0);
   }
 
-  /** Starts workers from `first` on: all at once, or one after the other during a ramp-up. */
+  /** Starts the workers from `first` on, either all at once or gradually during a ramp-up. */
   #startFrom(first: number): void {
     const { mode, workerIds, concurrentWorkers } = this.#options.plan;
     const rampUs = mode.kind === 'max' ? (mode.rampUpMs ?? 0) * 1000 : 0;
@@ -141,7 +144,7 @@ export class LoadLoop {
     this.finishWhenIdle();
   }
 
-  /** Counts a failure for `shutdownOnError`; each thread has its share of that limit. */
+  /** Counts a failure towards `shutdownOnError`. The limit is divided among the threads. */
   failed(isCrash: boolean): void {
     const { shutdownOnError, threads } = this.#options.plan;
     if (shutdownOnError === false) return;
@@ -164,7 +167,7 @@ export class LoadLoop {
   #arm(): void {
     const boundaryUs = Math.min(this.#options.recorder.boundaryUs, this.isEnding ? Infinity : this.endUs);
     const untilBoundaryMs = (boundaryUs - this.#options.clock.nowUs()) / 1000;
-    // A timer may fire a little early; waking just before the boundary would cost one more turn.
+    // Round up: a timer may fire slightly early, and waking just before the boundary would cost another turn.
     const waitMs = Math.min(timeoutCheckMs, Math.max(1, Math.ceil(untilBoundaryMs)));
     this.#timer = setTimeout(() => this.#tick(), waitMs);
   }
@@ -199,18 +202,18 @@ export class LoadLoop {
 }
 
 /**
- * The clock of a load thread: monotonic, in microseconds since the start of the run. Until the start is known it is
- * minus infinity, so that replies while a driver opens its connections end no window.
+ * A monotonic clock in microseconds since the start of the run. It returns minus infinity until the start is
+ * known, so that replies during connection setup cannot close a window.
  */
 export class LoadClock {
-  /** The start of the run for all load threads: milliseconds since 1970, with a fraction. */
+  /** The start of the run as Unix time in fractional milliseconds. It is the same in all load threads. */
   startEpochMs = Date.now();
-  /** The same on the machine's monotonic clock, in microseconds. */
+  /** The start of the run on the machine's monotonic clock. */
   monotonicStartUs = Number.POSITIVE_INFINITY;
 
   /**
-   * Threads agree on the start by the monotonic clock. The time since 1970 only labels it: a system that sets its
-   * clock while threads start would separate them.
+   * Threads synchronize on the monotonic clock. Unix time is only a label, because the system clock could be
+   * adjusted while the threads are starting.
    */
   startAt({ atUs, atEpochMs }: Pick<StartMessage, 'atUs' | 'atEpochMs'>): void {
     this.startEpochMs = atEpochMs;
@@ -222,9 +225,9 @@ export class LoadClock {
   }
 }
 
-/** The machine's monotonic clock, which all of its processes share, in microseconds. */
+/** Reads the machine's monotonic clock, which all processes share. */
 export function monotonicUs(): number {
-  // Cheaper than a BigInt, and than `performance.now()`.
+  // This is cheaper than both `hrtime.bigint()` and `performance.now()`.
   const time = hrtime();
   return time[0] * 1e6 + time[1] / 1000;
 }

@@ -1,5 +1,5 @@
-// The messages between the main thread and its load threads, beginning with the plan of the load. All of it is plain
-// data, which can be sent to a thread or to another machine.
+// The load plan and the other messages between the main thread and its load threads. They are all plain data,
+// so that they can be sent to a thread or to another machine.
 import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
@@ -11,33 +11,32 @@ import type { DriverReference } from './find-driver.js';
 
 export interface LoadPlan {
   driver: DriverReference;
-  /** Numbers of this thread's workers, from 1. */
+  /** The IDs of this thread's workers, starting at 1. */
   workerIds: number[];
-  /** Workers of all threads together. */
+  /** The number of workers across all threads. */
   concurrentWorkers: number;
   threads: number;
-  /** The number of this thread, from 0. */
+  /** The zero-based index of this thread. */
   thread: number;
   mode: LoadMode;
   operations: PlannedOperation[];
-  /** What replies count as, unless an operation has a rule of its own. */
+  /** Overrides how replies are counted. An operation's own rules take precedence. */
   outcomes?: Outcomes | undefined;
   order: OperationOrder;
   keyGenerator: GeneratorSpec;
-  /** Every key begins with it. */
   keyPrefix?: string | undefined;
   valueGenerator: GeneratorSpec;
-  /** Minimum size of the pool that values are slices of; the default is 1 MiB. */
+  /** Minimum size of the pool from which values are sliced. The default is 1 MiB. */
   valueGeneratorSourceSize?: number | undefined;
-  /** Folder for the positions of sequential generators, so that the next run continues there. */
+  /** The folder in which sequential generators save their positions for the next run. */
   sequentialIntStateDir?: string | undefined;
   randomAlgorithm: string;
   randomSeed: [number, number, number];
-  /** Length of the measured phase; warm-up and cool-down are extra. */
+  /** The duration of the measured phase, excluding warm-up and cool-down. */
   durationMs: number;
   warmUpMs: number;
   coolDownMs: number;
-  /** Maximum number of operations of all threads together; Infinity for no limit. */
+  /** The operation limit across all threads, or Infinity for none. */
   operationsMax: number;
   retries: RetryPlan;
   reportIntervalMs: number;
@@ -45,47 +44,46 @@ export interface LoadPlan {
   connections: 'shared' | 'per-worker';
   connectionsPerServer?: number | undefined;
   endpoints: { host: string; port: number }[];
-  /** rkv started the cluster for this run. */
+  /** Whether rkv started the cluster for this run. */
   isBundled?: boolean | undefined;
   driverOptions: Record<string, unknown>;
-  /** True: end at the first failure; a number: after so many. */
+  /** If true, the run stops at the first failure. If a number, it stops after that many failures. */
   shutdownOnError: boolean | number;
-  /** Wait for replies without sleeping when few operations are in flight. */
+  /** Whether to busy-poll for replies when few operations are in flight. */
   busyPoll: boolean;
-  /** Send a sample for every successful operation. */
+  /** Whether to send a sample for every successful operation. */
   raw: boolean;
-  /** Send a recording of the operations and their times, for replays. */
+  /** Whether to record operations and their times for replay. */
   record: boolean;
-  /** Send the history of reads and writes, for the check after the run; undefined without verification. */
+  /** If set, the thread sends its history of reads and writes for verification. */
   verify: { bodyShare: number; keysAreBytes: boolean; hasDeletes: boolean; scope?: ValueScope } | undefined;
-  /** Count operations in short slices of time, to measure the effect of faults. */
+  /** Whether to count operations in 100 ms slices, which is needed to measure faults. */
   countsSlices?: boolean;
-  /** Operations of all threads come from this trace in place of generators. */
+  /** If set, operations come from this trace instead of generators. */
   trace?: PlannedTrace | undefined;
-  /** This is the audit after a verified run: read each of these keys once. */
+  /** If set, this load is the audit that follows a verified run, and reads each listed key once. */
   audit?: AuditPlan;
 }
 
 export interface AuditPlan {
-  /** Keys as integers, or their bytes. */
   keys: readonly number[] | readonly Uint8Array[];
-  /** Start of the audited run, in milliseconds since 1970. */
+  /** The start of the audited run as Unix time. */
   runStartMs: number;
 }
 
 /** Failed operations are retried at once, up to `max` times, with the same key and value. */
 interface RetryPlan {
   max: number;
-  /** `definite`: only failures that certainly had no effect; `any`: all failures. */
+  /** `definite` retries only failures that certainly had no effect, and `any` retries all failures. */
   on: 'definite' | 'any';
 }
 
-/** The planned length of the run with all phases. */
+/** Returns the planned duration of the run, including warm-up and cool-down. */
 export function plannedMs(plan: Pick<LoadPlan, 'durationMs' | 'warmUpMs' | 'coolDownMs'>): number {
   return plan.warmUpMs + plan.durationMs + plan.coolDownMs;
 }
 
-/** This thread's share of the maximum number of operations. */
+/** Returns this thread's share of the operation limit. */
 export function threadOperationsMax({ operationsMax, threads, thread }: LoadPlan): number {
   if (!Number.isFinite(operationsMax)) return operationsMax;
   return Math.floor(operationsMax / threads) + (thread < operationsMax % threads ? 1 : 0);
@@ -95,15 +93,15 @@ export type ToLoadThread =
   | StartMessage
   /** Start no further operations, finish those in flight, and report. */
   | { kind: 'stop' }
-  /** The same; if the run has not started, close the driver. */
+  /** Like `stop`, but also closes the driver if the run has not started. */
   | { kind: 'leave' };
 
-/** Start the load at this time. */
+/** Tells a thread when to start its load. */
 export interface StartMessage {
   kind: 'start';
-  /** On the monotonic clock of the thread's machine, in microseconds. */
+  /** The start time on the monotonic clock of the thread's machine. */
   atUs: number;
-  /** The same in milliseconds since 1970, with a fraction, by the main thread's clock. */
+  /** The start time as fractional Unix time on the main thread's clock. */
   atEpochMs: number;
 }
 
@@ -118,31 +116,31 @@ export type FromLoadThread =
   | {
       kind: 'finished';
       end: LoopEnd;
-      /** The reason of a driver that aborted the run. */
+      /** Why the run was aborted. */
       reason?: string | undefined;
       /** How much later than planned the thread started. */
       startLateMs: number;
-      /** How late its machine wakes a sleeping thread (p99), where that was needed. */
+      /** The p99 of how late the machine woke a sleeping thread. Only paced loads measure it. */
       wakeLateMs?: number | undefined;
-      /** The number of its workers whose keys were used up. */
+      /** The number of workers that ran out of keys. */
       keylessWorkers?: number;
     };
 
 /** The measurements of one thread in one window. Windows of a thread neither overlap nor leave a gap. */
 export interface WindowReport {
   kind: 'window';
-  /** The number of the boundary that ends it: 1 after one report interval, and so on. */
+  /** The window's number: 1 if it ends after one report interval, 2 after two, and so on. */
   index: number;
   fromMs: number;
   toMs: number;
   isLast: boolean;
   /** Operations that were due in the measured phase. */
   measured: PhaseReport;
-  /** Operations of warm-up and cool-down; null when the run has neither. */
+  /** Operations that were due during warm-up or cool-down, or null if the run has neither. */
   outside: PhaseReport | null;
-  /** null in a closed loop. */
+  /** Null in a closed loop. */
   schedule: ScheduleReport | null;
-  /** Counts of `SliceCounts` in a run with faults; null in others. */
+  /** The output of `SliceCounts`, or null if the run cannot have faults. */
   slices: Float64Array | null;
   thread: ThreadReport;
 }
@@ -150,11 +148,13 @@ export interface WindowReport {
 export interface PhaseReport {
   operations: OperationWindow[];
   errors: { operation: number; code: string; definite: boolean; example: string; count: number }[];
-  /** Schedule lags in microseconds: from when an operation could have started to its start. null in a closed loop. */
+  /**
+   * A histogram of how long after its earliest possible time each operation started. Null in a closed loop.
+   */
   lags: Float64Array | null;
 }
 
-/** Histograms are as `LatencyHistogram.encode` packs them. */
+/** Histograms are encoded by `LatencyHistogram.encode`. */
 export interface OperationWindow {
   ok: number;
   missing: number;
@@ -166,13 +166,17 @@ export interface OperationWindow {
   dropped: number;
   /** Response times of the successful operations. */
   latencies: Float64Array;
-  /** Their service times; null when those equal the response times. */
+  /** Service times of the successful operations, or null if they equal the response times. */
   service: Float64Array | null;
-  /** Response times of failed operations by `failureClasses`; null when there are none. */
+  /**
+   * Response times of failed operations, one histogram per entry of `failureClasses`. Empty ones are null.
+   */
   failures: (Float64Array | null)[];
 }
 
-/** The schedule in one window; `backlog` counts operations that were due and had not started at its end. */
+/**
+ * The schedule's counts for one window. `backlog` is the number of operations that were overdue at its end.
+ */
 export interface ScheduleReport {
   offered: number;
   /** The part of `offered` that was due in the measured phase. */
@@ -183,38 +187,46 @@ export interface ScheduleReport {
   limitedUs: number;
 }
 
-/** Delays of the load thread itself in the window. */
+/** The health of the load thread itself during the window. */
 export interface ThreadReport {
-  /** Share of the window in which the thread worked, 0 to 1; waiting without sleeping is no work. */
+  /** The fraction of the window in which the thread did work. Busy-waiting does not count as work. */
   busyShare: number;
-  /** Delay of the event loop in milliseconds. */
   loopDelayP99Ms: number;
   loopDelayMaxMs: number;
-  /** The delays above a millisecond, longest first; a long window only has the longest ones. */
+  /** Event loop delays above 1 ms, longest first. The list is truncated in a long window. */
   loopDelaysMs: number[];
   gcPauses: number;
   gcMs: number;
   gcMaxMs: number;
 }
 
-/** Numbers per sample in a `samples` message: operation, completion (ms since 1970), units, microseconds. */
+/**
+ * Each sample in a `samples` message has four numbers: operation, completion as Unix time, units, and latency
+ * in µs.
+ */
 export const sampleNumbers = 4;
 
-/** Reads and writes since the last report. `unseenReads` succeeded, but the driver did not report their values. */
+/**
+ * The reads and writes since the last report. `unseenReads` counts successful reads whose value the driver
+ * did not report.
+ */
 export interface OperationsReport {
   kind: 'operations';
   records: Float64Array;
-  /** For keys that are bytes: the key of each record after its length in `keyLengthBytes`. */
+  /** For byte keys, the key of each record, preceded by its length in `keyLengthBytes` bytes. */
   keys: Uint8Array | null;
   unseenReads: number;
 }
 
 export const keyLengthBytes = 4;
 
-/** Numbers per record in an `operations` message: kind, worker, key, value, call and return in microseconds. */
+/**
+ * Each record in an `operations` message has six numbers: kind, worker, key, value, call time and return
+ * time.
+ */
 export const operationNumbers = 6;
 
-/** The kinds of wrong values; records have their index. */
+/** The kinds of corrupt value. A record refers to one by its index. */
 export const valueMistakes: readonly ValueMistake[] = [
   'foreign',
   'torn',
@@ -223,7 +235,10 @@ export const valueMistakes: readonly ValueMistake[] = [
   'with another body',
 ];
 
-/** Ends of one thread that end the whole run. `agent-lost`: the connection to the thread's machine is lost. */
+/**
+ * If one thread ends in one of these ways, the whole run stops. `agent-lost` means that its machine became
+ * unreachable.
+ */
 export const endsOfAll = ['agent-lost', 'aborted', 'crashed', 'shutdown-on-error'] as const;
 
 export type LoopEnd = 'completed' | 'all-workers-stopped' | (typeof endsOfAll)[number];

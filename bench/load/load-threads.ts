@@ -1,5 +1,5 @@
-// The load threads of a run as its main thread sees them: opened, started and ended together. They run in this
-// process, or on the machines of another `LoadHost`.
+// Opens, starts and stops all load threads of a run together. They run in this process, or on the machines of
+// another `LoadHost`.
 
 import { MessageChannel } from 'node:worker_threads';
 import { RkvError } from '../../platform/rkv-error.js';
@@ -22,19 +22,21 @@ import { openWorker } from './load-worker.js';
 import { type TimerLine, timerThread } from './precise-timer.js';
 import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from './resource-probe.js';
 
-/** Where load threads run. Messages are plain data, so it may be another machine. */
+/** A place where load threads run, which may be other machines. */
 export interface LoadHost {
-  /** Time between the start message and the start, so that the message reaches every thread. */
+  /** The start is scheduled this far ahead, so that the start message reaches every thread in time. */
   readonly startDelayMs: number;
   openThread(plan: LoadPlan): LoadThread;
   /** Measures CPU and memory of the load threads' processes and machines. */
   watch(options: ResourceProbeOptions): LoadProbe;
-  /** A report per machine, where there are several. */
+  /** Returns one report per machine in a distributed run. */
   reports?(): AgentReport[];
 }
 
 export interface LoadProbe {
-  /** `startedMs` is the start of the run as a reading of `performance.now()`; it may be a little ahead. */
+  /**
+   * `startedMs` is the start of the run on the `performance.now()` clock. It may be slightly in the future.
+   */
   start(startedMs: number): void;
   stop(): ResourceTotals | Promise<ResourceTotals>;
 }
@@ -51,9 +53,9 @@ export interface LoadThread {
 interface LoadThreadsEvents {
   onWindow(thread: number, window: WindowReport): void;
   onSamples(samples: Float64Array): void;
-  /** Only in runs with a recording. */
+  /** Called only in recorded runs. */
   onTrace?(thread: number, chunk: RecordedChunk): void;
-  /** Only in verified runs. */
+  /** Called only in verified runs. */
   onOperations?(report: OperationsReport): void;
 }
 
@@ -61,7 +63,7 @@ interface LoadThreadsOptions {
   plan: BenchPlan;
   driver: LoadPlan['driver'];
   events: LoadThreadsEvents;
-  /** The threads share its keys. */
+  /** The audit's keys are divided among the threads. */
   audit?: AuditPlan;
   /** Where the threads run; the default is this process. */
   host?: LoadHost | undefined;
@@ -105,21 +107,22 @@ export class LoadThreads {
     );
     this.#ready = Promise.all(this.#threads.map((one) => this.#untilReady(one)));
     this.#finished = Promise.all(this.#threads.map((one, thread) => this.#untilFinished(one, thread)));
-    // Both are awaited later; a failure before that must not count as unhandled.
+    // Both promises are awaited later, and an earlier rejection must not count as unhandled.
     this.#ready.catch(() => {});
     this.#finished.catch(() => {});
   }
 
-  /** Resolves when all drivers are open; rejects with DriverRefusedError when one is not. */
+  /** Resolves when the driver is open in every thread. Rejects if it fails to open in any. */
   async ready(): Promise<void> {
     await this.#ready;
   }
 
-  /** Starts all threads at the same time, which it returns in milliseconds since 1970. */
+  /** Starts all threads at the same moment, and returns that moment as Unix time in milliseconds. */
   start(): number {
     const inMs = this.#host.startDelayMs;
     const atUs = monotonicUs() + inMs * 1000;
-    // The clock as it is now, which may have been corrected since this process began. Fractions come from the other one.
+    // `Date.now()` reflects clock adjustments since the process started. `performance.now()` only supplies
+    // the fraction.
     const atEpochMs = Date.now() + (performance.now() % 1) + inMs;
     this.#post({ kind: 'start', atUs, atEpochMs });
     return atEpochMs;
@@ -129,7 +132,7 @@ export class LoadThreads {
     this.#post({ kind: 'stop' });
   }
 
-  /** Resolves when every thread has reported its last window; rejects with LoadThreadError when one dies. */
+  /** Resolves when every thread has reported its last window. Rejects if a thread dies. */
   finished(): Promise<ThreadEnd[]> {
     return this.#finished;
   }
@@ -161,7 +164,6 @@ export class LoadThreads {
         else if (message.kind === 'trace') this.#events.onTrace?.(thread, message);
         else if (message.kind === 'operations') this.#events.onOperations?.(message);
         else if (message.kind === 'finished') {
-          // These ends of one thread end the whole run.
           if (endsOfAll.some((end) => end === message.end)) this.stop();
           resolve(message);
         }
@@ -183,7 +185,7 @@ function shareOfKeys(keys: AuditPlan['keys'], thread: number, threads: number): 
     : (keys as readonly Uint8Array[]).filter(isShared);
 }
 
-/** The workers of each thread, by number from 1; the threads differ by at most one worker. */
+/** Assigns worker IDs to threads round-robin. */
 function shareOut(workers: number, threads: number): number[][] {
   const lists = Array.from({ length: threads }, (): number[] => []);
   for (let id = 1; id <= workers; id++) lists[(id - 1) % threads]!.push(id);
@@ -213,7 +215,7 @@ export const localHost: LoadHost = {
     if (line !== undefined) thread.once('exit', () => timerThread.close(line));
     if (isSlowLoad(plan))
       thread.on('message', ({ kind }) => {
-        // Not before: preparing a load is work at full speed.
+        // Wait until the thread is ready, because preparing a load needs the optimizing compiler.
         if (kind === 'ready') thread.once('exit', compileLate());
       });
     return thread;

@@ -1,4 +1,5 @@
-// Puts a load together from its plan and its driver: workload, schedule, recorders, and the loop for the driver's path.
+// Assembles a load from its plan and driver: the workload, the schedule, the recorders and the matching load
+// loop.
 import type { Driver, DriverOptions, Session, WorkerOptions } from '../driver.js';
 import { SliceCounts } from '../faults/index.js';
 import { createDispatch, ScheduleMeter } from './dispatch-load.js';
@@ -19,12 +20,14 @@ import { Workload } from './workload.js';
 export interface OpenLoad {
   begin(): void;
   stop(): void;
-  /** Hands over what is still kept back. */
+  /** Sends any buffered records. */
   flush(): void;
   close(): Promise<void>;
-  /** How late this machine wakes a sleeping thread (p99); undefined where operations start at no given times. */
+  /**
+   * Returns the p99 of how late this machine wakes a sleeping thread, or undefined if the load is not paced.
+   */
   wakeLateMs(): number | undefined;
-  /** The number of workers whose keys are used up. */
+  /** Returns the number of workers that ran out of keys. */
   keylessWorkers(): number;
 }
 
@@ -33,7 +36,7 @@ export interface LoadParts {
   driver: Driver;
   clock: LoadClock;
   line: TimerLine | undefined;
-  /** Nobody else works in this thread. */
+  /** Whether the load has the thread to itself. */
   ownsThread: boolean;
   probe: ThreadProbe;
   post(message: FromLoadThread, transfer?: ArrayBuffer[]): void;
@@ -105,7 +108,7 @@ interface OpenLoop {
   close(): Promise<void>;
 }
 
-/** The loop for the driver's path, with the driver's sessions. */
+/** Opens the driver's sessions, and the ticketed or promise loop to go with them. */
 async function openLoop(
   driver: Driver,
   parts: PromiseLoopOptions & Pick<LoadParts, 'ownsThread'>,
@@ -129,12 +132,15 @@ async function openLoop(
   };
 }
 
-/** Drivers give the workers of a thread one endpoint after the other, so each thread begins with another one. */
+/**
+ * Rotates the endpoints. Drivers assign them to workers round-robin, so each thread must start at a different
+ * one.
+ */
 export function startingAt<T>(first: number, endpoints: readonly T[]): T[] {
   return endpoints.map((_, index) => endpoints[(first + index) % endpoints.length]!);
 }
 
-/** Records what was done and seen, for the check of the history. */
+/** Creates the recorder of the history that verification checks. */
 function operationRecorder(
   plan: LoadPlan,
   workload: Workload,
@@ -155,7 +161,10 @@ function driverOptionsOf(plan: LoadPlan): DriverOptions {
   return { endpoints, connections, connectionsPerServer, timeoutMs, concurrentWorkers, isBundled, settings };
 }
 
-/** Sessions that a load thread opens at the same time: thousands would overflow a server's accept queue. */
+/**
+ * Maximum number of sessions that a thread opens concurrently. Thousands at once would overflow a server's
+ * accept queue.
+ */
 export const openingMax = 32;
 
 export interface SessionParts {
@@ -191,7 +200,10 @@ export async function openSessions(
   throw refusal.reason;
 }
 
-/** The options for the session of worker `worker` (from 0, in this thread), with access to the keys that it has put. */
+/**
+ * Returns the session options for a worker, given by its index in this thread, including access to its own
+ * puts.
+ */
 export function workerOptions(
   options: DriverOptions,
   workload: Workload,

@@ -1,6 +1,6 @@
-// Records the reads and writes of a load thread for the check of a verified run: puts get values that name their
-// write, reads recognise from a value which write it was, and all of it is sent in batches. Times are those of the
-// machine's monotonic clock, so that threads can be compared.
+// Records the history of reads and writes for verification, and sends it in batches. Each put writes a value
+// that identifies it, so a read can tell which write it saw. Times are on the machine's monotonic clock, so
+// that they can be compared across threads.
 import { crc32 } from 'node:zlib';
 import { spreadInteger } from '../random/index.js';
 import {
@@ -29,9 +29,9 @@ import {
 } from './load-plan.js';
 import type { Workload } from './workload.js';
 
-/** The kind of a record about a wrong value; its value is an index into `valueMistakes`. */
+/** Marks a record of a corrupt value. Its value field is an index into `valueMistakes`. */
 export const kindMistake = 3;
-/** The number of the audit, which no worker has. */
+/** The audit uses this worker number, which no real worker has. */
 export const auditorNumber = 0xffff;
 
 const recordsPerMessage = 4096;
@@ -54,11 +54,11 @@ export class OperationRecorder {
   readonly #kinds: Uint8Array;
   readonly #numbers: Uint16Array;
   readonly #sequences: Float64Array;
-  /** By worker: key and written value of the current operation, and the value that it read. */
+  /** For each worker: the key of its current operation, the value written and the value read. */
   readonly #key: Float64Array;
   readonly #written: Float64Array;
   readonly #seen: Float64Array;
-  /** By worker: the id of the delete that the driver reported, or `sawNothing`. */
+  /** For each worker: the ID of the delete that the driver reported, or `sawNothing`. */
   readonly #deletion: Float64Array;
   readonly #mistake: Int8Array;
   readonly #buffers: (Buffer | undefined)[];
@@ -69,7 +69,7 @@ export class OperationRecorder {
   #end = 0;
   #unseenReads = 0;
   readonly #keysAreBytes: boolean;
-  /** By worker: the own key that its driver picked in place of the one drawn. */
+  /** For each worker: the key that the driver picked from its own puts instead of the generated one. */
   readonly #pickedKeys: (Buffer | undefined)[] = [];
   #keyBytes = Buffer.alloc(0);
   #keyBytesEnd = 0;
@@ -98,7 +98,9 @@ export class OperationRecorder {
     this.#keysAreBytes = plan.verify?.keysAreBytes === true;
   }
 
-  /** Call it before an operation or step. A put gets a value that names it, as long as the one drawn. */
+  /**
+   * Call this before each operation or step. It replaces a put's value with a unique one of the same length.
+   */
   prepare(worker: number, operation: number, key: number): void {
     this.#key[worker] = this.#keysAreBytes ? this.#numberOfBytes(worker) : key;
     this.#seen[worker] = Number.NaN;
@@ -124,7 +126,7 @@ export class OperationRecorder {
     values.end[worker] = at + length;
   }
 
-  /** The driver uses one of the worker's own keys in place of the one drawn. */
+  /** Records that the driver is using one of the worker's own keys instead of the generated one. */
   picked(worker: number, key: number): void {
     if (!this.#keysAreBytes) {
       this.#key[worker] = key;
@@ -135,12 +137,12 @@ export class OperationRecorder {
     this.#key[worker] = hashKey(bytes, 0, bytes.length);
   }
 
-  /** The driver read this value for `worker`. */
+  /** Records the value that the driver read for `worker`. */
   saw(worker: number, source: Buffer, start: number, end: number): void {
     const codec = this.#codec;
     const mistake = codec.decode(source, start, end, keyHashOf(this.#key[worker]!));
     if (mistake === 'foreign') {
-      // Probably from before the run; the check decides. The checksum identifies it.
+      // The value probably predates the run, which the checker decides. Its checksum serves as its ID.
       this.#seen[worker] = foreignValueId(crc32(source.subarray(start, end)));
       return;
     }
@@ -152,17 +154,17 @@ export class OperationRecorder {
     else this.#seen[worker] = valueId(codec.writer, codec.sequence);
   }
 
-  /** The name of the delete that `worker` made, or that removed the key that it read. */
+  /** Records the ID of the delete that `worker` performed, or of the one that removed the key it read. */
   sawNamedDeletion(worker: number, source: Buffer, start: number, end: number): void {
     this.#deletion[worker] = namedDeleteId(hashKey(source, start, end));
   }
 
-  /** The store was at this revision when `worker` deleted, or found nothing. */
+  /** Records the store's revision at the time of a delete, or of a read that found nothing. */
   sawRevision(worker: number, revision: number): void {
     this.#deletion[worker] = revisionId(revision);
   }
 
-  /** An attempt that was sent at `callUs` ended at `returnUs`, microseconds since the start. */
+  /** Records a completed attempt. Times are in microseconds since the start of the run. */
   ended(
     worker: number,
     operation: number,

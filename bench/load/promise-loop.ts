@@ -1,6 +1,6 @@
-// The load loop for drivers with the plain contract: each worker awaits its operation, and starts the next one at
-// once or when the dispatch decides (pacer.ts). A driver's mistakes, such as throwing or returning no outcome, count
-// as failures of the operation, and the run continues.
+// The load loop for drivers that implement `open`. Each worker awaits its operation, then starts the next one
+// immediately or when the dispatch says so. If the driver throws or returns an invalid outcome, the operation
+// counts as failed and the run continues.
 import type { DrawKey, DrawValue, Session } from '../driver.js';
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
@@ -21,12 +21,12 @@ import type { TraceRecorder } from './trace-recorder.js';
 import type { WindowRecorder } from './window-recorder.js';
 import type { Workload, WorkloadStep } from './workload.js';
 
-/** Maximum number of operations that end without waiting between two turns of the event loop. */
+/** After this many synchronous operations in a row, the loop yields to the event loop. */
 const syncOperationsPerTurn = 256;
 
 export interface PromiseLoopOptions extends LoadLoopOptions {
   workload: Workload;
-  /** Decides which worker starts when; undefined when the next operation follows at once. */
+  /** Decides when each worker starts. Undefined if operations run back to back. */
   dispatch: Dispatch | undefined;
   /** Wakes the thread for the dispatch. */
   timer: WakeTimer | undefined;
@@ -36,10 +36,12 @@ export interface PromiseLoopOptions extends LoadLoopOptions {
   recording?: TraceRecorder | undefined;
 }
 
-/** Verification records one key and one value per operation; a driver that draws more gets this error. */
+/**
+ * Verification records one key and one value per operation, so a driver that asks for more gets this error.
+ */
 const onlyOne = 'in a verified run, an operation may draw only one';
 
-/** What follows an attempt: the next operation, a retry, or the end of the worker. */
+/** What happens after an attempt: the next operation starts, this one is retried, or the worker stops. */
 type Following = 'next' | 'retry' | 'stop';
 
 export class PromiseLoop {
@@ -54,14 +56,14 @@ export class PromiseLoop {
   readonly #isOpen: boolean;
   readonly #intendedUs: Float64Array;
   readonly #attempts: Int32Array;
-  /** The worker from whose streams each worker's operation was drawn. */
+  /** For each worker, the worker whose random streams generated its current operation. */
   readonly #owner: Int32Array;
-  /** Operations that this thread may still start. A dispatch has this limit itself. */
+  /** The number of operations that this thread may still start. A dispatch enforces the limit itself. */
   #toStart: number;
   readonly #verifier: PromiseVerifier | undefined;
   #sessions: readonly Session[] = [];
   #working = 0;
-  /** Workers without further keys. */
+  /** The workers that have run out of keys. */
   readonly #exhausted = new Set<number>();
   #isTurnRequested = false;
 
@@ -110,7 +112,7 @@ export class PromiseLoop {
     this.#begin();
   }
 
-  /** Clients of stores have work of their own, so the thread is never blocked. */
+  /** This loop never blocks the thread, because a client library may have background work to do. */
   takeSleptMs(): number {
     return 0;
   }
@@ -119,7 +121,7 @@ export class PromiseLoop {
     return this.#loop.endUs;
   }
 
-  /** Microseconds spent waiting without sleeping. */
+  /** Total time spent busy-waiting. */
   get waitedUs(): number {
     return this.#pacer?.waitedUs ?? 0;
   }
@@ -128,7 +130,7 @@ export class PromiseLoop {
     this.#loop.stop('completed');
   }
 
-  /** Runs a worker whose operations follow each other at once. */
+  /** Runs a worker's operations back to back. */
   async #work(worker: number): Promise<void> {
     const loop = this.#loop;
     let syncOperations = 0;
@@ -207,7 +209,7 @@ export class PromiseLoop {
     });
   }
 
-  /** Runs the operation drawn for `worker`; true when it has already ended. */
+  /** Runs the worker's current operation. Returns true if it completed synchronously. */
   #operate(worker: number): boolean {
     for (;;) {
       const returned = this.#send(worker);
@@ -246,7 +248,7 @@ export class PromiseLoop {
     if (this.#working === 0) this.#loop.stop('all-workers-stopped');
   }
 
-  /** False when `owner` has no more keys. */
+  /** Generates the worker's next operation. Returns false if `owner` has run out of keys. */
   #draw(worker: number, owner: number): boolean {
     this.#owner[worker] = owner;
     this.#attempts[worker] = 0;
@@ -262,7 +264,7 @@ export class PromiseLoop {
     if (this.#exhausted.size === this.#owner.length) this.#loop.stop('all-workers-stopped');
   }
 
-  /** Calls the driver and returns its result, an outcome or the promise of one. */
+  /** Calls the driver and returns its result, which should be an outcome or a promise of one. */
   #send(worker: number): unknown {
     const loop = this.#loop;
     const { name } = this.#workload.operations[this.#workload.operation[worker]!]!;
@@ -354,7 +356,7 @@ export class PromiseLoop {
       case 'ok': {
         this.#recording?.add(worker, intendedUs);
         const { units = 1, elapsedUs = serviceUs } = outcome;
-        // The response time keeps the wait before the send.
+        // The response time still includes the wait before the request was sent.
         recorder.ok(operation, units, responseUs - serviceUs + elapsedUs, elapsedUs, nowUs);
         return 'next';
       }
@@ -379,7 +381,7 @@ export class PromiseLoop {
     }
   }
 
-  /** What follows an outcome that is not counted. */
+  /** Decides what follows an outcome that is not counted. */
   #followingOf(returned: unknown): Following {
     if (!isOutcome(returned)) return 'next';
     if (returned.kind === 'abort') this.#loop.stop('aborted', returned.reason);
@@ -394,7 +396,7 @@ export class PromiseLoop {
     return true;
   }
 
-  /** The operation has failed, but its worker stays busy until the driver returns. */
+  /** Counts the operation as a timeout. Its worker stays busy until the driver returns. */
   #expire(worker: number): void {
     const loop = this.#loop;
     const operation = this.#workload.operation[worker]!;
@@ -411,7 +413,10 @@ export class PromiseLoop {
     loop.failed(false);
   }
 
-  /** The first key and value of an operation were drawn before its clock started; further ones are drawn on request. */
+  /**
+   * The first key and value were generated before the operation's clock started. Further ones are generated
+   * on demand.
+   */
   #draws(worker: number): { drawKey: () => number | Buffer; drawValue: () => Buffer } {
     const workload = this.#workload;
     const owner = this.#owner[worker]!;

@@ -1,4 +1,4 @@
-// The results of plain drivers: checks what a driver returned, and passes it to the recorder of a verified run.
+// Validates what a driver's `run` returned, and passes it to the recorder in a verified run.
 import { missingFailure, missingReply, type Outcomes } from '../commands/outcomes.js';
 import type { Outcome } from '../driver.js';
 import { thrownAt } from '../thrown-at.js';
@@ -6,7 +6,7 @@ import type { LoadClock } from './load-loop.js';
 import type { AttemptEnd, OperationRecorder } from './operation-recorder.js';
 import type { Workload } from './workload.js';
 
-/** The worker is between two steps, or waits. */
+/** Marks a worker that is between two steps or in a wait. */
 const noStep = -1;
 
 /**
@@ -17,7 +17,7 @@ export class PromiseVerifier {
   readonly #recorder: OperationRecorder;
   readonly #workload: Workload;
   readonly #clock: LoadClock;
-  /** By worker: the operation of its current step, and the start of that step. */
+  /** For each worker: the operation of its current step, and when that step started. */
   readonly #stepOperation: number[] = [];
   readonly #stepCallUs: number[] = [];
 
@@ -31,7 +31,10 @@ export class PromiseVerifier {
     this.#recorder.prepare(worker, operation, this.#workload.keyIntegers[worker]!);
   }
 
-  /** Runs one step and reports its end, unless the operation has expired. An error becomes a failed outcome. */
+  /**
+   * Runs one step and records its result, unless the operation has timed out. An exception becomes a failed
+   * outcome.
+   */
   async step(
     worker: number,
     operation: number,
@@ -80,7 +83,7 @@ export class PromiseVerifier {
     this.#recorder.sawNamedDeletion(worker, name, 0, name.length);
   }
 
-  /** The worker's operation, started at `startedUs`, has timed out. */
+  /** Records that the worker's operation, started at `startedUs`, has timed out. */
   expired(worker: number, operation: number, startedUs: number): void {
     const returnUs = Number.POSITIVE_INFINITY;
     if (this.#workload.steps[operation] === undefined) {
@@ -129,7 +132,7 @@ export function isOutcome(value: unknown): value is Outcome {
   }
 }
 
-/** What the user wants the result of a driver to count as. */
+/** Applies the user's `outcomes` rules to a driver's result. */
 export function applyOutcomes(returned: unknown, outcomes: Outcomes | undefined): unknown {
   if (outcomes === undefined || !isOutcome(returned)) return returned;
   if (returned.kind !== 'missing' && returned.kind !== 'failed') return returned;
@@ -138,18 +141,18 @@ export function applyOutcomes(returned: unknown, outcomes: Outcomes | undefined)
   return kind === 'failed' && returned.kind === 'missing' ? { kind, ...missingFailure } : returned;
 }
 
-/** Absent, or a number from 0 up. */
+/** Accepts undefined or a finite, non-negative number. */
 function isAmount(value: unknown): boolean {
   return value === undefined || (Number.isFinite(value) && (value as number) >= 0);
 }
 
-/** The failure that counts when a driver returns something other than an outcome. */
+/** Returns the failure to count when a driver returns something other than an outcome. */
 export function driverBug(returned: unknown): Outcome {
   const message = `the driver returned ${JSON.stringify(returned) ?? String(returned)}, which is not an outcome`;
   return { kind: 'failed', code: 'driver_bug', definite: false, message };
 }
 
-/** The failure that counts when a driver throws; it names the line of the driver. */
+/** Returns the failure to count when a driver throws. Its message names the line in the driver. */
 export function crash(error: unknown): Outcome {
   const text = error instanceof Error ? error.message : String(error);
   const place = thrownAt(error);

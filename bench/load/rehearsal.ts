@@ -1,18 +1,18 @@
-// A short load without the store, before the real one: the first operations would be late otherwise, since code is read
-// and compiled when it runs for the first time.
+// Runs a short load against a no-op driver before the real one. Otherwise the first operations would be late,
+// because code is parsed and compiled on first use.
 import { nullDriver } from '../../drivers/null.js';
 import type { Driver } from '../driver.js';
 import { LoadClock, monotonicUs } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 
-/** Drivers of both kinds whose operations succeed at once. */
+/** One no-op driver for each load loop. */
 const storeless = {
   ticketed: nullDriver,
   plain: { name: 'null', open: () => ({ run: async () => ({ kind: 'ok' }) }) } satisfies Driver,
 };
 
-/** Runs it; `parts` are those of the real load. */
+/** `parts` are the same as for the real load. */
 export async function rehearse(
   parts: Pick<LoadParts, 'plan' | 'driver' | 'line' | 'ownsThread' | 'probe'>,
 ): Promise<void> {
@@ -35,7 +35,10 @@ export async function rehearse(
   await load!.close();
 }
 
-/** A short load of one worker with the same operations. It neither reads nor writes files, nor calls users' functions. */
+/**
+ * Returns a short single-worker plan with the same operations, which touches no files and calls no user
+ * functions.
+ */
 function rehearsalOf(plan: LoadPlan): LoadPlan {
   return {
     ...plan,

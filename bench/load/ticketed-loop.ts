@@ -1,7 +1,7 @@
-// The load loop for drivers with the ticketed fast path: no promise, closure or object per operation. A ticket is the
-// index of a worker, and the state of its operation is in arrays at that index. The clock is read once when replies
-// arrive, and once before the next operations are sent. A worker starts its next operation at once, with the next
-// batch, or when the dispatch decides (pacer.ts).
+// The load loop for drivers that implement `openTicketed`. It allocates no promise, closure or object per
+// operation: a ticket is a worker's index into arrays that hold the state of its operation. The clock is read
+// once when replies arrive and once before the next requests are sent. A worker starts its next operation
+// immediately, with the next batch, or when the dispatch says so.
 import { missingFailure, missingReply } from '../commands/outcomes.js';
 import {
   type DriverOptions,
@@ -25,17 +25,18 @@ import type { WindowRecorder } from './window-recorder.js';
 import type { Workload, WorkloadStep } from './workload.js';
 
 /**
- * Minimum size of a batch that is sent before all replies have been read. A batch also needs half of the workers'
- * operations. Without such batches, store and generator would take turns, each asleep while the other works. Small
- * ones are not worth it: each costs two system calls and, on both sides, a sleep and a wake-up. Compared with 32, a
- * minimum of 64 saves a sixth of the CPU time per operation on Redis, and costs 64 workers about as much throughput.
+ * Minimum size of a batch that is sent before all replies have been read. Such a batch must also cover half
+ * of the workers. Without early batches, the store and the generator would take turns, each idle while the
+ * other works. Small batches are not worth two system calls plus a sleep and a wake-up on each side. On
+ * Redis, 64 uses a sixth less CPU time per operation than 32, and costs a run with 64 workers about as much
+ * throughput.
  */
 const batchMin = 64;
 
 /** How long a session may take to cancel a request before the loop counts the timeout without it. */
-const cancelUsMax = 5_000_000;
+const cancelUsMax = 2_000_000;
 
-/** The timeout state of a ticket. */
+/** These are the states of a ticket with respect to its timeout. */
 const inTime = 0;
 const cancelling = 1;
 const givenUp = 2;
@@ -43,11 +44,11 @@ const givenUp = 2;
 interface TicketedLoopOptions extends LoadLoopOptions {
   workload: Workload;
   driverOptions: DriverOptions;
-  /** Decides which worker starts when; undefined when the next operation follows at once. */
+  /** Decides when each worker starts. Undefined if operations run back to back. */
   dispatch: Dispatch | undefined;
   /** Wakes the thread for the dispatch. */
   timer: WakeTimer | undefined;
-  /** Nobody else works in this thread, so it may be blocked while no operation is in flight. */
+  /** Whether the load has the thread to itself, and may block it while no operation is in flight. */
   ownsThread: boolean;
   /** Records reads and writes in a verified run. */
   verifier?: OperationRecorder | undefined;
@@ -74,42 +75,42 @@ export class TicketedLoop implements TicketedContext {
   readonly #busyPoll: BusyPoll | undefined;
   readonly #dispatch: Dispatch | undefined;
   readonly #pacer: Pacer | undefined;
-  /** Open loop: response times start when an operation was due. */
+  /** In an open loop, response times are measured from when an operation was due. */
   readonly #isOpen: boolean;
-  /** Response times differ from service times: in an open loop, or with retries. */
+  /** Whether response times can differ from service times, as they do in an open loop or with retries. */
   readonly #hasIntended: boolean;
   readonly #intendedUs: Float64Array;
   readonly #eligibleUs: Float64Array;
   readonly #retries: LoadLoopOptions['plan']['retries'];
-  /** Failed attempts of each ticket's operation. */
+  /** The number of failed attempts of each ticket's operation. */
   readonly #attempts: Int32Array;
-  /** The worker from whose streams each ticket's operation was drawn. */
+  /** For each ticket, the worker whose random streams generated its operation. */
   readonly #owner: Int32Array;
-  /** Operations that this thread may still start. */
+  /** The number of operations that this thread may still start. */
   #toStart: number;
   readonly #expiry: Uint8Array;
   /** Tickets submitted since the last flush; they get their start time when they are sent. */
   readonly #unsent: Int32Array;
   #unsentCount = 0;
   #batching: ReplyBatching | undefined;
-  /** With batching: tickets whose operation has ended, and whose next one starts with the next batch. */
+  /** Tickets whose next operation will start with the next batch. */
   readonly #idle: Int32Array;
   #idleCount = 0;
   #isBatchScheduled = false;
-  /** Operations that have ended since the batch was scheduled, the first one included. */
+  /** The number of operations in the scheduled batch, including those that triggered it. */
   #batched = 0;
   readonly #onRepliesRead = (): void => {
     this.#isBatchScheduled = false;
     this.#batching!.sent(this.#batched);
     this.#sendBatch();
   };
-  /** For operations with steps: the current step of each worker, and its timer if that step is a wait. */
+  /** The current step of each multi-step operation, and its timer if that step is a wait. */
   readonly #step: Uint8Array;
   readonly #waits = new Map<number, NodeJS.Timeout>();
-  /** For verified operations with steps: the start of the current step. */
+  /** When the current step started. Only verified runs record it. */
   readonly #stepCallUs: Float64Array;
   #hasUnsentSteps = false;
-  /** Workers without further keys, and their number. */
+  /** Marks and counts the workers that have run out of keys. */
   readonly #isRetired: Uint8Array;
   #retired = 0;
   readonly #flushAt: number;
@@ -169,7 +170,7 @@ export class TicketedLoop implements TicketedContext {
     this.#eligibleUs = new Float64Array(this.workers);
     this.#attempts = new Int32Array(this.workers);
     this.#owner = Int32Array.from({ length: this.workers }, (_, ticket) => ticket);
-    // A dispatch has this limit itself.
+    // A dispatch enforces the operation limit itself.
     this.#toStart = dispatch === undefined ? threadOperationsMax(plan) : Number.POSITIVE_INFINITY;
     this.#expiry = new Uint8Array(this.workers);
     this.#step = new Uint8Array(this.workers);
@@ -200,7 +201,7 @@ export class TicketedLoop implements TicketedContext {
     this.settled();
   }
 
-  /** Microseconds spent waiting without sleeping. */
+  /** Total time spent busy-waiting. */
   get waitedUs(): number {
     return (this.#busyPoll?.turnedUs ?? 0) + (this.#pacer?.waitedUs ?? 0);
   }
@@ -305,7 +306,7 @@ export class TicketedLoop implements TicketedContext {
     return isFirst ? result : ticketFailed + this.#recorder.indefinite(result - ticketFailed);
   }
 
-  /** The result that the user wants a reply to count as. */
+  /** Applies the user's `outcomes` rules to a result. */
   #applyOutcomes(ticket: number, operation: number, result: number): number {
     const step = this.#workload.steps[operation]?.[this.#step[ticket]!];
     const { outcomes } =
@@ -319,7 +320,7 @@ export class TicketedLoop implements TicketedContext {
   }
 
   settled(): void {
-    // The next step or attempt of an operation never waits, since its time is running.
+    // A further step or retry never waits for a batch, because its operation is already being timed.
     const isUrgent = this.#unsentCount > 0 || this.#hasUnsentSteps;
     if (isUrgent || this.#batching?.waits(this.#loop.inFlight) !== true) this.#sendBatch();
     else if (this.#idleCount > 0 && !this.#isBatchScheduled) {
@@ -328,12 +329,12 @@ export class TicketedLoop implements TicketedContext {
       setImmediate(this.#onRepliesRead);
     }
     const dispatch = this.#dispatch;
-    // Replies to a login arrive before the clock has started. A timer set then would never fire.
+    // Authentication replies arrive before the clock has started, and a timer set then would never fire.
     if (dispatch !== undefined && this.#session !== undefined)
       this.#pacer!.arm(this.#loop.isEnding ? Infinity : dispatch.nextUs, dispatch.laterUs);
   }
 
-  /** Starts the next operations of idle workers, and sends all that is submitted. */
+  /** Starts the next operations of idle workers, and sends everything that has been submitted. */
   #sendBatch(): void {
     const count = this.#idleCount;
     this.#idleCount = 0;
@@ -405,7 +406,7 @@ export class TicketedLoop implements TicketedContext {
     this.#submit(ticket, operation);
   }
 
-  /** The worker whose operation `ticket` was to start has no more keys. */
+  /** Called when the owner of the ticket's next operation has run out of keys. */
   #retire(ticket: number): void {
     this.#dispatch?.giveBack(ticket, this.#loop.nowUs);
     const owner = this.#owner[ticket]!;
@@ -442,7 +443,7 @@ export class TicketedLoop implements TicketedContext {
     if (this.#unsentCount >= this.#flushAt) this.settled();
   }
 
-  /** Starts the next step of an operation; false after the last one, and for an operation without steps. */
+  /** Starts the next step of an operation. Returns false if there is none. */
   #startNextStep(ticket: number, operation: number): boolean {
     const steps = this.#workload.steps[operation];
     if (steps === undefined) return false;

@@ -1,7 +1,8 @@
-// Counts the operations of a load thread, and reports them once per window. Recording an operation only touches typed
-// arrays. Windows follow each other without gap or overlap: a window ends at the first reading of the clock at or
-// after its boundary. A window has the operations that ended in it. The statistics of the run have those that were
-// due in the measured phase, whenever they ended: so a stall at the end of that phase is not lost to the cool-down.
+// Counts the operations of a load thread and reports them once per window. Recording an operation touches
+// only typed arrays. Windows are contiguous: each ends at the first clock reading at or after its boundary,
+// and holds the operations that completed in it. The run's statistics instead hold the operations that were
+// due in the measured phase, whenever they completed, so a stall at the end of that phase is not lost to the
+// cool-down.
 import { failureClasses } from '../../results/tables.js';
 import type { SliceCounts } from '../faults/index.js';
 import { LatencyHistogram } from '../statistics/index.js';
@@ -17,21 +18,21 @@ import {
 interface WindowRecorderOptions {
   operations: number;
   reportIntervalMs: number;
-  /** Response and service times differ: in an open loop, or with retries. */
+  /** Whether response times can differ from service times, as they do in an open loop or with retries. */
   hasService: boolean;
-  /** Open loop: starts can lag behind the schedule. */
+  /** Whether starts can lag behind a schedule, as they can in an open loop. */
   hasLag: boolean;
-  /** The measured phase; null when it is the whole run. */
+  /** The measured phase, or null if it is the whole run. */
   measuredUs: { from: number; to: number } | null;
   raw: boolean;
   report(window: WindowReport): void;
   reportSamples(samples: Float64Array): void;
-  /** Milliseconds since 1970 at the start of the run, for samples. */
+  /** Returns the start of the run as Unix time, which raw samples need. */
   startEpochMs(): number;
-  /** The schedule's counts since the last call; null in a closed loop. */
+  /** Returns the schedule's counts since the last call, or null in a closed loop. */
   takeSchedule(nowUs: number): ScheduleReport | null;
   takeThread(): ThreadReport;
-  /** Only in a run with faults. */
+  /** Set only if the run can have faults. */
   slices?: SliceCounts | undefined;
 }
 
@@ -49,10 +50,12 @@ export class WindowRecorder {
   readonly #outside: PhaseCounters | null;
   readonly #hasService: boolean;
   readonly #slices: SliceCounts | undefined;
-  /** The measured phase; unbounded when it is the whole run. */
+  /** The bounds of the measured phase, which are infinite if it is the whole run. */
   readonly #measuredFromUs: number;
   readonly #measuredToUs: number;
-  /** NaN makes V8 store a float from the start. An integer that becomes one discards the load loop's compiled code. */
+  /**
+   * NaN makes V8 store this field as a double. Changing from an integer later would deoptimize the load loop.
+   */
   #fromUs = Number.NaN;
   #samples: Float64Array;
   #samplesEnd = 0;
@@ -72,7 +75,10 @@ export class WindowRecorder {
     this.#samples = new Float64Array(options.raw ? samplesPerMessage * sampleNumbers : 0);
   }
 
-  /** The index of a kind of failure; registers a new kind. The example is for the operation that fails with it next. */
+  /**
+   * Returns the index of a kind of failure, and registers it if it is new. `example` is used for the next
+   * such failure.
+   */
   failure(code: string, definite: boolean, example: string): number {
     const known = this.#failures.findIndex((one) => one.code === code && one.definite === definite);
     if (known >= 0) {
@@ -98,7 +104,7 @@ export class WindowRecorder {
     return this.#failures[failure]!.definite;
   }
 
-  /** A successful operation that ended at `nowUs`. */
+  /** Records a successful operation that completed at `nowUs`. */
   ok(operation: number, units: number, responseUs: number, serviceUs: number, nowUs: number): void {
     const phase = this.#phaseOf(nowUs - responseUs);
     phase.response[operation]!.record(responseUs);
@@ -109,7 +115,7 @@ export class WindowRecorder {
     if (this.#samples.length > 0) this.#sample(operation, units, responseUs, nowUs);
   }
 
-  /** Call it after `ok` for a read that found nothing. */
+  /** Call this after `ok` for a read that found nothing. */
   missing(operation: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).missing[operation]! += 1;
   }
@@ -119,17 +125,17 @@ export class WindowRecorder {
     if (this.#slices !== undefined) this.#slices.failed(nowUs, responseUs);
   }
 
-  /** A failed attempt of an operation that was due at `intendedUs` is retried. */
+  /** Records a retry of an operation that was due at `intendedUs`. */
   retried(operation: number, intendedUs: number): void {
     this.#phaseOf(intendedUs).retried[operation]! += 1;
   }
 
-  /** An operation that was due at `intendedUs` will never start. */
+  /** Records that an operation that was due at `intendedUs` will never start. */
   dropped(operation: number, intendedUs: number): void {
     this.#phaseOf(intendedUs).dropped[operation]! += 1;
   }
 
-  /** An operation that was due at `intendedUs` started this much later than it could have. */
+  /** Records how much later an operation started than it could have. */
   lag(lagUs: number, intendedUs: number): void {
     this.#phaseOf(intendedUs).lag!.record(lagUs);
   }
@@ -137,7 +143,7 @@ export class WindowRecorder {
   /** Ends the current window at `nowUs` and starts the next one. */
   close(nowUs: number, isLast: boolean): void {
     const intervalUs = this.#options.reportIntervalMs * 1000;
-    // The last window ends a little late, after the operations in flight, but keeps its number.
+    // The last window ends late, after the operations in flight, but keeps its index.
     const index = isLast ? Math.round(this.boundaryUs / intervalUs) : Math.floor(nowUs / intervalUs);
     this.#options.report({
       kind: 'window',
@@ -145,7 +151,7 @@ export class WindowRecorder {
       fromMs: this.#fromUs / 1000,
       toMs: nowUs / 1000,
       isLast,
-      // First, since counting the schedule may drop operations.
+      // This must come first, because counting the schedule may drop operations.
       schedule: this.#options.takeSchedule(nowUs),
       measured: this.#measured.take(),
       outside: this.#outside?.take() ?? null,
@@ -183,7 +189,7 @@ export class WindowRecorder {
 interface Failure {
   code: string;
   definite: boolean;
-  /** The latest one. */
+  /** The most recent error message. */
   example: string;
 }
 
@@ -191,7 +197,7 @@ type FailureClass = (typeof failureClasses)[number];
 
 interface PhaseCountersOptions {
   operations: number;
-  /** Service times differ from response times, and have their own histograms. */
+  /** Whether service times differ from response times and need their own histograms. */
   hasService: boolean;
   hasLag: boolean;
   classes: readonly FailureClass[];
@@ -200,8 +206,8 @@ interface PhaseCountersOptions {
 }
 
 /**
- * The counters of one window, for the operations of the measured phase or for those outside. Histograms of failures
- * are created with the first failure.
+ * The counters of one window, either for the measured phase or for warm-up and cool-down. Failure histograms
+ * are allocated on first use.
  */
 export class PhaseCounters {
   readonly ok: Float64Array;
@@ -217,9 +223,9 @@ export class PhaseCounters {
   readonly #options: PhaseCountersOptions;
   /** The first example of each failure counter in the window. */
   readonly #examples = new Map<number, string>();
-  /** By operation and kind of failure. */
+  /** Indexed by operation and kind of failure. */
   readonly #failureCounts: Float64Array;
-  /** By operation and class of failure. */
+  /** Indexed by operation and class of failure. */
   readonly #failureTimes: (LatencyHistogram | undefined)[];
 
   constructor(options: PhaseCountersOptions) {
@@ -248,7 +254,7 @@ export class PhaseCounters {
     this.#failureTimes[at].record(responseUs);
   }
 
-  /** The counts since the last call. */
+  /** Returns the counts since the last call, and resets them. */
   take(): PhaseReport {
     const report: PhaseReport = {
       operations: this.response.map((_, operation) => this.#window(operation)),

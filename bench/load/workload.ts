@@ -1,6 +1,6 @@
-// Draws the operations of a load thread's workers, with their keys and values, before the clock of an operation
-// starts. Each worker has its own random streams for operations, keys and values, so its data depend only on the
-// seed, the worker and the number of the operation, not on the driver or its speed.
+// Generates each worker's operations, keys and values before the operation's clock starts. Every worker has
+// its own random streams, so its data depend only on the seed, the worker and the operation's position, not
+// on the driver or its speed.
 import assert from 'node:assert/strict';
 import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
@@ -26,33 +26,36 @@ import { CommandFields } from './command-fields.js';
 import { type LoadedResources, noResources } from './generator-resources.js';
 import type { AuditPlan, LoadPlan } from './load-plan.js';
 
-/** Minimum size of a key's slot: more than the digits of any integer key. */
+/** A key slot is large enough for the digits of any integer key. */
 const keySlotBytesMin = 24;
 /** Maximum number of own puts that a worker remembers. */
 const ownPutsMax = 1_000_000;
 
-/** A step of an operation: another operation, by number, or a wait. */
+/** A step is either an index into `Workload.operations` or a wait. */
 export type WorkloadStep = { operation: number } | { waitMs: number };
 
 export class Workload {
   /** The operations of the mix, followed by those that only steps use. */
   readonly operations: readonly TicketedOperation[];
-  /** The steps of each operation of the mix; undefined for an operation without steps. */
+  /** The steps of each operation in the mix, or undefined if it has none. */
   readonly steps: readonly (readonly WorkloadStep[] | undefined)[];
-  /** Current operation and key of each worker, by its index in this thread; the key is -1 when it is bytes. */
+  /**
+   * Each worker's current operation and integer key, indexed by worker within this thread. The key is -1 if
+   * it is a byte key.
+   */
   readonly operation: Int32Array;
   readonly keyIntegers: Float64Array;
   readonly keys: ByteSlots;
   readonly values: ByteSlots;
-  /** What the commands of operations hold besides key and value; undefined where none of them does. */
+  /** The placeholder values of commands other than key and value. Undefined if no operation has a command. */
   readonly fields: CommandFields | undefined;
   /** The arguments of the commands in a trace. If present, its slots replace those of `fields`. */
   readonly traced: TraceCommandSlots | undefined;
   /** If the trace has commands, the index in `operations` that the driver gets for each worker's current entry. */
   readonly tracedOperation: Int32Array | undefined;
   /**
-   * Size of the text that every key begins with. It is written once, in front of the room for each worker's key, so that it
-   * costs an operation nothing.
+   * The length of the key prefix. The prefix is written once at the start of each key slot, so it costs
+   * nothing per operation.
    */
   readonly keyPrefixBytes: number;
   /** Whether any operation reads own puts, so that puts must be remembered. */
@@ -60,9 +63,9 @@ export class Workload {
   readonly #isOwn: Uint8Array;
   readonly #keyless = new Set<number>();
   readonly #mix: OperationMix;
-  /** In place of the mix when the next operation depends on earlier ones. */
+  /** Replaces the mix if the next operation depends on earlier ones. */
   readonly #ordered: OrderedChoice | undefined;
-  /** The generators of worker w for operation o, at w * operations + o. */
+  /** The generator of worker w for operation o is at index w * operations + o. */
   readonly #keyGenerators: KeyGenerator[];
   readonly #valueGenerators: ValueGenerator[];
   readonly #streams: WorkerStreams[];
@@ -72,12 +75,15 @@ export class Workload {
   /** Number of operations in the mix. */
   readonly #mixed: number;
   readonly #pools: RandomPools;
-  /** The operations of a trace; undefined when operations are drawn. */
+  /** The operations of a trace, or undefined if operations are generated. */
   readonly #listed: TraceDraws | undefined;
-  /** The pool for a trace's values: the plan's own if it is large enough, so that values compress equally well. */
+  /**
+   * The source of a trace's values. It is the plan's own pool if that is large enough, so that values
+   * compress equally well.
+   */
   readonly #listedPool: Buffer;
 
-  /** Throws GeneratorError when a generator cannot be made, for example of a file without lines. */
+  /** Throws GeneratorError if a generator cannot be created, for example from an empty file. */
   constructor(plan: LoadPlan, resources: LoadedResources = noResources) {
     const workers = plan.workerIds.length;
     this.#mix = new OperationMix(plan.operations.map(({ weight }) => weight));
@@ -101,7 +107,7 @@ export class Workload {
       this.#listed?.keyBytesMax ?? 0,
       ...this.#keyGenerators.map(keyBytesMax),
     );
-    // One place more than workers, for operations that are skipped.
+    // The extra slot is for skipped operations.
     this.keys = keySlots(workers + 1, prefix, keyBytes);
     this.#keyBuffer = this.keys.buffers[0]!;
     this.#keySlotBytes = prefix.length + keyBytes;
@@ -142,8 +148,8 @@ export class Workload {
   }
 
   /**
-   * Draws the next operation of `worker`, from its own streams or from those of `owner`; `exhausted` when there are
-   * no more keys. Skips reads of own puts before the first put, without counting them.
+   * Like `draw`, but also encodes the key and resolves `get_own_puts`. Until the worker has put a key, reads
+   * of its own puts are skipped and not counted.
    */
   drawTicket(worker: number, owner = worker): number {
     let operation = this.draw(worker, owner);
@@ -160,7 +166,10 @@ export class Workload {
     return operation;
   }
 
-  /** Draws operation, key and value of `worker`; `exhausted` when there are no more keys. */
+  /**
+   * Generates the next operation, key and value of `worker` from the streams of `owner`. Returns `exhausted`
+   * if no key is left.
+   */
   draw(worker: number, owner = worker): number {
     if (this.#listed !== undefined) return this.#drawListed(worker, owner, this.#listed);
     const streams = this.#streams[owner]!;
@@ -183,7 +192,7 @@ export class Workload {
     }
     const values = this.#valueGenerators[place]!;
     values.draw(streams.value);
-    // Storing an object costs a write barrier, and most draws have the pool of the last one.
+    // Storing an object costs a write barrier, and the pool rarely changes.
     if (this.values.buffers[worker] !== values.pool) this.values.buffers[worker] = values.pool;
     this.values.start[worker] = values.start;
     this.values.end[worker] = values.end;
@@ -191,7 +200,7 @@ export class Workload {
     return operation;
   }
 
-  /** The number of workers that have found no key for an operation. */
+  /** The number of workers that have run out of keys. */
   get keylessWorkers(): number {
     return this.#keyless.size;
   }
@@ -201,7 +210,10 @@ export class Workload {
     return exhausted;
   }
 
-  /** A step is an operation of the driver, or one of the plan that has a command. `outcomes` are those of all steps. */
+  /**
+   * A step names either a driver operation or a planned operation that has a command. `outcomes` apply to all
+   * steps.
+   */
   #stepOperation(name: string, plan: LoadPlan, outcomes: Outcomes | undefined): TicketedOperation {
     const own = plan.operations.find((one) => one.name === name && one.command !== undefined);
     return this.#ticketed(name, own, { ...plan.outcomes, ...outcomes });
@@ -242,8 +254,8 @@ export class Workload {
   }
 
   /**
-   * Draws the next operation of `owner` without running it, so that the one after it stays the same. Returns it, or
-   * `exhausted`. Uses the place after that of the last worker.
+   * Generates and discards the next operation of `owner`, so that later operations are the same as if it had
+   * run. Returns the operation or `exhausted`.
    */
   skip(owner: number): number {
     return this.draw(this.#streams.length, owner);
@@ -260,7 +272,7 @@ export class Workload {
     return this.#pools.pool(0);
   }
 
-  /** Writes the worker's current key to its slot if it is an integer; keys of bytes are there already. */
+  /** Writes the worker's current key to its slot if it is an integer. Byte keys are already there. */
   encodeKey(worker: number): void {
     const integer = this.keyIntegers[worker]!;
     if (integer >= 0) this.#encodeKey(worker, this.operation[worker]!, integer);
@@ -274,17 +286,20 @@ export class Workload {
     return this.#isOwn[operation] === 1;
   }
 
-  /** One of the worker's own keys. Picks have their own random stream, as they depend on which puts succeeded. */
+  /**
+   * Picks one of the worker's own keys. Picks use a separate random stream, because they depend on which puts
+   * succeeded.
+   */
   pickOwn(worker: number): number | undefined {
     return this.#ownPuts[worker]!.pick(this.#streams[worker]!.own);
   }
 
-  /** Remembers an integer key as put; keys that are bytes are not remembered. */
+  /** Remembers that an integer key was put. Byte keys are not remembered. */
   addOwn(worker: number, key: number): void {
     if (key >= 0) this.#ownPuts[worker]!.add(key);
   }
 
-  /** The key of the worker's current operation: a number, or a copy of its bytes. */
+  /** Returns the key of the worker's current operation as a number or as a copy of its bytes. */
   key(worker: number): number | Buffer {
     const operation = this.operation[worker]!;
     const integer = this.keyIntegers[worker]!;
@@ -296,7 +311,7 @@ export class Workload {
     return Buffer.from(this.#keyBuffer.subarray(this.keys.start[worker]!, this.keys.end[worker]!));
   }
 
-  /** Another key for a driver that uses several per operation; repeats the last key when there are no more. */
+  /** Generates a further key for the same operation. Repeats the last key if none is left. */
   drawKey(worker: number, owner = worker): number | Buffer {
     const place = owner * this.#mixed + this.operation[worker]!;
     const keys = this.#keyGenerators[place]!;
@@ -322,7 +337,7 @@ export class Workload {
     return this.values.buffers[worker]!.subarray(this.values.start[worker]!, this.values.end[worker]!);
   }
 
-  /** Where the worker's key begins in the buffer of keys, behind the prefix. */
+  /** Returns the offset of the worker's key in the key buffer, after the prefix. */
   #keyAt(worker: number): number {
     return worker * this.#keySlotBytes + this.keyPrefixBytes;
   }
@@ -338,7 +353,7 @@ export class Workload {
   }
 }
 
-/** Room for a key of `keyBytes` in each slot, behind the prefix. */
+/** Allocates slots that each hold the prefix followed by room for `keyBytes`. */
 function keySlots(count: number, prefix: Buffer, keyBytes: number): ByteSlots {
   const slotBytes = prefix.length + keyBytes;
   const buffer = Buffer.alloc(count * slotBytes);
@@ -347,7 +362,7 @@ function keySlots(count: number, prefix: Buffer, keyBytes: number): ByteSlots {
   return { buffers: Array.from({ length: count }, () => buffer), start, end: new Int32Array(count) };
 }
 
-/** What the generators of each worker may use. */
+/** Returns each worker's generator context. */
 function contextsOf(plan: LoadPlan, pools: RandomPools, resources: LoadedResources): GeneratorContext[] {
   return plan.workerIds.map((workerId, worker) => ({
     seed: plan.randomSeed,
@@ -361,7 +376,7 @@ function contextsOf(plan: LoadPlan, pools: RandomPools, resources: LoadedResourc
   }));
 }
 
-/** The generators of each worker, by operation; operations without their own share the run's. */
+/** Creates a generator per worker and operation. Operations without their own generator share the run's. */
 function generatorsOf(
   plan: LoadPlan,
   contexts: readonly GeneratorContext[],
@@ -379,8 +394,9 @@ function generatorsOf(
 }
 
 /**
- * The listed keys of an audit, shared by the workers of a thread. Integers are encoded as by the run's generator; bytes are
- * listed with the prefix of the run, which their slots have already.
+ * Serves the listed keys of an audit to all workers of a thread. Integers are encoded as the run's generator
+ * would encode them. Byte keys are listed with the run's prefix, which is stripped because the slots already
+ * contain it.
  */
 function listOf({ keys: listed }: AuditPlan, prefixBytes: number): (keys: KeyGenerator) => KeyGenerator {
   const list: Iterator<number | Uint8Array> = listed.values();
@@ -410,20 +426,21 @@ function listOf({ keys: listed }: AuditPlan, prefixBytes: number): (keys: KeyGen
   };
 }
 
-/** The driver's operation; `name` is the label in reports. */
+/** Returns the driver's name for the operation. `name` is only its label in reports. */
 function operationName({ name, operation }: PlannedOperation): string {
   return operation ?? name;
 }
 
-/** Custom drivers name their own operations, which count as reads. */
+/** Operations with any other name count as reads. */
 function kindOf(name: string): TicketedOperation['kind'] {
   if (name === 'put' || name === 'delete') return name;
   return 'get';
 }
 
 /**
- * The operations of a trace for one load thread. Entry k belongs to the thread to which the dispatch gives arrival k,
- * so both stay in step. Values are random bytes of the traced size, the same in every run.
+ * Reads the trace entries of one load thread. Entry k belongs to the same thread as arrival k of the
+ * schedule, so the two stay in step. Values are random bytes of the traced size, and are the same in every
+ * run.
  */
 class TraceDraws {
   readonly keyBytesMax: number;
@@ -466,7 +483,7 @@ class TraceDraws {
   /** The start of the value in a pool of `poolBytes`. */
   valueStart(entry: number, poolBytes: number): number {
     const room = poolBytes - this.valueBytes(entry);
-    // A stride that shares no factor with the usual pool sizes, so that values differ.
+    // The stride is a prime that does not divide the usual pool sizes, so that values differ.
     return room <= 0 ? 0 : (entry * 7919) % room;
   }
 

@@ -1,4 +1,5 @@
-// Runs the load loops in this thread against drivers made for the purpose, for their tests; and reads their windows.
+// A test harness that runs the load loops in this thread against scripted drivers, and helpers to inspect
+// their windows.
 import { expect } from 'vitest';
 import { type Session, type TicketedContext, type TicketedSession, ticketOk } from '../driver.js';
 import { createDispatch, ScheduleMeter } from '../load/dispatch-load.js';
@@ -46,7 +47,7 @@ export const basePlan: LoadPlan = {
   verify: undefined,
 };
 
-/** What a load thread tells of itself that had nothing to do. */
+/** Returns the report of a load thread that was idle. */
 export function idleThread(): ThreadReport {
   return {
     busyShare: 0,
@@ -65,7 +66,7 @@ interface LoopResult {
   windows: WindowReport[];
 }
 
-/** The parts of a load thread that a loop is put together from. */
+/** Builds everything that a load loop needs. */
 function partsFor(plan: LoadPlan, windows: WindowReport[]) {
   const clock = new LoadClock();
   const workload = new Workload(plan);
@@ -93,7 +94,7 @@ function partsFor(plan: LoadPlan, windows: WindowReport[]) {
   return { plan, clock, recorder, workload, dispatch, meter, timer: timeoutTimer(clock), ownsThread: false };
 }
 
-/** A timer without a thread of its own. */
+/** A wake timer that uses `setTimeout` instead of the timer thread. */
 function timeoutTimer(clock: LoadClock): WakeTimer {
   let waiting: NodeJS.Timeout | undefined;
   const timer: WakeTimer = {
@@ -125,7 +126,7 @@ export function runPromises(
   });
 }
 
-/** `answer` is called with the tickets of each batch and completes them in its own time. */
+/** `answer` receives the tickets of each batch, and may complete them at any later time. */
 export function runTickets(
   { batchesConnections = false, ...changes }: Partial<LoadPlan & Pick<TicketedSession, 'batchesConnections'>>,
   answer: (context: TicketedContext, tickets: number[], operationOf: (ticket: number) => number) => void,

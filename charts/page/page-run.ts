@@ -1,6 +1,7 @@
 // The page's data model for a live or stored run, and the updates that extend a live one. Server and browser
 // apply the same updates, so a page that is opened late misses nothing. This file must work in both Node.js
 // and the browser. Times are in seconds since the start of the run, and latencies in microseconds.
+import type { Conclusion } from '../../results/checks.js';
 import type { Annotation } from '../../results/schema.js';
 
 export interface PageRun {
@@ -23,6 +24,8 @@ export interface PageRun {
   readonly log: readonly LogLine[];
   /** The verdict so far, or null if it is too early for one. */
   readonly verdict: { readonly kind: string; readonly reasons: readonly string[] } | null;
+  /** The totals and the conclusion from results.json. Omitted until the run has written that file. */
+  readonly summary?: RunSummary;
   /** The state of the bundled cluster, or null for other stores. */
   readonly cluster: PageCluster | null;
   /** The previous run with the same name. */
@@ -88,8 +91,16 @@ export interface PageCluster {
   readonly moves: readonly { readonly partition: number; readonly to: number; readonly share: number }[];
 }
 
+/** The results of a completed run. They are copied from results.json and never recomputed from windows. */
+export interface RunSummary extends Pick<Conclusion, 'outcome' | 'headline'> {
+  readonly opsPerSecond: number;
+  /** The p99 response time of all operations together, or null if none succeeded. */
+  readonly p99Ms: number | null;
+  readonly failed: number;
+}
+
 /** A row in the list of runs. */
-export interface RunEntry {
+export interface RunEntry extends RunSummary {
   readonly id: string;
   readonly name: string | null;
   readonly tags: readonly string[];
@@ -97,10 +108,6 @@ export interface RunEntry {
   readonly startedAt: string;
   readonly store: string;
   readonly load: string;
-  readonly opsPerSecond: number;
-  /** The p99 response time of all operations together, or null if none succeeded. */
-  readonly p99Ms: number | null;
-  readonly failed: number;
   readonly verdict: string;
 }
 

@@ -3,7 +3,7 @@
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
 import { formatRate, formatSpan } from './ink.js';
-import type { PageRun } from './page-run.js';
+import type { PageRun, PageWindow } from './page-run.js';
 
 /** Sends a command to the run. Resolves with an error message, or undefined on success. */
 export type Command = (path: 'stop' | 'again' | 'fault', text?: string) => Promise<string | undefined>;
@@ -12,8 +12,9 @@ export class RunHeader {
   readonly element: HTMLElement;
   readonly #title = element('h1');
   readonly #load = element('p', { className: 'load' });
-  readonly #figures = element('dl', { className: 'figures' });
+  readonly #metrics = element('dl', { className: 'figures' });
   readonly #progress = element('progress', { 'aria-label': 'Progress of the run' });
+  readonly #conclusion = element('p');
   readonly #verdict = element('div', { className: 'verdict', role: 'status' });
   readonly #links = element('nav', { 'aria-label': 'Files of the run' });
   readonly #problem = element('p', { className: 'problem', role: 'alert' });
@@ -43,7 +44,8 @@ export class RunHeader {
       element('div', { className: 'title' }, this.#title, this.#load, this.#links),
       element('div', { className: 'controls' }, this.#fault, this.#stop, this.#again),
       this.#progress,
-      this.#figures,
+      this.#conclusion,
+      this.#metrics,
       this.#verdict,
       this.#problem,
     );
@@ -61,10 +63,11 @@ export class RunHeader {
     this.#title.textContent = run.title;
     this.#load.textContent = [run.load, run.store, startText(run)].filter((text) => text !== '').join(' · ');
     this.#links.replaceChildren(...linksOf(run));
-    this.#figures.replaceChildren(
-      ...figuresOf(run).flatMap(([name, value]) => [element('dt', {}, name), element('dd', {}, value)]),
+    this.#metrics.replaceChildren(
+      ...metricsOf(run).flatMap(([name, value]) => [element('dt', {}, name), element('dd', {}, value)]),
     );
     this.#showProgress(run);
+    this.#showConclusion(run);
     this.#showVerdict(run);
     this.#stop.hidden = !this.#canControl || hasEnded;
     this.#again.hidden = !this.#canControl || !hasEnded;
@@ -78,6 +81,12 @@ export class RunHeader {
     this.#progress.value = reachedSeconds(run);
   }
 
+  #showConclusion({ summary, activity }: PageRun): void {
+    this.#conclusion.hidden = activity !== 'ended';
+    this.#conclusion.className = `conclusion outcome ${summary?.outcome ?? 'inconclusive'}`;
+    this.#conclusion.textContent = summary?.headline ?? 'INCONCLUSIVE: this run has no results.json';
+  }
+
   #showVerdict({ verdict, activity }: PageRun): void {
     this.#verdict.hidden = verdict === null && activity !== 'running';
     if (verdict === null) {
@@ -88,6 +97,7 @@ export class RunHeader {
     this.#verdict.className = `verdict ${verdict.kind === 'VALID' ? 'good' : 'bad'}`;
     const isFinal = activity === 'ended';
     this.#verdict.replaceChildren(
+      'Measurement: ',
       element('strong', {}, verdict.kind),
       isFinal ? '' : ' so far',
       element('ul', {}, ...verdict.reasons.map((reason) => element('li', {}, reason))),
@@ -123,7 +133,7 @@ function reachedSeconds({ windows }: PageRun): number {
 const activities: Readonly<Record<PageRun['activity'], string>> = {
   preparing: 'preparing',
   running: 'measuring',
-  verifying: 'verifying what was written',
+  verifying: 'verifying',
   drawing: 'drawing charts',
   ended: 'ended',
 };
@@ -137,34 +147,33 @@ function activityText(run: PageRun): string {
   return isOver && phases.coolDownSeconds > 0 ? 'cooling down' : activities.running;
 }
 
-function figuresOf(run: PageRun): [string, string][] {
-  const { windows, activity, phases } = run;
-  const measured = windows.filter(({ from }) => from >= phases.warmUpSeconds - 1e-6);
-  const errors = measured.reduce(
-    (sum, { operations }) => sum + operations.reduce((all, { failed }) => all + failed, 0),
-    0,
-  );
+/** A completed run shows its totals, and a live run its latest window. */
+function metricsOf(run: PageRun): [string, string][] {
+  const { windows, activity, summary } = run;
+  const status: [string, string] = ['Status', activityText(run)];
+  if (summary !== undefined)
+    return [
+      status,
+      ['Ops/s', formatRate(summary.opsPerSecond)],
+      ['p99', summary.p99Ms === null ? '–' : formatLatency(summary.p99Ms * 1000)],
+      ['Errors', summary.failed.toLocaleString('en-US')],
+    ];
   const planned = plannedSeconds(run);
-  const left = planned === null ? '' : formatSpan(planned - reachedSeconds(run));
-  const shown = activity === 'ended' ? measured : windows.slice(-1);
-  const slowest = shown.reduce(
-    (most, { operations }) => operations.reduce((worst, { p99 }) => Math.max(worst, p99 ?? 0), most),
-    0,
-  );
+  const left: [string, string][] =
+    activity === 'running' && planned !== null ? [['Left', formatSpan(planned - reachedSeconds(run))]] : [];
+  const latest = windows.at(-1);
+  const slowest = Math.max(0, ...(latest?.operations.map(({ p99 }) => p99 ?? 0) ?? []));
+  const errors = windows.reduce((sum, window) => sum + countOf(window, 'failed'), 0);
+  const seconds = latest === undefined ? 0 : latest.to - latest.from;
   return [
-    ['Now', activityText(run)],
-    ...(activity === 'running' && left !== '' ? [['Left', left] as [string, string]] : []),
-    [activity === 'ended' ? 'Mean ops/s' : 'Ops/s', formatRate(meanRate(shown))],
-    [activity === 'ended' ? 'Worst p99 of a window' : 'p99', slowest === 0 ? '–' : formatLatency(slowest)],
-    ['Errors', errors.toLocaleString('en-US')],
+    status,
+    ...left,
+    ['Latest ops/s', formatRate(seconds > 0 ? countOf(latest!, 'ok') / seconds : 0)],
+    ['Latest p99, slowest operation', slowest === 0 ? '–' : formatLatency(slowest)],
+    ['Errors so far', errors.toLocaleString('en-US')],
   ];
 }
 
-function meanRate(windows: PageRun['windows']): number {
-  const seconds = windows.reduce((sum, { from, to }) => sum + to - from, 0);
-  const ok = windows.reduce(
-    (sum, { operations }) => sum + operations.reduce((all, one) => all + one.ok, 0),
-    0,
-  );
-  return seconds > 0 ? ok / seconds : 0;
+function countOf({ operations }: PageWindow, field: 'ok' | 'failed'): number {
+  return operations.reduce((sum, operation) => sum + operation[field], 0);
 }

@@ -17,6 +17,7 @@ const headings: readonly Heading[] = [
     shown: ({ startedAt }) => new Date(startedAt).toLocaleString(),
   },
   { text: 'Name', value: ({ name }) => name ?? '', shown: ({ name, id }) => name ?? id },
+  { text: 'Result', value: ({ outcome }) => outcome, shown: ({ headline }) => headline },
   { text: 'Tags', value: ({ tags }) => tags.join(' '), shown: ({ tags }) => tags.join(', ') },
   { text: 'Store', value: ({ store }) => store, shown: ({ store }) => store },
   { text: 'Load', value: ({ load }) => load, shown: ({ load }) => load },
@@ -114,7 +115,7 @@ export class RunsList {
     const cells = headings.map(({ text, shown }) =>
       element(
         'td',
-        {},
+        text === 'Result' ? { className: `outcome ${run.outcome}` } : {},
         text === 'Name'
           ? element('a', { href: `/runs/${encodeURIComponent(run.id)}` }, shown(run))
           : shown(run),
