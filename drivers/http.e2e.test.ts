@@ -1,8 +1,10 @@
-// The http driver on servers as there are: they end connections, redirect, and send pages in place of values.
+// The http driver against servers that close connections, redirect, compress, and send pages instead of values.
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { type BenchConfigInput, runBench } from '../bench/index.js';
 import { runRkv, until, withFolder } from '../bench/testing/run-rkv.js';
 import type { Results } from '../results/schema.js';
 import { openDriver } from './conformance.js';
@@ -13,7 +15,7 @@ async function listen(server: Server): Promise<{ host: string; port: number }[]>
   return [{ host: '127.0.0.1', port: (server.address() as AddressInfo).port }];
 }
 
-/** Opens the driver on a server that answers so. */
+/** Opens the driver on a server with the given request handler. */
 async function openOn(answer: (request: IncomingMessage, response: ServerResponse) => void, settings = {}) {
   const server = createServer(answer);
   const { run, close } = await openDriver(httpDriver, await listen(server), settings);
@@ -27,7 +29,7 @@ async function openOn(answer: (request: IncomingMessage, response: ServerRespons
 
 const noValue = 'HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n';
 
-/** The same on a server that writes these bytes for the requests of each connection, one after the other, and ends it then. */
+/** Opens the driver on a raw server. Each argument lists the replies of one connection, which closes after the last one. */
 async function openOnBytes(...replies: readonly (readonly string[])[]) {
   const sockets: Socket[] = [];
   const server = createTcpServer((socket) => {
@@ -53,22 +55,35 @@ const value = (text: string, header = '') =>
   `HTTP/1.1 200 OK\r\nContent-Length: ${text.length}\r\n${header}\r\n${text}`;
 const found = (text: string) => ({ kind: 'ok', value: Buffer.from(text) });
 
-describe('a connection that its server ends', () => {
-  test('behind a reply is no failure', async () => {
+describe('a connection that the server closes', () => {
+  test('after a reply is not a failure', async () => {
     const run = await openOn((request, response) => {
       response.setHeader('connection', 'close').end(request.url);
     });
     for (const key of [1, 2, 3]) expect(await run('get', key)).toEqual(found(`/${key}`));
   });
 
-  test('without saying so before is none either, also when the next request is on its way', async () => {
-    const { run, connections } = await openOnBytes([value('a'), ''], [value('b')], [value('c')]);
-    // The first connection ends when the second request has arrived there.
-    for (const text of ['a', 'b', 'c']) expect(await run('get', 1)).toEqual(found(text));
-    expect(connections()).toBeGreaterThanOrEqual(3);
+  test('during a read fails that read, and does not resend it', async () => {
+    const { run, connections } = await openOnBytes([value('a'), ''], [value('b')]);
+    expect(await run('get', 1)).toEqual(found('a'));
+    expect(await run('get', 1)).toMatchObject({ kind: 'failed', code: 'connection_closed' });
+    expect(await run('get', 1)).toEqual(found('b'));
+    expect(connections()).toBe(2);
   });
 
-  test('because it was idle is left before that', async () => {
+  test('is not reused after a request with "Connection: close"', async () => {
+    const sockets = new Set<Socket>();
+    const answer = (request: IncomingMessage, response: ServerResponse) => {
+      sockets.add(request.socket);
+      response.setHeader('connection', 'keep-alive').end('a');
+    };
+    const run = await openOn(answer, { headers: { Connection: 'close' } });
+    for (const key of [1, 2]) expect(await run('get', key)).toEqual(found('a'));
+    // The server check has a connection of its own.
+    expect(sockets.size).toBe(3);
+  });
+
+  test('for being idle is left before its timeout', async () => {
     const left: string[] = [];
     const run = await openOn((request, response) => {
       request.socket.once('end', () => left.push(request.url!));
@@ -80,13 +95,13 @@ describe('a connection that its server ends', () => {
     expect(await run('put', 2)).toEqual({ kind: 'ok' });
   });
 
-  test('leaves open whether a put on its way took effect', async () => {
+  test('during a put leaves its effect unknown', async () => {
     const { run } = await openOnBytes([value('a'), '']);
     await run('get', 1);
     expect(await run('put', 1)).toMatchObject({ kind: 'failed', code: 'connection_closed', definite: false });
   });
 
-  test('may end the value with it, but not in the middle of one', async () => {
+  test('ends a body without a length, but not a partial one', async () => {
     const { run } = await openOnBytes(
       ['HTTP/1.0 200 OK\r\n\r\nwhole'],
       ['HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf'],
@@ -96,7 +111,7 @@ describe('a connection that its server ends', () => {
   });
 });
 
-describe('a server that is no store', () => {
+describe('a server that is not a store', () => {
   const html = { 'content-type': 'text/html' };
   const login = '<title>Sign in</title><form><input name="p" type="password"></form>';
 
@@ -105,18 +120,18 @@ describe('a server that is no store', () => {
       307,
       { location: 'https://store.example/v1' },
       '',
-      /status 307: a redirect to https:\/\/store\.example\/v1; name that/,
+      /status 307: a redirect to https:\/\/store\.example\/v1; pass that/,
     ],
     [401, {}, 'who are you?', /status 401: who are you\?; set --user and --password-file/],
-    [200, html, '<title>It\n works</title>', /status 200: a page in HTML, "It works", and no value/],
-    [200, html, login, /status 200: a login page, "Sign in", and no value/],
-  ])('is refused before the load: %i %o %s', async (status, headers, body, message) => {
+    [200, html, '<title>It\n works</title>', /status 200: an HTML page \("It works"\) instead of a value/],
+    [200, html, login, /status 200: a login page \("Sign in"\) instead of a value/],
+  ])('is rejected before the load: %i %o %s', async (status, headers, body, message) => {
     await expect(openOn((_, response) => response.writeHead(status, headers).end(body))).rejects.toThrow(
       message,
     );
   });
 
-  test('is named in failures when it becomes so later', async () => {
+  test('is described in failures if it changes during the run', async () => {
     let status = 404;
     const run = await openOn((_, response) =>
       response.writeHead(status, html).end('<title>Bad\n Gateway</title>'),
@@ -125,14 +140,14 @@ describe('a server that is no store', () => {
     expect(await run('get', 1)).toMatchObject({
       code: 'http_502',
       definite: false,
-      message: 'status 502: a page in HTML, "Bad Gateway", and no value',
+      message: 'status 502: an HTML page ("Bad Gateway") instead of a value',
     });
   });
 
-  test('is refused when it has another protocol, or nobody is there', async () => {
+  test('is rejected if it speaks another protocol or is not listening', async () => {
     const server = createTcpServer((socket) => socket.on('error', () => {}).end('-ERR what?\r\n'));
     const endpoints = await listen(server);
-    const foreign = /does not answer as an HTTP server does: it replies "-ERR what\?"/;
+    const foreign = /does not respond like an HTTP server: it replied "-ERR what\?"/;
     await expect(openDriver(httpDriver, endpoints)).rejects.toThrow(foreign);
     server.close();
     await expect(openDriver(httpDriver, endpoints)).rejects.toThrow(
@@ -141,7 +156,84 @@ describe('a server that is no store', () => {
   });
 });
 
-test('pages are measured where a load only reads', async () => {
+test.each([
+  ['gzip', gzipSync('value'), found('value')],
+  ['br', brotliCompressSync('value'), found('value')],
+  ['gzip', Buffer.from('stored as it was sent'), found('stored as it was sent')],
+  ['unknown', Buffer.from('?'), { kind: 'ok' }],
+])(
+  'a value with Content-Encoding %s is decoded for verification, or not checked',
+  async (encoding, body, outcome) => {
+    const run = await openOn((_, response) => response.setHeader('content-encoding', encoding).end(body));
+    for (const key of [1, 2]) expect(await run('get', key)).toEqual(outcome);
+  },
+);
+
+test('only statuses that reject a request are definite failures', async () => {
+  const run = await openOn(({ url }, response) => response.writeHead(Number(url!.slice(1)) || 404).end());
+  for (const status of [400, 404, 412, 413])
+    expect(await run('put', status)).toMatchObject({ definite: true });
+  for (const status of [202, 408, 409, 429, 499, 503])
+    expect(await run('put', status)).toMatchObject({ code: `http_${status}`, definite: false });
+});
+
+test('a key that would address a parent folder is not sent', async () => {
+  const paths: string[] = [];
+  const run = await openOn(({ url }, response) => void response.end(String(paths.push(url!))), {
+    path: '/kv/{key}',
+  });
+  expect(await run('delete', Buffer.from('..'))).toMatchObject({ code: 'bad_key', definite: true });
+  expect(await run('delete', 1)).toEqual({ kind: 'ok' });
+  expect(paths).toEqual(['/kv/rkv-check', '/kv/1']);
+});
+
+describe('an operation with several requests', () => {
+  /** Runs the command once on a server that replies with the status in the path, and shuts down after `/201`. */
+  async function runOnce(command: string, outcomes: BenchConfigInput['outcomes'] = {}) {
+    const seen: string[] = [];
+    const server = createServer(({ method, url, headers }, response) => {
+      response.writeHead(Number(url!.slice(1)), { location: '/200', connection: 'close' }).end();
+      if (headers['rkv-check'] !== undefined) return;
+      seen.push(`${method} ${url}`);
+      if (url === '/201') server.close();
+    });
+    const { port } = (await listen(server))[0]!;
+    onTestFinished(() => void server.close());
+    const load = { commands: { both: command }, outcomes, workers: 1, maxOperations: 1, warmUp: 0 };
+    const { results } = await withFolder((testDir) =>
+      runBench({ ...load, driver: httpDriver, endpoints: [`127.0.0.1:${port}`], testDir }),
+    );
+    return {
+      seen,
+      ok: results.total.ok,
+      errors: results.errors.map(({ code, definite }) => [code, definite]),
+    };
+  }
+
+  test('fails at a 404 to a POST, whatever follows it', async () => {
+    expect(await runOnce('POST /404 ; GET /200')).toEqual({
+      seen: ['POST /404'],
+      ok: 0,
+      errors: [['http_404', true]],
+    });
+  });
+
+  test('continues after a redirect that counts as ok', async () => {
+    const seen = ['GET /302', 'GET /200'];
+    expect(await runOnce('GET /302 ; GET /200', { http_302: 'ok' })).toEqual({ seen, ok: 1, errors: [] });
+  });
+
+  test.each([
+    ['POST /200 ; POST /400', {}, 'http_400'],
+    ['POST /200 ; GET /404', { missing: 'failed' }, 'missing'],
+    ['POST /200 ; GET /404', { http_404: 'failed' }, 'http_404'],
+    ['POST /201 ; GET /200', {}, 'not_connected'],
+  ] as const)('may have taken effect when a later request fails: %s %o', async (command, outcomes, code) => {
+    expect((await runOnce(command, outcomes)).errors).toEqual([[code, false]]);
+  });
+});
+
+test('a read-only load may measure HTML pages', async () => {
   const server = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<p>Hello'),
   );
@@ -156,7 +248,7 @@ test('pages are measured where a load only reads', async () => {
   });
 });
 
-test('requests of users arrive as they are written, and their replies count by their status', async () => {
+test('custom requests arrive as written, and replies count by their status', async () => {
   const seen = new Set<string>();
   const server = createServer((request, response) => {
     let body = '';

@@ -1,12 +1,10 @@
-// The http driver: any server that keeps values under paths, and requests as users write them.
-// Semantics: GET, PUT and DELETE of `path`, with the key percent-encoded in place of {key}. 2xx is ok. 404 is `missing`
-// for a get and ok for a delete. Other 4xx are definite failures; 5xx and a lost connection leave open whether a write
-// took effect. A user logs in with Basic authentication. Values have the type application/octet-stream unless `headers` say
-// otherwise.
+// The http driver: GET, PUT and DELETE of a path that contains the key, and custom requests.
+// See docs/reference/drivers/http.md.
 import * as z from 'zod';
 import { defineDriver } from '../bench/driver.js';
+import { httpOperations } from './http/operations.js';
 import { checkHeader, type Headers } from './http/request.js';
-import { httpOperations, openHttpSession } from './http/session.js';
+import { openHttpSession } from './http/session.js';
 import { readSettings } from './key-value.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
@@ -15,7 +13,7 @@ const settingsSchema = loginSettings.extend({
   headers: z.record(z.string(), z.string()).default({}),
 });
 
-/** The place of the key among what is drawn. */
+/** The index of the key in `TicketedContext.slots`. */
 const keySlot = 0;
 
 export const httpDriver = defineDriver({
@@ -39,11 +37,11 @@ export const httpDriver = defineDriver({
 
 async function headersOf(settings: z.output<typeof settingsSchema>): Promise<Headers> {
   const headers = new Map<string, readonly string[]>();
-  // Only for a user who was named: a password in the environment may be meant for another server.
-  if (settings.user !== undefined) {
+  // RKV_PASSWORD alone does not turn authentication on, because it may be meant for another server.
+  if ((settings.user ?? settings.password ?? settings.passwordFile) !== undefined) {
     const login = await loginOf(settings, { password: 'RKV_PASSWORD' });
-    const words = Buffer.from(`${settings.user}:${login?.password ?? ''}`).toString('base64');
-    headers.set('authorization', [`Basic ${words}`]);
+    const credentials = Buffer.from(`${settings.user ?? ''}:${login?.password ?? ''}`).toString('base64');
+    headers.set('authorization', [`Basic ${credentials}`]);
   }
   for (const [name, value] of Object.entries(settings.headers)) {
     checkHeader(name, value);

@@ -1,49 +1,38 @@
-// Asks an HTTP server for one page before the load begins, so that an address that redirects, wants a login, or is no such store
-// is named at once, and not by a run of failures. It only reads.
+// Sends one read-only request to each server before the load starts. An address that redirects, requires credentials or is
+// not a store then gives one clear error instead of a run full of failures.
 import type { TicketedContext } from '../../bench/driver.js';
+import { warnUnreachable } from '../failover.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, UnreachableError, WireConnection, type WireProtocol } from '../wire/connection.js';
-import type { SecureOptions } from '../wire/login.js';
+import type { SocketAddress } from '../wire/open-socket.js';
 import { describeReply, isLoginPage } from './describe-reply.js';
 import { noBody, ReplyReader } from './reply-reader.js';
 import type { HttpRequest } from './request.js';
 
-export interface ServerCheck {
-  readonly host: string;
-  readonly port: number;
-  /** A GET or a HEAD in which nothing is drawn. */
+export interface ServerCheck extends SocketAddress {
+  readonly context: TicketedContext;
+  /** A GET or HEAD without generated parts. */
   readonly request: HttpRequest;
 }
 
-interface CheckOptions {
-  context: TicketedContext;
-  secure: SecureOptions | undefined;
-  /** Which pages in HTML say that this is no store. */
-  wrongPages: 'all' | 'logins' | 'none';
-}
-
-/** Rejects with an error of one sentence when a server cannot be used, or when none can be reached. */
-export async function checkServers(checks: readonly ServerCheck[], options: CheckOptions): Promise<void> {
-  const outcomes = await Promise.allSettled(checks.map((check) => checkServer(check, options)));
-  const errors = outcomes.flatMap((outcome) =>
-    outcome.status === 'rejected' ? [outcome.reason as Error] : [],
+/** Resolves with the indexes of the unreachable servers. Rejects if that is all of them, or if any server is unusable. */
+export async function checkServers(checks: readonly ServerCheck[]): Promise<number[]> {
+  const outcomes = await Promise.allSettled(checks.map(checkServer));
+  const failed = outcomes.flatMap((outcome, index) =>
+    outcome.status === 'rejected' ? [{ index, error: outcome.reason as Error }] : [],
   );
-  const refusal = errors.find((error) => !(error instanceof UnreachableError));
-  if (refusal !== undefined) throw refusal;
-  if (errors.length > 0 && errors.length === checks.length) throw errors[0]!;
+  const unusable = failed.find(({ error }) => !(error instanceof UnreachableError));
+  if (unusable !== undefined) throw unusable.error;
+  if (failed.length > 0 && failed.length === checks.length) throw failed[0]!.error;
+  for (const { error } of failed) warnUnreachable(error);
+  return failed.map(({ index }) => index);
 }
 
-async function checkServer(
-  { host, port, request }: ServerCheck,
-  { context, secure, wrongPages }: CheckOptions,
-): Promise<void> {
+export async function checkServer({ request, ...options }: ServerCheck): Promise<void> {
   const connection = new WireConnection({
-    host,
-    port,
-    secure,
-    context,
+    ...options,
     writer: new ByteWriter(),
-    protocol: (own) => new CheckProtocol(own, request, wrongPages),
+    protocol: (own) => new CheckProtocol(own, request, options.context.operations),
     inFlightMax: 1,
   });
   try {
@@ -53,7 +42,7 @@ async function checkServer(
   }
 }
 
-/** What is read of a page. */
+/** How much of a page is read to recognize it. */
 const pageBytesMax = 64 * 1024;
 
 class CheckProtocol implements WireProtocol {
@@ -64,7 +53,7 @@ class CheckProtocol implements WireProtocol {
   #text = '';
   #isUsable = false;
 
-  constructor(connection: WireConnection, request: HttpRequest, wrongPages: CheckOptions['wrongPages']) {
+  constructor(connection: WireConnection, request: HttpRequest, operations: TicketedContext['operations']) {
     this.#connection = connection;
     this.#request = request;
     const reader: ReplyReader = new ReplyReader({
@@ -74,7 +63,7 @@ class CheckProtocol implements WireProtocol {
       },
       onReply: () => {
         connection.takeTicket();
-        this.#isUsable = isUsable(reader, this.#text, wrongPages);
+        this.#isUsable = isUsable(reader, this.#text, operations);
         if (this.#isUsable) connection.opened();
         else connection.refuse(describeReply(reader, this.#text));
       },
@@ -96,19 +85,22 @@ class CheckProtocol implements WireProtocol {
     this.#reader.push(bytes, length);
   }
 
-  /** A page may end with its connection. */
+  /** A body without a length ends when the connection closes. */
   closed(isEnded: boolean): boolean {
     return isEnded && this.#reader.end() && this.#isUsable;
   }
 }
 
-/** Errors of the server may pass; a redirect, a refusal of the user, and pages in place of values stay. */
+/** Server errors may be temporary. Redirects, rejected credentials and HTML pages in place of values are not. */
 function isUsable(
   { status, isHtml }: ReplyReader,
   text: string,
-  wrongPages: CheckOptions['wrongPages'],
+  operations: TicketedContext['operations'],
 ): boolean {
-  if (status === 401 || status === 407 || (status >= 300 && status < 400 && status !== 304)) return false;
-  if (!isHtml || status >= 300 || wrongPages === 'none') return true;
-  return wrongPages === 'logins' && !isLoginPage(text);
+  if (status === 401 || status === 407 || (status >= 300 && status < 400 && status !== 304))
+    return operations.some(({ outcomes }) => outcomes?.[`http_${status}`] !== undefined);
+  const builtIn = operations.filter(({ commands }) => commands === undefined);
+  if (!isHtml || status >= 300 || builtIn.length === 0) return true;
+  // A read-only load may be measuring web pages, but a load that stores values expects to get values back.
+  return !builtIn.some(({ name }) => name === 'put' || name === 'delete') && !isLoginPage(text);
 }

@@ -1,73 +1,55 @@
-// A connection that speaks HTTP/1.1, with one request in flight. Servers end connections behind a reply, or when they were
-// idle: that is no failure, and the next request goes over a new connection.
+// An HTTP/1.1 connection with one request in flight. A server may close it after a reply or while it is idle: that is not
+// a failure, and the next request reconnects. A request that is in flight when it closes fails.
+import type { TicketedContext } from '../../bench/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
-import { noTicket, WireConnection, type WireOptions, type WireProtocol } from '../wire/connection.js';
+import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
+import type { SocketAddress } from '../wire/open-socket.js';
 import { ReplyReader } from './reply-reader.js';
 
-interface HttpOptions extends Pick<WireOptions<ByteWriter>, 'host' | 'port' | 'secure' | 'context'> {
-  replies: ReplyHandlers;
-}
-
+/** Like `ReplyListener`, with the ticket that the reply belongs to. */
 export interface ReplyHandlers {
-  /** How many bytes of a body to hand over, as in `ReplyListener`. */
   onHead(ticket: number, reader: ReplyReader): number;
-  onBody(ticket: number, source: Buffer, start: number, end: number, reader: ReplyReader): void;
-  onReply(ticket: number, reader: ReplyReader, connection: HttpConnection): void;
-  /** The request of `ticket` may be sent twice. */
-  isRepeatable(ticket: number): boolean;
+  onBody(ticket: number, body: Buffer, reader: ReplyReader): void;
+  onReply(ticket: number, reader: ReplyReader): void;
 }
 
-export type HttpConnection = WireConnection;
-
-/** A connection, and how to keep it from being closed while a request is on its way. */
-export interface KeptConnection {
-  readonly connection: HttpConnection;
-  /** Called each second: leaves a connection that its server is about to close, because it was idle for so long. */
-  leaveIdle(): void;
-}
-
-export function httpConnection(options: HttpOptions): KeptConnection {
-  const { host, port, secure, context, replies } = options;
-  let protocol: HttpProtocol | undefined;
-  const connection = new WireConnection({
-    host,
-    port,
-    secure,
-    context,
-    writer: new ByteWriter(),
-    protocol: (own) => {
-      protocol = new HttpProtocol(own, replies);
-      return protocol;
-    },
-    inFlightMax: 1,
-  });
-  return { connection, leaveIdle: () => protocol!.leaveIdle() };
-}
-
-class HttpProtocol implements WireProtocol {
+export class HttpConnection implements WireProtocol {
   readonly server = 'an HTTP server';
-  readonly #connection: HttpConnection;
-  readonly #replies: ReplyHandlers;
+  readonly wire: WireConnection;
   readonly #reader: ReplyReader;
-  /** It has served a request. */
-  #isProven = false;
+  /** Whether the current socket has carried a reply. A server that closes sockets without one is retried with a backoff. */
+  #hasReplied = false;
   #idleSeconds = 0;
 
-  constructor(connection: HttpConnection, replies: ReplyHandlers) {
-    this.#connection = connection;
-    this.#replies = replies;
-    const reader: ReplyReader = new ReplyReader({
-      onHead: () => replies.onHead(connection.nextTicket, reader),
-      onBody: (source, start, end) => replies.onBody(connection.nextTicket, source, start, end, reader),
-      onReply: () => this.#onReply(),
+  constructor(address: SocketAddress, context: TicketedContext, replies: ReplyHandlers) {
+    const wire = new WireConnection({
+      ...address,
+      context,
+      writer: new ByteWriter(),
+      protocol: () => this,
+      inFlightMax: 1,
     });
+    const reader: ReplyReader = new ReplyReader({
+      // Some servers send 408 on an idle connection before they close it.
+      onHead: () => (wire.nextTicket === noTicket ? 0 : replies.onHead(wire.nextTicket, reader)),
+      onBody: (source, start, end) => replies.onBody(wire.nextTicket, source.subarray(start, end), reader),
+      onReply: () => {
+        const isIdleNotice = reader.isLast && wire.nextTicket === noTicket && reader.status === 408;
+        const ticket = isIdleNotice ? noTicket : wire.takeTicket();
+        this.#hasReplied = true;
+        this.#idleSeconds = 0;
+        if (reader.isLast) wire.leave();
+        if (ticket !== noTicket) replies.onReply(ticket, reader);
+      },
+    });
+    this.wire = wire;
     this.#reader = reader;
   }
 
   begin(): void {
     this.#reader.reset();
-    this.#isProven = false;
-    this.#connection.opened();
+    this.#hasReplied = false;
+    this.wire.opened();
   }
 
   read(bytes: Buffer, length: number): void {
@@ -75,28 +57,17 @@ class HttpProtocol implements WireProtocol {
   }
 
   closed(isEnded: boolean): boolean {
-    if (isEnded && this.#reader.end()) return true;
-    const ticket = this.#connection.nextTicket;
-    if (!this.#isProven || !this.#reader.isBetweenReplies) return false;
-    // It may have been closed for being idle when the request was already on its way.
-    return ticket === noTicket || this.#replies.isRepeatable(ticket);
+    return (isEnded && this.#reader.end()) || (this.#hasReplied && this.#reader.isBetweenReplies);
   }
 
-  leaveIdle(): void {
+  /** Call it every second. Leaves an idle connection before the server's Keep-Alive timeout can race with a request. */
+  tick(): void {
     const { keepAliveSeconds } = this.#reader;
-    const isIdle = this.#isProven && this.#connection.ready && this.#connection.nextTicket === noTicket;
+    const isIdle = this.#hasReplied && this.wire.ready && this.wire.nextTicket === noTicket;
     this.#idleSeconds = isIdle ? this.#idleSeconds + 1 : 0;
     if (keepAliveSeconds > 0 && this.#idleSeconds >= Math.max(1, keepAliveSeconds - 1)) {
       this.#idleSeconds = 0;
-      this.#connection.leave();
+      this.wire.leave();
     }
-  }
-
-  #onReply(): void {
-    const ticket = this.#connection.takeTicket();
-    this.#isProven = true;
-    this.#idleSeconds = 0;
-    if (this.#reader.isLast && this.#connection.ready) this.#connection.leave();
-    this.#replies.onReply(ticket, this.#reader, this.#connection);
   }
 }

@@ -1,5 +1,4 @@
-// What a reply that is no success says, in one sentence for people: a redirect and where it leads, the title of a page that a
-// proxy or a login sends in place of a value, or the text of the error.
+// Summarizes an unexpected reply for the user: the target of a redirect, the title of an HTML page, or the error text.
 
 interface Reply {
   readonly status: number;
@@ -10,26 +9,26 @@ interface Reply {
 const textMax = 200;
 const hints: Readonly<Record<number, string>> = {
   401: '; set --user and --password-file',
-  407: '; a proxy wants a login',
+  407: '; a proxy requires authentication',
 };
 
-/** `text` is the beginning of the body. */
+/** `text` is the start of the body. */
 export function describeReply({ status, isHtml, location }: Reply, text: string): string {
-  // Without its query, which may have a token.
+  // The query is dropped, because it may contain a token.
   if (location !== '')
-    return `status ${status}: a redirect to ${location.replace(/[?#].*/s, '')}; name that address with --endpoint`;
+    return `status ${status}: a redirect to ${location.replace(/[?#].*/s, '')}; pass that address with --endpoint, or measure the redirect with --outcome http_${status}=ok`;
   const hint = hints[status] ?? '';
   if (isHtml || /^\s*<(?:!doctype html|html)/i.test(text)) {
-    const page = isLoginPage(text) ? 'a login page' : 'a page in HTML';
+    const page = isLoginPage(text) ? 'a login page' : 'an HTML page';
     const [, title = ''] = /<title[^>]*>([^<]*)/i.exec(text) ?? [];
     const shown = oneLine(title);
-    return `status ${status}: ${page}${shown === '' ? '' : `, "${shown}"`}, and no value${hint}`;
+    return `status ${status}: ${page}${shown === '' ? '' : ` ("${shown}")`} instead of a value${hint}`;
   }
   const shown = oneLine(text);
   return `status ${status}${shown === '' ? '' : `: ${shown}`}${hint}`;
 }
 
-/** Whether a page in HTML asks for a password. */
+/** Whether an HTML page asks for a password. */
 export function isLoginPage(text: string): boolean {
   return /<input[^>]{0,1000}\btype\s*=\s*["']?password/i.test(text);
 }

@@ -1,24 +1,25 @@
-// The head of the last HTTP reply, and what it said. Most servers send the same head until their Date changes, and comparing
-// it takes a quarter of the steps of reading it.
+// Caches the last reply head and its parsed fields. Most servers send identical heads until the Date header changes, and
+// comparing a head takes about a quarter of the work of parsing it.
 import { ViewedSource } from '../wire/byte-writer.js';
 
 const headBytesMax = 1024;
 
 export class KnownHead {
-  /** Bytes of the head, with its empty line; 0 while there is none. */
+  /** The head's length in bytes, including the empty line; 0 if nothing is cached. */
   length = 0;
   status = 0;
   isLast = false;
   isHtml = false;
   isChunked = false;
   location = '';
+  contentEncoding = '';
   keepAliveSeconds = 0;
   contentLength = 0;
-  /** The last word overlaps the one before it, where the length is no multiple of four. */
+  /** The head as 32-bit words. The last two overlap if the length is not a multiple of four. */
   readonly #words = new Int32Array(headBytesMax / 4);
   readonly #source = new ViewedSource();
 
-  /** Keeps `bytes[0..length)`, unless that is too long. The caller sets the fields. */
+  /** Caches `bytes[0..length)` unless it is too long. The caller sets the parsed fields. */
   keep(bytes: Buffer, length: number): void {
     this.length = length > headBytesMax ? 0 : length;
     const { view } = this.#source.of(bytes);
@@ -26,7 +27,7 @@ export class KnownHead {
       this.#words[at >> 2] = view.getInt32(Math.min(at, length - 4), true);
   }
 
-  /** Whether `bytes[0..length)` begin with this head. */
+  /** Whether `bytes[0..length)` starts with this head. */
   begins(bytes: Buffer, length: number): boolean {
     const end = this.length;
     if (end === 0 || end > length) return false;

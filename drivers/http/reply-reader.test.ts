@@ -1,10 +1,10 @@
-// `RKV_FUZZ_SECONDS=60 npx vitest run drivers/http` looks for mistakes of the reader for longer.
+// `RKV_FUZZ_SECONDS=60 npx vitest run drivers/http` fuzzes the parser for longer.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { expectSameInChunks, pushInChunks } from '../wire/testing/push-in-chunks.js';
 import { noBody, ReplyProtocolError, ReplyReader } from './reply-reader.js';
 
-/** What the reader makes of `bytes`, in chunks that end at the given places: status, flags and body of each reply. */
+/** Parses `bytes` in chunks that end at the given offsets. Returns the status, flags and body of each reply. */
 function read(bytes: Buffer, cuts: readonly number[] = [], wanted = Number.POSITIVE_INFINITY): string[] {
   const seen: string[] = [];
   let body = '';
@@ -91,7 +91,7 @@ const seconds = Number(process.env.RKV_FUZZ_SECONDS ?? 0);
 const effort = seconds > 0 ? { numRuns: 1e9, interruptAfterTimeLimit: seconds * 1000 } : { numRuns: 200 };
 const timeoutMs = (seconds + 60) * 1000;
 
-describe('the reader of replies', () => {
+describe('ReplyReader', () => {
   test(
     'sees the same in a head that it has read before, also after other heads',
     () => {
@@ -110,7 +110,7 @@ describe('the reader of replies', () => {
     timeoutMs,
   );
 
-  test('tells heads apart that differ in their last digit, or in the end of the connection', () => {
+  test('distinguishes heads that differ only in their last digit or Connection header', () => {
     for (const name of ['a', 'ab', 'abc', 'abcd']) {
       const replyOf = (body: string, version = 1): Buffer =>
         Buffer.from(`HTTP/1.${version} 200 OK\n${name}:\nContent-Length: ${body.length}\n\n${body}`);
@@ -140,7 +140,7 @@ describe('the reader of replies', () => {
   );
 
   test(
-    'reads any bytes the same way however they are cut, or refuses them in one sentence',
+    'parses or rejects any bytes the same way however they are split',
     () => {
       const token = fc.constantFrom(
         'HTTP/1.1 200 OK\r\n',
@@ -172,7 +172,7 @@ describe('the reader of replies', () => {
     timeoutMs,
   );
 
-  test('ends a body without a length with the connection, and reads nothing behind a last reply', () => {
+  test('ends a body without a length at the close, and ignores bytes after the last reply', () => {
     const one = 'HTTP/1.1 200 OK\r\n\r\nall of it';
     expect(read(Buffer.from(one), [25])).toEqual(['200 last |all of it', 'until the end']);
     const closing = 'HTTP/1.1 200 OK\r\nConnection: Close\r\nContent-Length: 1\r\n\r\na';
@@ -182,7 +182,7 @@ describe('the reader of replies', () => {
     expect(read(Buffer.from(kept))).toEqual(['200 |a']);
   });
 
-  test('expects no body behind the head of a HEAD, and keeps no more of a body than wanted', () => {
+  test('expects no body in the reply to a HEAD, and keeps no more of a body than wanted', () => {
     const head = 'HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n';
     expect(read(Buffer.from(head + head), [], noBody)).toEqual(['200 |', '200 |']);
     expect(read(Buffer.from(`${head}0123456789${head}0123456789`), [45, 48], 4)).toEqual([
@@ -192,17 +192,17 @@ describe('the reader of replies', () => {
   });
 
   test.each([
-    ['+PONG\r\n', /it replies "\+PONG"/],
-    ['HTTP/2 200\r\n', /it replies/],
-    ['HTTP/1.1 20\r\n', /no valid status/],
+    ['+PONG\r\n', /it replied "\+PONG"/],
+    ['HTTP/2 200\r\n', /it replied/],
+    ['HTTP/1.1 20\r\n', /invalid status/],
     ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n', /Content-Length/],
     ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n', /Content-Length/],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n', /chunk/],
     ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n', /chunk/],
     ['HTTP/1.1 101 Switching Protocols\r\n\r\n', /another protocol/],
-    [`HTTP/1.1 200 OK\r\n${'X-Header: 1\r\n'.repeat(30_000)}`, /endless headers/],
-    [`HTTP/1.1 200 OK\r\nX: ${'x'.repeat(300_000)}`, /endless headers/],
-  ])('refuses what is not HTTP/1.1', (text, message) => {
+    [`HTTP/1.1 200 OK\r\n${'X-Header: 1\r\n'.repeat(30_000)}`, /headers are too long/],
+    [`HTTP/1.1 200 OK\r\nX: ${'x'.repeat(300_000)}`, /headers are too long/],
+  ])('rejects invalid HTTP/1.1', (text, message) => {
     expect(() => read(Buffer.from(text, 'latin1'))).toThrow(message);
   });
 });

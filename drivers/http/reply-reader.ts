@@ -1,17 +1,15 @@
-// Reads replies of HTTP/1.1 from a stream of chunks without building them: what a load generator needs is the status, and where a
-// reply ends. Of the headers it reads the few that decide this (RFC 9112, section 6.3), and bodies are skipped in place unless
-// the listener wants them. Nothing is allocated per reply.
+// A streaming parser for HTTP/1.1 replies. It finds the status and the end of each reply (RFC 9112, section 6.3), parses only
+// the few headers that it needs, and skips bodies in place unless the listener wants them. A typical reply allocates nothing.
 import { KnownHead } from './known-head.js';
 
-/** What `onHead` gives when the request was a HEAD, whose reply has no body whatever its headers say. */
+/** `onHead` returns this for a HEAD request, whose reply has no body regardless of its headers. */
 export const noBody = -1;
 
-export interface ReplyListener {
-  /** The head is read: how many bytes of the body to hand over at most. Zero skips it. */
+interface ReplyListener {
+  /** Called after the headers. Returns the maximum number of body bytes to pass to `onBody`; 0 skips the body. */
   onHead(): number;
-  /** The body, or its beginning, once before `onReply` if any of it was wanted; the bytes are valid within the call. */
+  /** Called once before `onReply` if any of the body was wanted. The bytes are valid only during the call. */
   onBody(source: Buffer, start: number, end: number): void;
-  /** The reply is complete. */
   onReply(): void;
 }
 
@@ -19,20 +17,20 @@ export class ReplyProtocolError extends Error {
   override readonly name = 'ReplyProtocolError';
 }
 
-/** What the next bytes are. */
+// Parser states, named after what comes next.
 const statusLine = 0;
 const header = 1;
 const chunkSize = 2;
 const chunkEnd = 3;
 const trailer = 4;
-/** Lines come below, and data from here on. */
+// The states above read lines, and the ones below read data.
 const body = 5;
 const chunk = 6;
 const bodyUntilClose = 7;
-/** The connection ends behind the last reply. */
+/** The last reply is complete, and the server will close the connection. */
 const nothing = 8;
 
-/** All headers together are not longer, in any server. */
+/** The limit for all headers of a reply together. */
 const headBytesMax = 256 * 1024;
 const unknownLength = -1;
 const LF = 10;
@@ -45,6 +43,7 @@ const upperToLower = 32;
 
 const names = {
   connection: Buffer.from('connection'),
+  contentEncoding: Buffer.from('content-encoding'),
   contentLength: Buffer.from('content-length'),
   contentType: Buffer.from('content-type'),
   keepAlive: Buffer.from('keep-alive'),
@@ -54,30 +53,32 @@ const names = {
 const tokens = { close: Buffer.from('close'), keepAlive: names.keepAlive, chunked: Buffer.from('chunked') };
 const html = Buffer.from('text/html');
 
-/** Shared by the readers of a thread, so that it stays in the processor's cache. */
+/** All readers of a thread share it, so that it stays in the CPU cache. */
 const known = new KnownHead();
 
 export class ReplyReader {
   status = 0;
-  /** The server ends the connection behind this reply. */
+  /** Whether the server closes the connection after this reply. */
   isLast = false;
   isHtml = false;
-  /** Where a redirect leads, if it says so. */
+  /** The target of a redirect, or an empty string. */
   location = '';
-  /** Seconds after which the server closes an idle connection; 0 when it does not tell. */
+  /** The Content-Encoding header in lowercase, or an empty string. */
+  contentEncoding = '';
+  /** Seconds after which the server closes an idle connection; 0 if it does not say. */
   keepAliveSeconds = 0;
   readonly #listener: ReplyListener;
   #state = statusLine;
-  /** The beginning of a line that continues in the next chunk. */
+  /** The start of a line that continues in the next chunk. */
   #carried: Buffer = Buffer.alloc(0);
-  /** Bytes of the head so far. */
   #headBytes = 0;
   #contentLength = unknownLength;
   #isChunked = false;
-  /** Bytes of the body, or of a chunk of it, still to come. */
+  /** The number of bytes left in the body or in the current chunk. */
   #left = 0;
-  /** Bytes of the body that are still to be kept, and whether there is a body to hand over. */
+  /** How many more body bytes the listener wants. */
   #wanted = 0;
+  /** Whether `onBody` still has to be called. */
   #isOwed = false;
   #gathered: Buffer = Buffer.alloc(0);
   #gatheredBytes = 0;
@@ -86,26 +87,26 @@ export class ReplyReader {
     this.#listener = listener;
   }
 
-  /** Nothing of a reply has arrived yet. */
+  /** Whether no byte of the next reply has arrived yet. */
   get isBetweenReplies(): boolean {
     return this.#state === statusLine && this.#carried.length === 0;
   }
 
-  /** Forgets a half-read reply; for a new connection. */
+  /** Discards any partial reply, for a new connection. */
   reset(): void {
     this.#state = statusLine;
     this.#carried = Buffer.alloc(0);
     this.#gatheredBytes = 0;
   }
 
-  /** The server has ended the connection: completes a reply that ends so. False if there is none. */
+  /** Completes a reply whose body ends when the server closes the connection. Returns false if there is no such reply. */
   end(): boolean {
     if (this.#state !== bodyUntilClose) return false;
     this.#finish();
     return true;
   }
 
-  /** Reads bytes[0..length). Throws ReplyProtocolError where they are not HTTP/1.1. */
+  /** Parses bytes[0..length). Throws `ReplyProtocolError` if they are not valid HTTP/1.1. */
   push(bytes: Buffer, length: number): void {
     let isFirstHead = this.isBetweenReplies;
     let at = this.#carried.length > 0 ? this.#endCarried(bytes, length) : 0;
@@ -142,6 +143,7 @@ export class ReplyReader {
     known.isHtml = this.isHtml;
     known.isChunked = this.#isChunked;
     known.location = this.location;
+    known.contentEncoding = this.contentEncoding;
     known.keepAliveSeconds = this.keepAliveSeconds;
     known.contentLength = this.#contentLength;
   }
@@ -152,12 +154,13 @@ export class ReplyReader {
     this.isHtml = known.isHtml;
     this.#isChunked = known.isChunked;
     this.location = known.location;
+    this.contentEncoding = known.contentEncoding;
     this.#contentLength = known.contentLength;
     this.#headBytes = known.length;
     this.#endHead();
   }
 
-  /** Reads the line that began in earlier chunks; gives where the next one begins. */
+  /** Finishes a line that started in an earlier chunk. Returns the offset of the next line. */
   #endCarried(bytes: Buffer, length: number): number {
     const lineFeed = bytes.subarray(0, length).indexOf(LF);
     const taken = lineFeed < 0 ? length : lineFeed + 1;
@@ -173,7 +176,7 @@ export class ReplyReader {
   #carry(line: Buffer): void {
     if (this.#state === statusLine) checkBeginning(line, 0, line.length);
     if (this.#headBytes + line.length > headBytesMax)
-      throw new ReplyProtocolError('a reply has endless headers');
+      throw new ReplyProtocolError('the reply headers are too long');
     this.#carried = line;
   }
 
@@ -182,7 +185,7 @@ export class ReplyReader {
     switch (this.#state) {
       case header:
         this.#headBytes += lineFeed - start;
-        if (this.#headBytes > headBytesMax) throw new ReplyProtocolError('a reply has endless headers');
+        if (this.#headBytes > headBytesMax) throw new ReplyProtocolError('the reply headers are too long');
         if (end === start) this.#endHead();
         else this.#header(bytes, start, end);
         return;
@@ -193,11 +196,11 @@ export class ReplyReader {
         this.#chunkSize(bytes, start, end);
         return;
       case chunkEnd:
-        if (end !== start) throw new ReplyProtocolError('a chunk of a reply is longer than its size');
+        if (end !== start) throw new ReplyProtocolError('a reply chunk is longer than its declared size');
         this.#state = chunkSize;
         return;
       default:
-        // A trailer; the reply ends with an empty line.
+        // Trailers are skipped up to the empty line that ends the reply.
         if (end === start) this.#finish();
     }
   }
@@ -206,10 +209,11 @@ export class ReplyReader {
     checkBeginning(bytes, start, end);
     const status = readStatus(bytes, start, end);
     this.status = status;
-    // HTTP/1.0 ends a connection unless a header says otherwise.
+    // HTTP/1.0 closes the connection unless a header says otherwise.
     this.isLast = bytes[start + 7] === 48;
     this.isHtml = false;
     this.location = '';
+    this.contentEncoding = '';
     this.#contentLength = unknownLength;
     this.#isChunked = false;
     this.#headBytes = 0;
@@ -227,6 +231,11 @@ export class ReplyReader {
             this.isLast = false;
         } else if (isHeader(bytes, start, names.contentType))
           this.isHtml = isAt(bytes, afterSpace(bytes, start + names.contentType.length + 1, end), html);
+        else if (isHeader(bytes, start, names.contentEncoding))
+          this.contentEncoding = bytes
+            .toString('latin1', start + names.contentEncoding.length + 1, end)
+            .trim()
+            .toLowerCase();
         return;
       case 0x74: // t
         if (isHeader(bytes, start, names.transferEncoding))
@@ -252,15 +261,15 @@ export class ReplyReader {
       length = length * 10 + bytes[at]! - 48;
     const isOther = this.#contentLength !== unknownLength && this.#contentLength !== length;
     if (at === first || afterSpace(bytes, at, end) !== end || isOther)
-      throw new ReplyProtocolError('a reply has no valid Content-Length');
+      throw new ReplyProtocolError('the reply has an invalid Content-Length');
     this.#contentLength = length;
   }
 
   #endHead(): void {
     const { status } = this;
     if (status < 200) {
-      // Informational, such as 103 Early Hints; the reply is still to come.
-      if (status === 101) throw new ReplyProtocolError('the server changes to another protocol');
+      // The final reply follows an informational one, such as 103 Early Hints.
+      if (status === 101) throw new ReplyProtocolError('the server switched to another protocol');
       this.#state = statusLine;
       return;
     }
@@ -287,15 +296,15 @@ export class ReplyReader {
       if (digit < 0) break;
       size = size * 16 + digit;
     }
-    // Extensions may follow.
+    // Chunk extensions may follow the size.
     const next = bytes[afterSpace(bytes, at, end)];
     if (at === start || (afterSpace(bytes, at, end) < end && next !== 0x3b))
-      throw new ReplyProtocolError('a chunk of a reply has no valid size');
+      throw new ReplyProtocolError('a reply chunk has an invalid size');
     this.#left = size;
     this.#state = size === 0 ? trailer : chunk;
   }
 
-  /** Takes what is there of the body, and gives how many bytes that is. */
+  /** Consumes the available body bytes and returns their number. */
   #takeBody(bytes: Buffer, at: number, length: number): number {
     const count = this.#state === bodyUntilClose ? length - at : Math.min(this.#left, length - at);
     const isWhole = count === this.#left && this.#state === body;
@@ -336,27 +345,28 @@ export class ReplyReader {
 
 const beginning = Buffer.from('HTTP/1.');
 
-/** A line, or the beginning of one, that must be a status line. */
+/** Throws unless the bytes can be the start of a status line. */
 function checkBeginning(bytes: Buffer, start: number, end: number): void {
   const length = Math.min(end - start, beginning.length);
   let at = 0;
   while (at < length && bytes[start + at] === beginning[at]) at++;
   if (at === length) return;
   const line = bytes.toString('latin1', start, Math.min(end, start + 60));
-  throw new ReplyProtocolError(`it replies ${JSON.stringify(line.trim())}`);
+  throw new ReplyProtocolError(`it replied ${JSON.stringify(line.trim())}`);
 }
 
 function readStatus(bytes: Buffer, start: number, end: number): number {
   let status = 0;
-  // "HTTP/1.1 200"
+  // The status is at offset 9, as in "HTTP/1.1 200".
   for (let at = start + 9; at < start + 12; at++) {
     const digit = bytes[at]! - 48;
-    if (at >= end || digit < 0 || digit > 9) throw new ReplyProtocolError('a reply has no valid status');
+    if (at >= end || digit < 0 || digit > 9)
+      throw new ReplyProtocolError('the reply has an invalid status code');
     status = status * 10 + digit;
   }
   const isEnd = start + 12 >= end || bytes[start + 12] === space;
   if (status < 100 || bytes[start + 8] !== space || !isEnd)
-    throw new ReplyProtocolError('a reply has no valid status');
+    throw new ReplyProtocolError('the reply has an invalid status code');
   return status;
 }
 
@@ -364,7 +374,7 @@ function isHeader(bytes: Buffer, start: number, name: Buffer): boolean {
   return bytes[start + name.length] === colon && isAt(bytes, start, name);
 }
 
-/** Whether `word`, which is written in small letters, stands there in any. */
+/** Whether the lowercase `word` is at `start`, ignoring case. */
 function isAt(bytes: Buffer, start: number, word: Buffer): boolean {
   for (let at = 0; at < word.length; at++) if ((bytes[start + at]! | upperToLower) !== word[at]) return false;
   return true;
@@ -376,13 +386,13 @@ function afterSpace(bytes: Buffer, start: number, end: number): number {
   return at;
 }
 
-/** Whether a list such as `keep-alive, Upgrade` has the token. */
+/** Whether a list such as `keep-alive, Upgrade` contains the token. */
 function hasToken(bytes: Buffer, start: number, end: number, token: Buffer): boolean {
   for (let at = start; at < end; at++) {
     at = afterSpace(bytes, at, end);
-    const behind = at + token.length;
-    if (behind <= end && isAt(bytes, at, token)) {
-      const next = afterSpace(bytes, behind, end);
+    const tokenEnd = at + token.length;
+    if (tokenEnd <= end && isAt(bytes, at, token)) {
+      const next = afterSpace(bytes, tokenEnd, end);
       if (next === end || bytes[next] === comma) return true;
     }
     while (at < end && bytes[at] !== comma) at++;

@@ -1,261 +1,204 @@
-// The workers of a load thread on HTTP servers, each with a connection of its own: sends the requests of each operation one after
-// the other, and turns replies into outcomes. 2xx is a success, and so is 304, which only a user's own header can ask for.
-import { type TicketedContext, type TicketedSession, ticketMissing, ticketOk } from '../../bench/driver.js';
+// The workers of a load thread on HTTP servers. Each worker has its own connection, and sends the requests of an operation
+// one at a time. Every request is sent at most once.
+import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
+import { Failover } from '../failover.js';
 import { writeRequest } from '../wire/byte-writer.js';
-import type { SecureOptions } from '../wire/login.js';
-import { requestWord } from '../wire/request-builder.js';
-import { openWireSession } from '../wire/session.js';
-import { checkServers, type ServerCheck } from './check-server.js';
-import { type HttpConnection, httpConnection, type ReplyHandlers } from './connection.js';
-import { describeReply } from './describe-reply.js';
-import { noBody, type ReplyReader } from './reply-reader.js';
-import { type Headers, type HttpRequest, hasWholeHeaders, httpRequest, writtenRequest } from './request.js';
+import { UnreachableError, type WireConnection } from '../wire/connection.js';
+import { checkServer, checkServers, type ServerCheck } from './check-server.js';
+import { HttpConnection, type ReplyHandlers } from './connection.js';
+import { checkRequestOf, type Exchange, exchangesOf, type HttpSettings } from './operations.js';
+import { Replies, sendNext } from './replies.js';
+import type { ReplyReader } from './reply-reader.js';
+import { hasSafeHeaders, hasSafePath } from './request.js';
 
-interface HttpSessionOptions {
-  context: TicketedContext;
-  secure: SecureOptions | undefined;
-  /** Where values are: texts, and 0 for the key. */
-  path: readonly (string | number)[];
-  /** Of all requests, without the host. */
-  headers: Headers;
+/** Connections are opened in groups of this size, because a server's accept queue is short. */
+const openedAtOnce = 32;
+const badKeyMessage =
+  'the generated key is empty or contains "." or ".." as a path segment, so the request would address a parent folder';
+const badHeaderMessage = 'a generated header value contains a line break or another control character';
+
+/** Rejects with a message for the user if no server can be used or a command is invalid. */
+export async function openHttpSession(settings: HttpSettings): Promise<TicketedSession> {
+  const session = new HttpSession(settings);
+  try {
+    await session.open();
+    return session;
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
 }
 
-interface Operation {
-  /** Sent one after the other; the operation ends with the last reply, or with the first failure. */
-  readonly requests: readonly HttpRequest[];
-  /** The result of status 404; negative where that is a failure. */
-  readonly absent: number;
-  /** What it reads is a value, for `--verify`. */
-  readonly readsValue: boolean;
-}
+class HttpSession implements TicketedSession, ReplyHandlers {
+  readonly batchesConnections: boolean;
+  readonly #settings: HttpSettings;
+  readonly #context: TicketedContext;
+  readonly #replies: Replies;
+  readonly #failover: Failover;
+  readonly #checks: readonly ServerCheck[];
+  /** By endpoint and operation. Each endpoint has its own templates, because the Host header differs. */
+  readonly #exchanges: readonly (readonly (Exchange | undefined)[])[];
+  readonly #connectionContexts: readonly TicketedContext[];
+  /** By endpoint and ticket. A worker connects to a second endpoint only when it fails over. */
+  readonly #connections: (HttpConnection | undefined)[][];
+  /** By ticket: the current request and its connection. */
+  readonly #exchange: Exchange[] = [];
+  readonly #wire: WireConnection[] = [];
+  /** The first `#unflushedCount` of these have a request to send. */
+  readonly #unflushed: WireConnection[] = [];
+  #unflushedCount = 0;
+  readonly #idleTimer: NodeJS.Timeout;
 
-const failed = -1;
-const builtIn: Readonly<Record<string, { method: string; absent: number }>> = {
-  get: { method: 'GET', absent: ticketMissing },
-  put: { method: 'PUT', absent: failed },
-  delete: { method: 'DELETE', absent: ticketOk },
-  get_own_puts: { method: 'GET', absent: ticketMissing },
-};
-
-export const httpOperations: readonly string[] = Object.keys(builtIn);
-
-/** Opens all connections. Rejects with an error of one sentence when no server can be reached, or a command is wrong. */
-export async function openHttpSession(options: HttpSessionOptions): Promise<TicketedSession> {
-  const { context, secure } = options;
-  const { endpoints } = context.options;
-  const sent: SentOperations = {
-    // By endpoint: each has a host of its own in its requests.
-    operations: endpoints.map((endpoint) => operationsOf(options, endpoint)),
-    operationOf: new Int32Array(context.workers),
-    step: new Uint16Array(context.workers),
-  };
-  const names = context.operations.flatMap(({ name, commands }) => (commands === undefined ? [name] : []));
-  await checkServers(
-    endpoints.map((endpoint) => checkOf(options, endpoint)),
-    {
-      context,
+  constructor(settings: HttpSettings) {
+    const { context, secure } = settings;
+    const { endpoints } = context.options;
+    this.batchesConnections = context.workers > 1;
+    this.#settings = settings;
+    this.#context = context;
+    this.#replies = new Replies(context);
+    this.#exchanges = endpoints.map((endpoint) => exchangesOf(settings, endpoint));
+    this.#connectionContexts = endpoints.map((_, endpoint) => this.#connectionContext(endpoint));
+    this.#connections = endpoints.map(() => Array.from({ length: context.workers }, () => undefined));
+    this.#checks = endpoints.map((endpoint) => ({
+      ...endpoint,
       secure,
-      // People measure pages, too; but not what puts values there.
-      wrongPages:
-        names.length === 0 ? 'none' : names.some((name) => /^(?:put|delete)$/.test(name)) ? 'all' : 'logins',
-    },
-  );
-  const replies = replyHandlers(context, sent);
-  const kept = Array.from({ length: context.workers }, (_, ticket) => {
-    // Worker i has endpoint i modulo their number, as in basho_bench.
-    const { host, port } = endpoints[ticket % endpoints.length]!;
-    return httpConnection({ host, port, secure, context, replies });
-  });
-  const session = await openWireSession({
-    context,
-    connections: kept.map(({ connection }) => connection),
-    operationOf: sent.operationOf,
-    route: (ticket) => ticket,
-    write: (connection, ticket) => writeStep(context, sent, connection, ticket),
-    opensWithSome: true,
-  });
-  const timer = setInterval(() => {
-    for (const { leaveIdle } of kept) leaveIdle();
-  }, 1000).unref();
-  return {
-    ...session,
-    submit(ticket, operation) {
-      sent.step[ticket] = 0;
-      session.submit(ticket, operation);
-    },
-    close: () => {
-      clearInterval(timer);
-      return session.close();
-    },
-  };
-}
-
-/** Stands for what is drawn in the request that checks a server; nobody writes such a key. */
-const checkedKey = 'rkv-check';
-
-/** The first request of the load that only reads, or a HEAD in place of another. */
-function checkOf(options: HttpSessionOptions, endpoint: Endpoint): ServerCheck {
-  const { operations } = options.context;
-  const headers = defaultHeaders(options, endpoint);
-  const plain = (word: readonly (string | number)[]): string[] =>
-    word.map((part) => (typeof part === 'string' ? part : checkedKey));
-  const written = operations
-    .flatMap(({ commands = [] }) => commands)
-    .map((words) => writtenRequest(words.map(plain), headers));
-  const isBuiltIn = operations.some((one) => one.commands === undefined && Object.hasOwn(builtIn, one.name));
-  const [first] = written;
-  if (isBuiltIn || first === undefined) {
-    const target = plain(options.path);
-    return { ...endpoint, request: httpRequest({ method: 'GET', target, headers, body: undefined }) };
+      context,
+      request: checkRequestOf(settings, endpoint),
+    }));
+    this.#failover = new Failover(endpoints.length, (endpoint) =>
+      checkServer(this.#checks[endpoint]!).then(() => true),
+    );
+    this.#idleTimer = setInterval(() => {
+      for (const connections of this.#connections) for (const connection of connections) connection?.tick();
+    }, 1000).unref();
   }
-  const reading = written.find(({ method }) => method === 'GET');
-  return { ...endpoint, request: reading ?? httpRequest({ ...first, method: 'HEAD', body: undefined }) };
-}
 
-/** What is known of the operation in flight of each ticket. */
-interface SentOperations {
-  /** By endpoint and operation; undefined for one that is never sent itself, because it has steps. */
-  readonly operations: readonly (readonly (Operation | undefined)[])[];
-  readonly operationOf: Int32Array;
-  /** The request of its operation that is in flight. */
-  readonly step: Uint16Array;
-}
-
-function operationOf(
-  { operations, operationOf: indexes }: SentOperations,
-  ticket: number,
-): Operation | undefined {
-  return operations[ticket % operations.length]![indexes[ticket]!];
-}
-
-interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** The headers of all requests to an endpoint. */
-function defaultHeaders({ secure, headers }: HttpSessionOptions, { host, port }: Endpoint): Headers {
-  const isUsualPort = port === (secure === undefined ? 80 : 443);
-  const name = host.includes(':') ? `[${host}]` : host;
-  return new Map([['host', [isUsualPort ? name : `${name}:${port}`]], ...headers]);
-}
-
-function operationsOf(options: HttpSessionOptions, endpoint: Endpoint): (Operation | undefined)[] {
-  const { context, path } = options;
-  const slots = context.slots ?? [context.keys, context.values];
-  const defaults = defaultHeaders(options, endpoint);
-  const target = requestWord(path, slots);
-  return context.operations.map((operation) => {
-    const { commands } = operation;
-    if (commands !== undefined) {
-      const requests = commands.map((words) =>
-        writtenRequest(
-          words.map((word) => requestWord(word, slots)),
-          defaults,
-        ),
+  async open(): Promise<void> {
+    for (const endpoint of await checkServers(this.#checks)) this.#failover.markDown(endpoint);
+    const { workers } = this.#context;
+    for (let from = 0; from < workers; from += openedAtOnce) {
+      const tickets = Array.from(
+        { length: Math.min(openedAtOnce, workers - from) },
+        (_, index) => from + index,
       );
-      const isAbsence = /^(?:GET|HEAD|DELETE)$/.test(requests.at(-1)!.method);
-      return { requests, absent: isAbsence ? ticketMissing : failed, readsValue: false };
+      await Promise.all(tickets.map((ticket) => this.#openConnection(ticket)));
     }
-    if (!Object.hasOwn(builtIn, operation.name)) return undefined;
-    const { method, absent } = builtIn[operation.name]!;
-    const isPut = method === 'PUT';
-    const own: Headers =
-      isPut && !defaults.has('content-type')
-        ? new Map([...defaults, ['content-type', ['application/octet-stream']]])
-        : defaults;
-    const body = isPut ? [context.values] : undefined;
+  }
+
+  submit(ticket: number, operation: number): void {
+    const endpoint = this.#failover.pick(ticket);
+    const exchange = this.#exchanges[endpoint]![operation];
+    if (exchange === undefined)
+      throw new Error(
+        `driver http does not implement operation "${this.#context.operations[operation]!.name}"`,
+      );
+    const { wire } = this.#connections[endpoint]![ticket] ?? this.#addConnection(endpoint, ticket);
+    this.#exchange[ticket] = exchange;
+    this.#wire[ticket] = wire;
+    if (!wire.ready) {
+      wire.wait(ticket);
+      return;
+    }
+    this.#write(ticket);
+    this.#unflushed[this.#unflushedCount++] = wire;
+  }
+
+  flush(): void {
+    for (let index = 0; index < this.#unflushedCount; index++) this.#unflushed[index]!.flush();
+    this.#unflushedCount = 0;
+  }
+
+  /** Closing the connection is the only way to cancel a request in HTTP/1.1. */
+  expire(ticket: number): void {
+    this.#wire[ticket]!.abandon('the request timed out');
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#idleTimer);
+    this.#failover.close();
+    await Promise.all(this.#connections.flat().map((connection) => connection?.wire.close()));
+  }
+
+  onHead(ticket: number, reader: ReplyReader): number {
+    return this.#replies.wantedBytes(this.#exchange[ticket]!, reader);
+  }
+
+  onBody(ticket: number, body: Buffer, reader: ReplyReader): void {
+    this.#replies.onBody(ticket, body, reader);
+  }
+
+  onReply(ticket: number, reader: ReplyReader): void {
+    const exchange = this.#exchange[ticket]!;
+    if (exchange.request.closesConnection) this.#wire[ticket]!.leave();
+    const result = this.#replies.resultOf(exchange, reader);
+    if (result !== sendNext) {
+      this.#context.complete(ticket, result);
+      return;
+    }
+    this.#exchange[ticket] = exchange.next!;
+    const wire = this.#wire[ticket]!;
+    if (!wire.ready) {
+      wire.wait(ticket);
+      return;
+    }
+    this.#write(ticket);
+    // The load loop flushes only what it has submitted itself.
+    wire.flush();
+  }
+
+  #write(ticket: number): void {
+    const { request, isFirst } = this.#exchange[ticket]!;
+    const wire = this.#wire[ticket]!;
+    if (!hasSafePath(request, ticket))
+      wire.fail(ticket, this.#context.failure('bad_key', isFirst, badKeyMessage));
+    else if (!hasSafeHeaders(request, ticket))
+      wire.fail(ticket, this.#context.failure('bad_header', isFirst, badHeaderMessage));
+    else {
+      wire.expect(ticket);
+      writeRequest(wire.writer, request.request, ticket);
+    }
+  }
+
+  /** The server has just passed its check, so a connection that fails now is retried, and its operations report the error. */
+  async #openConnection(ticket: number): Promise<void> {
+    const { wire } = this.#addConnection(this.#failover.pick(ticket), ticket);
+    await wire.open().catch((error: unknown) => {
+      if (!(error instanceof UnreachableError)) throw error;
+      wire.keepTrying();
+    });
+  }
+
+  #addConnection(endpoint: number, ticket: number): HttpConnection {
+    const address = { ...this.#context.options.endpoints[endpoint]!, secure: this.#settings.secure };
+    const connection = new HttpConnection(address, this.#connectionContexts[endpoint]!, this);
+    connection.wire.writeWaiting = (waiting) => this.#write(waiting);
+    this.#connections[endpoint]![ticket] = connection;
+    return connection;
+  }
+
+  /**
+   * The context for the connections to one endpoint. It intercepts the failures that they raise themselves, to start a
+   * failover, and because a request that was never sent may follow one of the same operation that took effect.
+   */
+  #connectionContext(endpoint: number): TicketedContext {
+    const context = this.#context;
+    const { options, workers, operations, keys, values, keyIntegers } = context;
+    const losses = new Map<number, { code: string; example: string }>();
     return {
-      requests: [httpRequest({ method, target, headers: own, body })],
-      absent,
-      readsValue: method === 'GET',
+      ...{ options, workers, operations, keys, values, keyIntegers },
+      arrived: () => context.arrived(),
+      settled: () => context.settled(),
+      failure: (code, definite, example) => {
+        const failure = context.failure(code, definite, example);
+        losses.set(failure, { code, example });
+        return failure;
+      },
+      complete: (ticket, result) => {
+        const loss = losses.get(result);
+        if (loss !== undefined) this.#failover.markDown(endpoint);
+        const isPartial = loss !== undefined && !this.#exchange[ticket]!.isFirst;
+        context.complete(ticket, isPartial ? context.failure(loss.code, false, loss.example) : result);
+      },
     };
-  });
-}
-
-/** Writes the next request of an operation. */
-function writeStep(
-  context: TicketedContext,
-  sent: SentOperations,
-  connection: HttpConnection,
-  ticket: number,
-): void {
-  const operation = operationOf(sent, ticket);
-  if (operation === undefined) {
-    const { name } = context.operations[sent.operationOf[ticket]!]!;
-    throw new Error(`driver http does not implement operation "${name}"`);
   }
-  const request = operation.requests[sent.step[ticket]!]!;
-  if (!hasWholeHeaders(request, ticket)) {
-    const message = 'what was drawn for a header has a line end or another control character in it';
-    connection.fail(ticket, context.failure('bad_header', sent.step[ticket] === 0, message));
-    return;
-  }
-  connection.expect(ticket);
-  writeRequest(connection.writer, request.request, ticket);
-}
-
-/** What is kept of a body for a message. */
-const messageBytesMax = 4096;
-
-function replyHandlers(context: TicketedContext, sent: SentOperations): ReplyHandlers {
-  const { observe } = context;
-  /** By status, the failure that it is; 0 until it happens. One for operations of which an earlier part took effect. */
-  const failures = [new Int32Array(1000), new Int32Array(1000)] as const;
-  let text = '';
-
-  const failureOf = (ticket: number, reader: ReplyReader): number => {
-    const { status } = reader;
-    const isFirst = sent.step[ticket] === 0;
-    const known = failures[isFirst ? 0 : 1];
-    if (known[status] === 0) {
-      const isDefinite = isFirst && status >= 400 && status < 500;
-      known[status] = context.failure(`http_${status}`, isDefinite, describeReply(reader, text));
-    }
-    return known[status]!;
-  };
-  const resultOf = (ticket: number, reader: ReplyReader): number => {
-    const { status } = reader;
-    const { absent } = operationOf(sent, ticket)!;
-    if (status === 404 && absent !== failed) return absent;
-    return (status >= 200 && status < 300) || status === 304 ? ticketOk : failureOf(ticket, reader);
-  };
-  return {
-    onHead(ticket, reader) {
-      text = '';
-      const operation = operationOf(sent, ticket);
-      if (operation === undefined) return 0;
-      const { requests, readsValue, absent } = operation;
-      const { method } = requests[sent.step[ticket]!]!;
-      if (method === 'HEAD') return noBody;
-      const { status } = reader;
-      if (status >= 200 && status < 300)
-        return observe !== undefined && readsValue ? Number.POSITIVE_INFINITY : 0;
-      const isKnown = failures[sent.step[ticket] === 0 ? 0 : 1][status] !== 0;
-      return isKnown || (status === 404 && absent !== failed) ? 0 : messageBytesMax;
-    },
-    onBody(ticket, source, start, end, reader) {
-      if (reader.status >= 200 && reader.status < 300) observe?.(ticket, source, start, end);
-      else text = source.toString('utf8', start, end);
-    },
-    onReply(ticket, reader, connection) {
-      const result = resultOf(ticket, reader);
-      const last = operationOf(sent, ticket)!.requests.length - 1;
-      if (result > ticketMissing || sent.step[ticket]! >= last) {
-        context.complete(ticket, result);
-        return;
-      }
-      sent.step[ticket]! += 1;
-      if (!connection.ready) connection.wait(ticket);
-      else {
-        writeStep(context, sent, connection, ticket);
-        // The load loop flushes only what it has submitted.
-        connection.flush();
-      }
-    },
-    isRepeatable(ticket) {
-      const method = operationOf(sent, ticket)!.requests[sent.step[ticket]!]!.method;
-      return method === 'GET' || method === 'HEAD';
-    },
-  };
 }

@@ -1,0 +1,108 @@
+// Turns the operations of a run into request templates for one endpoint.
+import type { Outcomes } from '../../bench/commands/outcomes.js';
+import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/driver.js';
+import type { SocketAddress } from '../wire/open-socket.js';
+import { type RequestWord, requestWord } from '../wire/request-builder.js';
+import { type Headers, type HttpRequest, httpRequest, writtenRequest } from './request.js';
+
+export interface HttpSettings {
+  readonly context: TicketedContext;
+  readonly secure: SocketAddress['secure'];
+  /** The path of a value: literal text, and the slot index of the key. */
+  readonly path: readonly (string | number)[];
+  /** Headers for all requests, except Host. */
+  readonly headers: Headers;
+}
+
+type Address = Pick<SocketAddress, 'host' | 'port'>;
+
+/** One request of an operation, and how to interpret its reply. */
+export interface Exchange {
+  readonly request: HttpRequest;
+  /** The ticket result for status 404, or undefined if that is a failure. */
+  readonly notFound: number | undefined;
+  /** What `--verify` takes it for. Custom commands are not verified. */
+  readonly role: 'read' | 'write' | 'command';
+  readonly outcomes: Outcomes | undefined;
+  /** False if an earlier request of the operation may already have taken effect. */
+  readonly isFirst: boolean;
+  readonly next: Exchange | undefined;
+}
+
+const builtIn: Readonly<Record<string, { method: string; notFound: number | undefined }>> = {
+  get: { method: 'GET', notFound: ticketMissing },
+  put: { method: 'PUT', notFound: undefined },
+  delete: { method: 'DELETE', notFound: ticketOk },
+  get_own_puts: { method: 'GET', notFound: ticketMissing },
+};
+
+export const httpOperations: readonly string[] = Object.keys(builtIn);
+
+/** Returns the first request of each operation. A multi-step operation has none, because only its steps are sent. */
+export function exchangesOf(settings: HttpSettings, endpoint: Address): (Exchange | undefined)[] {
+  const { context, path } = settings;
+  const slots = context.slots ?? [context.keys, context.values];
+  const defaults = defaultHeaders(settings, endpoint);
+  return context.operations.map(({ name, commands, outcomes }): Exchange | undefined => {
+    const allows404 = outcomes?.http_404 !== 'failed';
+    if (commands !== undefined)
+      return commands.reduceRight<Exchange | undefined>((next, words, index) => {
+        const request = writtenRequest(
+          words.map((word) => requestWord(word, slots)),
+          defaults,
+        );
+        const notFound =
+          allows404 && /^(?:GET|HEAD|DELETE)$/.test(request.method) ? ticketMissing : undefined;
+        return { request, notFound, role: 'command', outcomes, isFirst: index === 0, next };
+      }, undefined);
+    if (!Object.hasOwn(builtIn, name)) return undefined;
+    const { method, notFound } = builtIn[name]!;
+    const headers = new Map(defaults);
+    if (method === 'PUT' && !headers.has('content-type'))
+      headers.set('content-type', ['application/octet-stream']);
+    const body = method === 'PUT' ? [context.values] : undefined;
+    return {
+      request: httpRequest({ method, target: requestWord(path, slots), headers: [...headers], body }),
+      notFound: allows404 ? notFound : undefined,
+      role: method === 'GET' ? 'read' : 'write',
+      outcomes,
+      isFirst: true,
+      next: undefined,
+    };
+  });
+}
+
+/** Replaces generated parts in the request that checks a server, and names the header that marks that request. */
+const checkMarker = 'rkv-check';
+
+/** Returns a read-only request for checking a server: the load's first GET, or else its first request as a HEAD. */
+export function checkRequestOf(settings: HttpSettings, endpoint: Address): HttpRequest {
+  const { operations } = settings.context;
+  const headers: Headers = new Map([...defaultHeaders(settings, endpoint), [checkMarker, ['1']]]);
+  const literal = (word: readonly (string | number)[]): RequestWord =>
+    word.map((part) => (typeof part === 'string' ? part : checkMarker));
+  const written = operations
+    .flatMap(({ commands = [] }) => commands)
+    .map((words) => writtenRequest(words.map(literal), headers));
+  const hasBuiltIn = operations.some(
+    ({ name, commands }) => commands === undefined && Object.hasOwn(builtIn, name),
+  );
+  const [first] = written;
+  if (hasBuiltIn || first === undefined)
+    return httpRequest({
+      method: 'GET',
+      target: literal(settings.path),
+      headers: [...headers],
+      body: undefined,
+    });
+  return (
+    written.find(({ method }) => method === 'GET') ??
+    httpRequest({ ...first, method: 'HEAD', body: undefined })
+  );
+}
+
+function defaultHeaders({ secure, headers }: HttpSettings, { host, port }: Address): Headers {
+  const isDefaultPort = port === (secure === undefined ? 80 : 443);
+  const name = host.includes(':') ? `[${host}]` : host;
+  return new Map([['host', [isDefaultPort ? name : `${name}:${port}`]], ...headers]);
+}

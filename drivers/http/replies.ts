@@ -1,0 +1,89 @@
+// Decides what a reply counts as. 2xx is a success, and so is 304, which only a user's own header can ask for.
+import { brotliDecompressSync, unzipSync } from 'node:zlib';
+import { missingFailure } from '../../bench/commands/outcomes.js';
+import { type TicketedContext, ticketOk } from '../../bench/driver.js';
+import { isDefiniteStatus } from '../definite-failures.js';
+import { describeReply } from './describe-reply.js';
+import type { Exchange } from './operations.js';
+import { noBody, type ReplyReader } from './reply-reader.js';
+
+/** The result of a request after which the operation's next request is sent. */
+export const sendNext = -1;
+
+/** How much of an error's body is read for its message. */
+const messageBytesMax = 4096;
+const decodedBytesMax = 256 * 1024 * 1024;
+const statusCount = 1000;
+
+export class Replies {
+  readonly #context: TicketedContext;
+  /** The registered failure for each status, or 0. The second half is for requests that are not first in their operation. */
+  readonly #failures = new Int32Array(2 * statusCount);
+  /** The start of the current error reply's body. */
+  #text = '';
+
+  constructor(context: TicketedContext) {
+    this.#context = context;
+  }
+
+  /** Returns how many bytes of the body are needed, as in `ReplyListener.onHead`. */
+  wantedBytes(exchange: Exchange, { status }: ReplyReader): number {
+    this.#text = '';
+    if (exchange.request.method === 'HEAD') return noBody;
+    if (status < 300) {
+      // 206 carries only part of the value.
+      const isValue = this.#context.observe !== undefined && exchange.role === 'read' && status !== 206;
+      return isValue ? Number.POSITIVE_INFINITY : 0;
+    }
+    if (status === 404 && exchange.notFound !== undefined) return 0;
+    return this.#failures[slotOf(exchange, status)] === 0 ? messageBytesMax : 0;
+  }
+
+  onBody(ticket: number, body: Buffer, { status, contentEncoding }: ReplyReader): void {
+    const decoded = decodeBody(body, contentEncoding);
+    if (decoded === undefined) return;
+    if (status < 300) this.#context.observe?.(ticket, decoded, 0, decoded.length);
+    else this.#text = decoded.toString('utf8', 0, messageBytesMax);
+  }
+
+  /** Returns the ticket result of the operation, or `sendNext`. */
+  resultOf(exchange: Exchange, reader: ReplyReader): number {
+    const { status } = reader;
+    const { next, notFound, outcomes } = exchange;
+    // 202 does not acknowledge a write, so verification must not expect to read it.
+    if (status === 202 && exchange.role === 'write' && this.#context.observe !== undefined)
+      return this.#context.failure('http_202', false, 'status 202: the write was accepted but not confirmed');
+    if (status < 300 || status === 304) return next === undefined ? ticketOk : sendNext;
+    if (status === 404 && notFound !== undefined) {
+      if (outcomes?.missing !== 'failed') return next === undefined ? notFound : sendNext;
+      return exchange.isFirst
+        ? notFound
+        : this.#context.failure(missingFailure.code, false, missingFailure.message);
+    }
+    // The load loop applies the user's outcomes only to the result of the whole operation.
+    if (next !== undefined && (outcomes?.[`http_${status}`] ?? 'failed') !== 'failed') return sendNext;
+    const slot = slotOf(exchange, status);
+    this.#failures[slot] ||= this.#context.failure(
+      `http_${status}`,
+      exchange.isFirst && isDefiniteStatus(status),
+      describeReply(reader, this.#text),
+    );
+    return this.#failures[slot]!;
+  }
+}
+
+function slotOf({ isFirst }: Exchange, status: number): number {
+  return isFirst ? status : statusCount + status;
+}
+
+/** Undoes a Content-Encoding. Returns undefined for an unsupported one, so that the read counts as unchecked and not corrupt. */
+function decodeBody(body: Buffer, encoding: string): Buffer | undefined {
+  if (encoding === '' || encoding === 'identity') return body;
+  if (!/^(?:gzip|x-gzip|deflate|br)$/.test(encoding)) return undefined;
+  try {
+    return (encoding === 'br' ? brotliDecompressSync : unzipSync)(body, { maxOutputLength: decodedBytesMax });
+  } catch {
+    // Object stores return the Content-Encoding that a value was uploaded with, whatever its bytes are.
+    return body;
+  }
+}
