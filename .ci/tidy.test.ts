@@ -30,7 +30,7 @@ const order = [
   'bench/testing',
   'bench/index.ts',
   'bench/embedding.ts',
-  'bench/ported-driver.ts',
+  'bench/ported',
   'bench/cli',
   'bench/from',
   'bench/replay',

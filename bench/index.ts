@@ -14,7 +14,7 @@ export {
   type WorkerOptions,
 } from './driver.js';
 export type { EmbeddedConfig, EmbeddedOptions, EmbeddedRun } from './embedding.js';
-export { type PortedDriver, type PortedResult, portedDriver } from './ported-driver.js';
+export { type PortedDriver, type PortedResult, portedDriver } from './ported/ported-driver.js';
 export { type BenchConfigInput, defineBench } from './schema.js';
 export type { OperationFigures, WindowFigures } from './sinks/index.js';
 

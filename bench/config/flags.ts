@@ -1,7 +1,7 @@
 // The flags of `rkv bench run`, one declaration each. All else follows from it: types, help texts, reading, defaults, the same
 // flags of `check`, `replay`, `search` and `compare`, and the settings that a configuration takes under a flag's name. A new
 // flag is an entry here, and its setting one in bench/schema.ts.
-import { readNumber } from '../input/numbers.js';
+import { readNumber } from '../../platform/numbers.js';
 import type { BenchConfig, BenchConfigInput } from '../schema.js';
 import { endpointsOf } from './endpoint-list.js';
 

@@ -1,9 +1,11 @@
 // Collects every check of a run and concludes it. This is a pure function of results.json, so the exit code, the report,
 // JUnit, Markdown and the pages all agree.
+
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
 import { counted, oneLine } from '../../results/format.js';
 import type { Results, RunEnd } from '../../results/schema.js';
+import { recoveryChecks } from '../faults/recovery-checks.js';
 import { guaranteeChecks } from '../verify/index.js';
 
 /** Returns the stored conclusion. Results of version 0.1 have none, so theirs is derived. */
@@ -16,6 +18,7 @@ export function concludeRun(results: Results): Conclusion {
   const ofStore = [
     ...thresholdChecks(results),
     ...(results.verification === undefined ? [] : guaranteeChecks(results.verification)),
+    ...recoveryChecks(results.faults ?? []),
   ].map((check): Check => {
     if (end.outcome === 'passed' || check.outcome !== 'passed') return check;
     return { ...check, outcome: 'inconclusive', reason: `${check.reason}, but the run ended early` };

@@ -76,7 +76,7 @@ describe('rkv bench run --verify', () => {
         expect(run.verification.unseenReads).toBe(0);
         expect(run.verification.audit).toMatchObject({ unread: 0, skipped: null });
         expect(run.verification.audit.keys).toBe(50);
-        expect(run.stdout).toContain('no violation');
+        expect(run.stdout).toMatch(/^PASSED: linearizable/);
       } finally {
         await redis.stop();
       }
@@ -92,9 +92,80 @@ describe('rkv bench run --verify', () => {
       expect(run.code).toBe(4);
       expect(run.verification.broken).toEqual(['read-your-writes']);
       expect(run.verification.violations['not-linearizable']).toBeGreaterThan(0);
-      expect(run.stdout).toContain('BROKEN: read-your-writes');
+      expect(run.stdout).toMatch(/^FAILED: read-your-writes/);
+      expect(run.stdout).toMatch(/observed, not required +linearizable/);
       expect(run.violations).toMatch(/^seconds,kind,key,detail\n/);
       expect(run.violations).toContain(',read-your-writes,');
+    });
+  });
+
+  test.concurrent.for([
+    ['truncates', 'value.subarray(0, 20)'],
+    ['empties', 'Buffer.alloc(0)'],
+    ['re-encodes', "value.toString('base64')"],
+  ])('finds corrupt values in a store that %s them', async ([, stored], { expect }) => {
+    await withFolder(async (folder) => {
+      const driver = join(folder, 'mangling.mjs');
+      await writeFile(
+        driver,
+        lasting.replace('drawValue()', `((value) => ${stored})(Buffer.from(drawValue()))`),
+      );
+      const load = ['--driver', driver, '--operations', 'put=1', '--workers', '1', '--max-operations', '20'];
+      const run = await verified(folder, [...load, '--verify', 'integrity'], []);
+      expect([run.code, run.verification.violations.corrupt]).toEqual([4, 20]);
+    });
+  });
+
+  test.for(['uniform_int:40', 'int_to_bin_bigendian(32, uniform_int:40)'])(
+    'counts preloaded records of %s as acknowledged writes',
+    async (keys) => {
+      await withFolder(async (folder) => {
+        const driver = join(folder, 'leaky.mjs');
+        const leaky = lasting
+          .replace("'key-' + drawKey()", "'key-' + Buffer.from(String(drawKey())).toString('hex')")
+          .replace(
+            "if (operation === 'put')",
+            "if (operation === 'put' && ++puts % 4 === 0) return { kind: 'ok' };\n$&",
+          );
+        await writeFile(driver, `let puts = 0;${leaky}`);
+        const load = ['--driver', driver, '--operations', 'get=1', '--key-generator', keys, '--preload'];
+        const run = await verified(folder, [...load, '--max-operations', '5', '--verify'], []);
+        expect([run.code, run.verification.audit.keys]).toEqual([4, 40]);
+        expect(run.verification.violations).toMatchObject({
+          'lost-write': 10,
+          'read-your-writes': 0,
+          phantom: 0,
+        });
+      });
+    },
+  );
+
+  test('waits for a store that is still recovering', async () => {
+    await withFolder(async (folder) => {
+      const driver = join(folder, 'recovering.mjs');
+      // The first attempt to reconnect after the load fails.
+      const marker = "new URL('down', import.meta.url)";
+      await writeFile(
+        driver,
+        `import { existsSync, rmSync, writeFileSync } from 'node:fs';${lasting.replace(
+          'open: () => ({',
+          `open: () => existsSync(${marker}) ? (rmSync(${marker}), Promise.reject(new Error('starting'))) : ({ close: () => writeFileSync(${marker}, ''),`,
+        )}`,
+      );
+      const load = ['--driver', driver, '--operations', 'put=1', '--workers', '1', '--max-operations', '20'];
+      const run = await verified(folder, [...load, '--verify'], []);
+      expect(run.stdout).toMatch(/^PASSED/);
+      expect(run.verification.audit).toEqual({ keys: 20, unread: 0, skipped: null });
+    });
+  });
+
+  test('the third example of the guide loses writes', async () => {
+    const guide = await readFile(new URL('../../docs/guides/verify.md', import.meta.url), 'utf8');
+    const [, command = ''] = /^rkv bench run (.*--r 1 --w 1.*)$/m.exec(guide.replaceAll('\\\n', '')) ?? [];
+    const args = [...command.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
+    await withFolder(async (folder) => {
+      const run = await verified(folder, args, []);
+      expect([run.code, run.verification.broken]).toEqual([4, ['no-lost-writes']]);
     });
   });
 
@@ -112,7 +183,7 @@ describe('rkv bench run --verify', () => {
       );
       expect(Date.parse(run.startedAt), 'the clock was ahead').toBeGreaterThan(Date.now() + 3_000_000);
       const second = await verified(folder, flags, []);
-      expect(second.stdout).toContain('no violation');
+      expect(second.stdout).toMatch(/^PASSED: integrity, no-lost-writes/);
       expect(second.code).toBe(0);
     });
   });
@@ -176,6 +247,7 @@ describe('rkv bench run --verify', () => {
       await writeFile(driver, forgetful.replace(', value };', ' };'));
       const args = ['--driver', driver, '--operations', 'get=1,put=1', '--max-operations', '500', '--verify'];
       const run = await verified(folder, args);
+      expect(run.code).toBe(5);
       expect(run.stdout).toContain(
         'reads were not verified, since the driver does not report the values that it reads',
       );

@@ -55,7 +55,14 @@ describe('a trial', () => {
 
   test('passes when the store served what chance offered', () => {
     const served = (opsPerSecond: number) => {
-      const results = { generator: {}, total: { opsPerSecond }, schedule: { offeredPerSecond: 97 } };
+      const results = {
+        run: { end: 'completed', measuredSeconds: 1 },
+        config: {},
+        verdict: { kind: 'VALID' },
+        generator: {},
+        total: { opsPerSecond, ok: opsPerSecond },
+        schedule: { offeredPerSecond: 97 },
+      };
       return trialOf(100, results as Results, '').passed;
     };
     expect(served(97)).toBe(true);

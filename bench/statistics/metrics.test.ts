@@ -24,8 +24,12 @@ const statistics = {
   serviceTimeMs: { ...latencies, p99: 2.1 },
 };
 const results = {
+  run: { end: 'completed' },
   total: statistics,
-  operations: { get: statistics, get_own_puts: { ...statistics, responseTimeMs: null, serviceTimeMs: null } },
+  operations: {
+    get: statistics,
+    get_own_puts: { ...statistics, ok: 0, failed: 0, responseTimeMs: null, serviceTimeMs: null },
+  },
 } as unknown as Results;
 
 const metric = (text: string): Metric => parseMetric(text) as Metric;
@@ -59,7 +63,7 @@ describe('metrics', () => {
 
   test('are printed with their unit', () => {
     expect(formatMetric(12_345.6, 'rate')).toBe('12,346 ops/s');
-    expect(formatMetric(0.0012, 'errors')).toBe('0.12 %');
+    expect(formatMetric(0.0012, 'errors')).toBe('0.12%');
     expect(formatMetric(0.0421, 'p99')).toBe('42.1 µs');
     expect(formatMetric(1804.4, 'p99')).toBe('1800 ms');
   });

@@ -36,7 +36,8 @@ describe('values that name their write', () => {
     };
     const none = () => {};
     expect(mistakeAfter((bytes) => bytes.fill(0, 50, 51))).toBe('foreign');
-    expect(mistakeAfter(none, 60)).toBe('foreign');
+    expect(mistakeAfter(none, 53)).toBe('foreign');
+    expect(mistakeAfter(none, 60)).toBe('of another length');
     for (let at = 55; at < 50 + headerBytes; at++) {
       const mistake = mistakeAfter((bytes) => bytes.writeUInt8(bytes[at]! ^ 1, at));
       expect(mistake, `byte ${at - 50}`).toBe('torn');

@@ -90,7 +90,7 @@ describe('report.html', () => {
     const run = { ...sampleRun(), results: fullResults(), violations: [...sampleViolations] };
     const page = await pageOf(run);
     for (const part of [
-      ...['UNSTABLE', 'throughput fell by a third', 'Service times', '4,321 ops/s', 'FAILED', 'p99.99'],
+      ...['UNSTABLE', 'throughput fell by a third', 'Service times', '4,321 ops/s', '>failed<', 'p99.99'],
       ...[
         'Broken: no-lost-writes',
         '1,234',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Outcome, Session, WorkerOptions } from './driver.js';
+import type { Outcome, Session, WorkerOptions } from '../driver.js';
 import { type PortedResult, portedDriver } from './ported-driver.js';
 
 const options = {} as WorkerOptions;
@@ -68,4 +68,18 @@ test('the state goes from one operation to the next, and is made anew after a cr
 test('a start that is none is refused', async () => {
   const driver = portedDriver({ name: 'none', new: () => ['error'] as never, run: () => ['ok', 0] });
   await expect(async () => driver.open!(3, options)).rejects.toThrow('new(3) returned ["error"]');
+});
+
+test('settings functions become defaults, and a setting that is not a function is rejected', () => {
+  const base = { name: 'ported', new: () => ['ok', 0] as const, run: () => ['ok', 0] as const };
+  const driver = portedDriver<number>({
+    ...base,
+    concurrent_workers: () => ['ok', 5],
+    operations: () => ['ok', [['put', 2]]],
+    shutdown_on_error: () => true,
+  });
+  expect(driver.defaults).toEqual({ concurrentWorkers: 5, operations: [['put', 2]], shutdownOnError: true });
+  expect(driver.operations).toBeUndefined();
+  expect(portedDriver<number>({ ...base, operations: ['get'] }).operations).toEqual(['get']);
+  expect(() => portedDriver<number>({ ...base, duration: 5 as never })).toThrow('must be a function');
 });

@@ -1,7 +1,7 @@
 // Adapter for drivers that are ported from basho_bench or rcl_bench line by line: they keep their three functions, and
 // tuples become lists. `{ok, State}` is `['ok', state]`, `{{ok, Units}, State}` is `[['ok', units], state]`.
 
-import type { DrawKey, DrawValue, Driver, Outcome, WorkerOptions } from './driver.js';
+import type { DrawKey, DrawValue, Driver, Outcome, WorkerOptions } from '../driver.js';
 import { type PortedSettings, withPortedSettings } from './ported-settings.js';
 
 type OrPromise<T> = T | Promise<T>;

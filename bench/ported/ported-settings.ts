@@ -1,8 +1,8 @@
 // The settings functions of an rcl_bench driver, such as `concurrent_workers`. They become the driver's defaults, so a
 // configuration file and flags override them.
-import { ConfigurationError } from './configuration-error.js';
-import type { Driver } from './driver.js';
-import type { BenchConfigInput } from './schema.js';
+import { ConfigurationError } from '../configuration-error.js';
+import type { Driver } from '../driver.js';
+import type { BenchConfigInput } from '../schema.js';
 
 /** A function that returns `['ok', value]`, as in rcl_bench, or the bare value. */
 type Setting<Value> = () => readonly ['ok', Value] | Value;
