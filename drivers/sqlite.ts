@@ -1,15 +1,14 @@
-// The sqlite driver: a table of keys and values in a file of SQLite, through the package `better-sqlite3`, which is installed
-// beside rkv.
-// Semantics: each operation is a transaction of its own, and ends before the load thread does anything else. What a put
-// survives is up to `journalMode` and `synchronous`. There is one writer at a time. Others wait, without a queue, and may wait
-// in vain while it is busy: after the timeout of an operation they fail as SQLITE_BUSY.
+// The sqlite driver: a key-value table in a SQLite file, through the `better-sqlite3` package. Each operation is its own
+// transaction and blocks the load thread. docs/reference/drivers/sql.md describes the semantics.
 import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
 import { endOfPrefix, foundKeysMax, importPackage, type KeyValueStore, scanLength } from './key-value.js';
+import { announce } from './sql/announce.js';
 
 const settings = z.strictObject({
-  journalMode: z.enum(['delete', 'truncate', 'persist', 'memory', 'wal', 'off']).default('delete'),
+  /** It has no default, because WAL mode is stored in the file and affects every program that opens it. */
+  journalMode: z.enum(['delete', 'truncate', 'persist', 'memory', 'wal', 'off']).optional(),
   synchronous: z.enum(['off', 'normal', 'full', 'extra']).default('full'),
   table: z
     .string()
@@ -18,18 +17,20 @@ const settings = z.strictObject({
 });
 const ok: Outcome = { kind: 'ok' };
 const othersWrite =
-  'another thread or process keeps writing, and SQLite has one writer at a time; use --threads 1';
+  'another thread or process is writing, and SQLite allows one writer at a time; use --threads 1';
+/** SQLite takes the busy timeout as a 32-bit integer. */
+const busyTimeoutMsMax = 2 ** 31 - 1;
 
 /** The part of `better-sqlite3` that is used here. */
 interface Statement {
-  /** Gives the first column alone. */
+  /** Makes the statement return only its first column. */
   pluck(): Statement;
   get(...values: unknown[]): Buffer | undefined;
   all(...values: unknown[]): Buffer[];
   run(...values: unknown[]): { changes: number };
 }
 interface Database {
-  pragma(text: string): unknown;
+  pragma(text: string, options?: { simple: true }): unknown;
   exec(text: string): void;
   prepare(text: string): Statement;
   close(): void;
@@ -38,39 +39,59 @@ type Client = new (path: string, options: { timeout: number }) => Database;
 
 export const sqliteDriver = embeddedDriver({
   name: 'sqlite',
-  description:
-    'rows of a table in SQLite, in the process of the load generator; needs the package better-sqlite3',
+  description: 'rows of a SQLite table, inside the load generator; needs the package better-sqlite3',
   settings,
-  async open(path, { journalMode, synchronous, table }, { timeoutMs }) {
+  async open(path, { journalMode, synchronous, table }, { timeoutMs, endpoints }) {
     const { default: Client } = await importPackage<{ default: Client }>('sqlite', 'better-sqlite3@12');
     let database: Database | undefined;
     try {
-      database = new Client(path, { timeout: timeoutMs });
-      database.pragma(`journal_mode = ${journalMode}`);
+      database = new Client(path, { timeout: Math.min(Math.ceil(timeoutMs), busyTimeoutMsMax) });
+      if (journalMode !== undefined) setJournalMode(database, journalMode);
       database.pragma(`synchronous = ${synchronous}`);
-      const columns = 'key BLOB PRIMARY KEY, value BLOB NOT NULL';
-      database.exec(`CREATE TABLE IF NOT EXISTS ${table} (${columns}) WITHOUT ROWID`);
+      // Without an endpoint, the file is a temporary one of rkv's own.
+      if (ensureTable(database, table) && endpoints.length > 0)
+        announce(`Created table ${table} in ${path}.`);
+      return storeOf(database, table);
     } catch (error) {
       database?.close();
       throw openError(path, error);
     }
-    const insert = `INSERT INTO ${table} (key, value) VALUES (?, ?)`;
-    const put = database.prepare(`${insert} ON CONFLICT (key) DO UPDATE SET value = excluded.value`);
-    const get = database.prepare(`SELECT value FROM ${table} WHERE key = ?`).pluck();
-    const remove = database.prepare(`DELETE FROM ${table} WHERE key = ?`);
-    const scan = database.prepare(`SELECT value FROM ${table} WHERE key >= ? ORDER BY key LIMIT ?`).pluck();
-    return {
-      operations: {
-        get: (key) => attempt(() => found(get.get(key))),
-        put: (key, drawValue) => change(put, key, drawValue()),
-        delete: (key) => change(remove, key),
-        scan: (key, drawValue) => attempt(() => found(scan.all(key, scanLength(drawValue()))[0])),
-      },
-      maintenance: maintenanceOf(database, table),
-      close: async () => void database.close(),
-    };
   },
 });
+
+/** SQLite reports a mode that it cannot use by returning the old one. */
+function setJournalMode(database: Database, wanted: string): void {
+  const mode = database.pragma(`journal_mode = ${wanted}`, { simple: true });
+  if (mode !== wanted) throw new Error(`it stays in journal mode ${mode} instead of ${wanted}`);
+}
+
+/** Returns true if the table had to be created. */
+function ensureTable(database: Database, table: string): boolean {
+  if (database.prepare('SELECT 1 FROM pragma_table_info(?)').get(table) !== undefined) return false;
+  database.exec(
+    `CREATE TABLE IF NOT EXISTS "${table}" (key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID`,
+  );
+  return true;
+}
+
+function storeOf(database: Database, name: string): KeyValueStore {
+  const table = `"${name}"`;
+  const insert = `INSERT INTO ${table} (key, value) VALUES (?, ?)`;
+  const put = database.prepare(`${insert} ON CONFLICT (key) DO UPDATE SET value = excluded.value`);
+  const get = database.prepare(`SELECT value FROM ${table} WHERE key = ?`).pluck();
+  const remove = database.prepare(`DELETE FROM ${table} WHERE key = ?`);
+  const scan = database.prepare(`SELECT value FROM ${table} WHERE key >= ? ORDER BY key LIMIT ?`).pluck();
+  return {
+    operations: {
+      get: (key) => attempt(() => found(get.get(key))),
+      put: (key, drawValue) => change(put, key, drawValue()),
+      delete: (key) => change(remove, key),
+      scan: (key, drawValue) => attempt(() => found(scan.all(key, scanLength(drawValue()))[0])),
+    },
+    maintenance: { place: `table ${name}`, ...maintenanceOf(database, table) },
+    close: async () => void database.close(),
+  };
+}
 
 function maintenanceOf(database: Database, table: string): KeyValueStore['maintenance'] {
   const range = 'key >= ? AND (? IS NULL OR key < ?)';
@@ -79,7 +100,6 @@ function maintenanceOf(database: Database, table: string): KeyValueStore['mainte
     return [prefix, end, end];
   };
   return {
-    place: `table ${table}`,
     countKeys: async () => Number(database.prepare(`SELECT count(*) FROM ${table}`).pluck().get()),
     findKeys: async (prefix) =>
       database
@@ -102,12 +122,14 @@ function found(value: Buffer | undefined): Outcome {
   return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
 }
 
-/** SQLite undoes a statement that fails, unless the disk does. */
+/** SQLite raises these before a write, or undoes the write. Other errors, such as those of the disk, may follow a commit. */
+const noEffect = /^SQLITE_(BUSY|LOCKED|READONLY|CONSTRAINT_(?!TRIGGER)|TOOBIG|MISMATCH)/;
+
 function attempt(run: () => Outcome): Outcome {
   try {
     return run();
   } catch (error) {
-    const failure = failureOf(error, !/^SQLITE_IOERR/.test((error as { code?: string }).code ?? ''));
+    const failure = failureOf(error, noEffect.test((error as { code?: string }).code ?? ''));
     return failure.code === 'SQLITE_BUSY' ? { ...failure, message: othersWrite } : failure;
   }
 }

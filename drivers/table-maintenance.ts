@@ -1,60 +1,109 @@
-// The table of keys and values outside of the load: how many rows it has, and those whose keys begin with a prefix, which are a
-// range of the primary key. It never creates a table.
-import type { StoreMaintenance } from '../bench/driver.js';
+// Work on the key-value table outside the load: creating it, counting its rows, and finding or deleting the keys with a
+// prefix, which form a range of the primary key. Only `ensureTable` creates anything.
+import type { DriverOptions, StoreMaintenance } from '../bench/driver.js';
+import { reasonOf } from '../platform/rkv-error.js';
 import { endOfPrefix } from './key-value.js';
+import { announce } from './sql/announce.js';
+import { type Connect, cancelMsMax, type SqlClient, type SqlEndpoint, withDeadline } from './sql/client.js';
+import { placeOf } from './wire/connect-errors.js';
 
-/** A client on one server, logged in. */
-export interface TableClient {
-  /** Rows have their columns in an object; `changed` counts those that the statement has written or deleted. */
-  query(
-    text: string,
-    values: readonly unknown[],
-  ): Promise<{ rows: readonly Readonly<Record<string, unknown>>[]; changed: number }>;
-  close(): void | Promise<void>;
-}
-
-/** The texts of one dialect. */
+/** The maintenance statements of one dialect. Queries return their result in a column named `found`. */
 export interface TableQueries {
-  /** For people: `table rkv_bench`. */
+  /** How messages name the table, such as `table rkv_bench`. */
   readonly place: string;
-  /** Its column `found` is null, or there is no row, where the table is missing. */
+  /** Runs first on a maintenance connection. */
+  readonly prelude?: string;
+  /** Returns null or no row if the table does not exist. */
   readonly exists: string;
-  /** Its column `found` is how many rows there are, as the server guesses; below 0: it has not counted them. */
+  /** Must succeed when several connections run them at the same time. */
+  readonly create: readonly string[];
+  /** Returns the server's estimate of the number of rows, which is negative if it has none. */
   readonly count: string;
-  /** Its column `found` has keys that begin in a range. */
+  /** Returns the first few keys that match the condition `range`. */
   find(range: string): string;
-  /** Deletes so many rows of a range, so that no lock lasts. */
+  /** Deletes at most `rows` rows, so that locks are held only briefly. */
   deleteSome(range: string, rows: number): string;
-  /** The column of keys. */
+  /** The name of the key column. */
   readonly key: string;
-  /** The place of parameter `index` (from 0) in a text. */
+  /** Returns the marker for the parameter with this zero-based index. */
   parameter(index: number): string;
 }
 
-const deletedAtOnce = 10_000;
-/** To delete so many rows, or to create a table, takes longer than an operation. */
+type TableClient = Pick<SqlClient, 'query' | 'close'>;
+type TableOptions = Pick<DriverOptions, 'endpoints' | 'timeoutMs'>;
+
+const deleteBatchRows = 10_000;
+/** Deleting a batch or creating a table may take longer than the timeout of an operation. */
 const replyMsMin = 30_000;
 
-/** `open` connects to every server of the run, which may share the rows between them. `timeoutMs` is that of the run. */
-export async function tableMaintenance(
-  open: () => Promise<readonly TableClient[]>,
+/** Adds a deadline to each query, and cancels an unfinished one on close. */
+export function withQueryDeadline(client: SqlClient, timeoutMs: number): TableClient {
+  const limitMs = Math.max(timeoutMs, replyMsMin);
+  const message = `the database sent no reply within ${limitMs / 1000} s; check that it is healthy and that nothing locks the table, or raise --timeout`;
+  let running = 0;
+  return {
+    query(text, values) {
+      running++;
+      const reply = client.query(text, values).finally(() => running--);
+      return withDeadline(reply, limitMs, message);
+    },
+    async close() {
+      // The caller is already reporting the deadline or an interruption, which matters more than a failed cancellation.
+      if (running > 0) await withDeadline(client.cancel(), cancelMsMax, '').catch(() => {});
+      await client.close();
+    },
+  };
+}
+
+function distinct(endpoints: readonly SqlEndpoint[]): SqlEndpoint[] {
+  return [...new Map(endpoints.map((endpoint) => [placeOf(endpoint), endpoint])).values()];
+}
+
+async function hasTable(client: TableClient, { prelude, exists }: TableQueries): Promise<boolean> {
+  if (prelude !== undefined) await client.query(prelude);
+  return (await client.query(exists)).rows[0]?.found != null;
+}
+
+/** Checks first, because CREATE TABLE IF NOT EXISTS needs the privilege to create even when the table exists. */
+export async function ensureTable(
+  connect: Connect,
   queries: TableQueries,
-  timeoutMs: number,
+  options: TableOptions,
+): Promise<void> {
+  for (const endpoint of distinct(options.endpoints)) {
+    const client = withQueryDeadline(await connect(endpoint), options.timeoutMs);
+    const table = `${queries.place} on ${placeOf(endpoint)}`;
+    try {
+      if (await hasTable(client, queries)) continue;
+      for (const statement of queries.create)
+        await client.query(statement).catch((error: unknown) => {
+          const hint =
+            'create it on a writable server, as a user who may, or name an existing one with ?table=';
+          throw new Error(`cannot create ${table} (${reasonOf(error)}); ${hint}`);
+        });
+      announce(`Created ${table}.`);
+    } finally {
+      await client.close();
+    }
+  }
+}
+
+/** Connects to every endpoint of the run, because the rows may be spread over them. */
+export async function tableMaintenance(
+  connect: Connect,
+  queries: TableQueries,
+  { endpoints, timeoutMs }: TableOptions,
 ): Promise<StoreMaintenance> {
-  const clients = (await open()).map(
-    (client): TableClient => ({
-      query: (text, values) => withDeadline(client.query(text, values), timeoutMs),
-      close: () => client.close(),
-    }),
-  );
+  const clients: TableClient[] = [];
+  const withTable: TableClient[] = [];
   const close = async (): Promise<void> => {
     for (const client of clients) await client.close();
   };
-  const withTable: TableClient[] = [];
   try {
-    for (const client of clients) {
-      const { rows } = await client.query(queries.exists, []);
-      if (rows[0]?.found != null) withTable.push(client);
+    for (const endpoint of distinct(endpoints)) {
+      const client = withQueryDeadline(await connect(endpoint), timeoutMs);
+      clients.push(client);
+      if (await hasTable(client, queries)) withTable.push(client);
     }
   } catch (error) {
     await close();
@@ -65,7 +114,7 @@ export async function tableMaintenance(
     async countKeys() {
       let keys = 0;
       for (const client of withTable) {
-        const { rows } = await client.query(queries.count, []);
+        const { rows } = await client.query(queries.count);
         const counted = Number(rows[0]?.found ?? -1);
         if (counted < 0) return undefined;
         keys += counted;
@@ -85,9 +134,9 @@ export async function tableMaintenance(
       const { text, values } = rangeOf(prefix, queries);
       let deleted = 0;
       for (const client of withTable) {
-        let changed = deletedAtOnce;
-        while (changed === deletedAtOnce) {
-          ({ changed } = await client.query(queries.deleteSome(text, deletedAtOnce), values));
+        let changed = deleteBatchRows;
+        while (changed === deleteBatchRows) {
+          ({ changed } = await client.query(queries.deleteSome(text, deleteBatchRows), values));
           deleted += changed;
         }
       }
@@ -97,17 +146,7 @@ export async function tableMaintenance(
   };
 }
 
-/** The clients themselves wait without end for a server that has stopped, or for a table that is locked. */
-export function withDeadline<T>(reply: Promise<T>, timeoutMs: number): Promise<T> {
-  const replyMsMax = Math.max(timeoutMs, replyMsMin);
-  const message = `the database sends no reply within ${replyMsMax / 1000} s; check that it works and that nothing locks the table, or raise --timeout`;
-  return new Promise((resolve, reject) => {
-    const late = setTimeout(() => reject(new Error(message)), replyMsMax);
-    void reply.then(resolve, reject).finally(() => clearTimeout(late));
-  });
-}
-
-/** All keys that begin with `prefix`. */
+/** Builds the condition that matches all keys with `prefix`. */
 function rangeOf(prefix: Buffer, { key, parameter }: TableQueries): { text: string; values: Buffer[] } {
   const from = `${key} >= ${parameter(0)}`;
   const end = endOfPrefix(prefix);

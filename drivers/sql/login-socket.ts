@@ -1,34 +1,34 @@
-// Where a client library finds its server, and the socket that it logs in on. A connection of our own uses that afterwards; then
-// all bytes are read into one buffer, so that none is allocated per read.
+// The socket on which a client library authenticates before rkv takes it over. It reads into one reused buffer, so the load
+// allocates nothing per read.
 import { Socket } from 'node:net';
 
-/** The endpoint in a client's variables, where no other is given: a name, an address, or the path of a socket. */
-export function endpointInVariables(
+/** Builds the default endpoint from a client's environment variables. `host` may be a name, an address or a socket path. */
+export function endpointFromEnvironment(
   host: string | undefined,
   port: string | undefined,
-  usualPort: number,
+  defaultPort: number,
 ): string {
   const place = host?.includes(':') ? `[${host}]` : host || '127.0.0.1';
-  return `${place}:${port || usualPort}`;
+  return `${place}:${port || defaultPort}`;
 }
 
 const readBufferBytes = 64 * 1024;
 
 export class LoginSocket {
-  /** Not connected yet: the client does that. */
+  /** The client library connects this socket. */
   readonly socket: Socket;
-  /** Somebody has taken the connection, whoever that is. */
+  /** Something accepted the connection, though not necessarily the expected kind of server. */
   wasConnected = false;
-  #isLoggedIn = false;
+  #isTakenOver = false;
 
   constructor() {
     const callback = (byteCount: number, buffer: Uint8Array): boolean => {
       const bytes = (buffer as Buffer).subarray(0, byteCount);
-      // A client may keep what it has half read.
-      this.socket.emit('data', this.#isLoggedIn ? bytes : Buffer.from(bytes));
+      // The library gets a copy, because it may hold on to a partial message.
+      this.socket.emit('data', this.#isTakenOver ? bytes : Buffer.from(bytes));
       return true;
     };
-    // The types know this option for sockets that connect at once only.
+    // The Node.js types declare `onread` only for `net.connect`.
     const options = { onread: { buffer: Buffer.allocUnsafeSlow(readBufferBytes), callback } };
     this.socket = new Socket(options as object);
     this.socket.once('connect', () => {
@@ -36,10 +36,12 @@ export class LoginSocket {
     });
   }
 
-  /** Takes the connection from the client, which reads no further. `stream` is its own: with TLS, around this socket. */
+  /** Stops the library from reading. `stream` is the library's own stream, which wraps this socket when TLS is on. */
   takeOver(stream: Socket): Socket {
+    // The close event has already fired or is about to, so the new owner could wait for it forever.
+    if (stream.destroyed) throw new Error('the server closed the connection right after the login');
     stream.removeAllListeners('data');
-    this.#isLoggedIn = stream === this.socket;
+    this.#isTakenOver = stream === this.socket;
     return stream;
   }
 }

@@ -1,14 +1,14 @@
-// The protocol of MySQL and MariaDB, as far as a load needs it: statements are prepared once per connection, and an operation is
-// one COM_STMT_EXECUTE. Rows are counted and not built. A client library has logged in before, without compression, query
-// attributes and other extensions that change these packets.
+// The part of the MySQL and MariaDB protocol that a load needs. Statements are prepared once per connection, and each
+// execution is one COM_STMT_EXECUTE. Rows are counted, not decoded. A client library has already authenticated, without
+// negotiating compression, query attributes or other extensions that would change these packets.
 // https://mariadb.com/kb/en/clientserver-protocol/
 import { type EncodedWords, TextHead } from '../wire/byte-writer.js';
 import { noTicket, type WireConnection } from '../wire/connection.js';
 import { FrameReader } from '../wire/frame-reader.js';
-import type { SqlError, SqlProtocol, SqlReplies } from './session.js';
-import type { SqlParameter, SqlStatement } from './statement.js';
+import { parameterMismatch, type SqlParameter, type SqlStatement } from './statement.js';
+import type { SqlError, SqlProtocol, SqlReplies, Transaction } from './worker.js';
 
-/** Three bytes of size and the packet's number within its command or reply. */
+/** A packet starts with a three-byte length and a sequence number. */
 const headerBytes = 4;
 /** A packet of this size continues in the next one. */
 const payloadBytesMax = 0xffffff;
@@ -19,61 +19,90 @@ const executeCommand = 0x17;
 
 const okPacket = 0x00;
 const fileRequest = 0xfb;
-const endPacket = 0xfe;
+const eofPacket = 0xfe;
 const errorPacket = 0xff;
-/** An end has a few bytes; a longer packet that begins with its byte is a row. */
-const endBytesMax = 8;
+/** A longer packet that starts with the EOF byte is a row. */
+const eofBytesMax = 8;
 
 const inTransactionStatus = 0x0001;
+const autocommitStatus = 0x0002;
 const moreResultsStatus = 0x0008;
 
 const integerType = 8;
 const blobType = 252;
 const textType = 253;
-/** TINY, SHORT, LONG, LONGLONG, INT24 and YEAR. */
+/** These are TINY, SHORT, LONG, LONGLONG, INT24 and YEAR. */
 const integerTypes = new Set([1, 2, 3, 8, 9, 13]);
-/** The character set of columns that hold any bytes. */
 const binaryCharset = 63;
-/** Numbers of so many digits are exact in JavaScript. */
+/** Integers with at most this many digits are exact in JavaScript. */
 const exactDigits = 15;
 const wordSize = 2 ** 32;
-/** The most bytes of a length before a value. */
+/** The maximum size of a length-encoded integer. */
 const lengthBytesMax = 9;
 
-/** Errors with which MySQL refuses to prepare a statement that it runs as a text. */
+/** These errors mean that the statement cannot be prepared, but can run as plain text. */
 const unpreparable = new Set([1295, 1243]);
-/** The server ends, the connection or the statement was killed, an unknown error, or one during a commit. */
-const indefiniteCodes = new Set([1053, 1105, 1180, 1317, 1927, 3169]);
+/**
+ * Only these errors are known to reject a statement or roll it back. Kills, shutdowns, commit errors and the errors of
+ * proxies are absent on purpose. The SQLSTATE classes cover invalid data, constraints, deadlocks, syntax, privileges and SIGNAL.
+ */
+const rolledBackStates = /^(2[12358]|3D|40(?!003)|4[245])/;
+const rolledBackCodes = new Set([
+  1020, // the record changed since it was read
+  1205, // lock wait timeout
+  1210, // incorrect arguments
+  1243, // unknown prepared statement
+  1265, // data truncated
+  1290, // the server is read-only
+  1364, // a column has no default value
+  1366, // incorrect value for a column
+  1615, // the statement must be prepared again
+  1836, // read-only mode
+  3572, // NOWAIT could not get a lock
+  3819, // check constraint
+]);
+
+/** MySQL reports this as a warning on a successful ROLLBACK. */
+const incompleteRollback: SqlError = {
+  code: '1196',
+  definite: false,
+  message: 'changes to non-transactional tables could not be rolled back',
+};
 
 interface PreparedStatement {
-  /** Undefined: the server takes it as a text only. */
+  /** Undefined if the statement has to be sent as plain text. */
   readonly head: EncodedWords | undefined;
-  /** The size of the payload up to the first value. */
+  /** The size of the payload before the first value. */
   readonly headBytes: number;
-  /** The type with which each parameter is sent; one that is no integer then is sent as a text all the same. */
+  /** The type of each parameter. An integer parameter is sent as text when its value is not all digits. */
   readonly types: readonly number[];
 }
 
 export class MysqlProtocol implements SqlProtocol {
   readonly server = 'a MySQL server';
-  readonly silenceHint = 'a lock on a table may hold up the statements';
+  readonly silenceHint = 'a table lock may be blocking the statements';
+  readonly lossCodes = { sent: 'connection_closed', unsent: 'not_connected' };
   readonly #connection: WireConnection;
   readonly #statements: readonly SqlStatement[];
   readonly #replies: SqlReplies;
   readonly #reader: FrameReader;
   readonly #prepared: (PreparedStatement | undefined)[] = [];
-  /** The statement that is being prepared; then its id and parameters, which the server defines. */
+  /** The index of the statement that is being prepared. */
   #next = 0;
+  /** Collects that statement's id and parameter types from the server's reply. */
   #preparing: { id: number; types: number[]; parametersLeft: number } | undefined;
-  /** Before the connection is open, or for a statement that runs as soon as it is prepared. */
+  /** A COM_STMT_PREPARE is in flight, either during the handshake or for a statement's first use. */
   #isPreparing = false;
   #isOpen = false;
-  /** Definitions of columns, and the packet that ends them. */
+  /** The kind of statement in flight. `rollback` is a ROLLBACK that rkv sent. */
+  #running: SqlStatement['kind'] | 'rollback' = 'atomic';
+  /** Counts the column definitions and EOF packets that are still to come. */
   #packetsToSkip = 0;
   #isInRows = false;
   #rows = 0;
-  #isInTransaction = false;
-  /** The packets so far of a payload that continues. */
+  /** The status flags of the last OK or EOF packet. Until the first one, autocommit is assumed to be off. */
+  #status = 0;
+  /** The packets received so far of a payload that spans several. */
   #parts: Buffer[] = [];
 
   constructor(connection: WireConnection, statements: readonly SqlStatement[], replies: SqlReplies) {
@@ -95,7 +124,7 @@ export class MysqlProtocol implements SqlProtocol {
     this.#packetsToSkip = 0;
     this.#isInRows = false;
     this.#rows = 0;
-    this.#isInTransaction = false;
+    this.#status = 0;
     this.#parts = [];
     this.#isOpen = false;
     this.#next = -1;
@@ -114,15 +143,16 @@ export class MysqlProtocol implements SqlProtocol {
       return;
     }
     const { head, headBytes, types } = prepared;
-    const { text, parameters } = this.#statements[statement]!;
+    const { text, parameters, kind } = this.#statements[statement]!;
+    this.#running = kind;
     if (head === undefined) {
       writer.raw(commandOf(queryCommand, text));
       return;
     }
-    let drawnBytes = 0;
+    let valueBytes = 0;
     for (const { slots } of parameters)
-      drawnBytes += lengthBytesMax + slots.end[ticket]! - slots.start[ticket]!;
-    writer.reserve(headerBytes + headBytes + drawnBytes);
+      valueBytes += lengthBytesMax + slots.end[ticket]! - slots.start[ticket]!;
+    writer.reserve(headerBytes + headBytes + valueBytes);
     const from = writer.end;
     writer.encoded(head);
     const typesAt = writer.end - 2 * types.length;
@@ -139,11 +169,13 @@ export class MysqlProtocol implements SqlProtocol {
     else this.#split(from);
   }
 
-  rollBack(): void {
-    this.#connection.writer.raw(commandOf(queryCommand, 'ROLLBACK'));
+  endTransaction(command: 'COMMIT' | 'ROLLBACK'): void {
+    this.#running = command === 'COMMIT' ? 'end' : 'rollback';
+    // These override the server's completion_type, which could start a new transaction or close the connection.
+    this.#connection.writer.raw(commandOf(queryCommand, `${command} AND NO CHAIN NO RELEASE`));
   }
 
-  /** Eight bytes, if the drawn digits are a number; otherwise it writes nothing and returns false. */
+  /** Writes the parameter as a 64-bit integer. If it is not all digits, writes nothing and returns false. */
   #writeInteger({ slots }: SqlParameter, ticket: number): boolean {
     const [bytes, start, end] = [slots.buffers[ticket]!, slots.start[ticket]!, slots.end[ticket]!];
     if (end === start || end - start > exactDigits) return false;
@@ -160,7 +192,7 @@ export class MysqlProtocol implements SqlProtocol {
     return true;
   }
 
-  /** A length of one byte or more, and the bytes. */
+  /** Writes the parameter as a length-encoded string. */
   #writeBytes({ slots, source }: SqlParameter, ticket: number): void {
     const { writer } = this.#connection;
     const start = slots.start[ticket]!;
@@ -178,7 +210,7 @@ export class MysqlProtocol implements SqlProtocol {
     writer.bytes(source.of(slots.buffers[ticket]!), start, length);
   }
 
-  /** Cuts a payload that is too long for one packet. */
+  /** Splits a payload that is too long for one packet. */
   #split(from: number): void {
     const { writer } = this.#connection;
     const payload = Buffer.from(writer.buffer.subarray(from + headerBytes, writer.end));
@@ -200,7 +232,7 @@ export class MysqlProtocol implements SqlProtocol {
     this.#connection.writer.raw(commandOf(prepareCommand, this.#statements[statement]!.text));
   }
 
-  /** While the connection opens: the next statement, or the end of it. */
+  /** Prepares the next statement of the handshake, or finishes the handshake. */
   #prepareNext(): void {
     const next = this.#statements.findIndex(({ isLate }, index) => index > this.#next && !isLate);
     if (next >= 0) {
@@ -213,7 +245,7 @@ export class MysqlProtocol implements SqlProtocol {
     this.#connection.opened();
   }
 
-  /** The statement is prepared, so the next one can be, or it can run. */
+  /** Stores a prepared statement, then continues the handshake or runs the statement. */
   #onStatement(prepared: PreparedStatement): void {
     this.#prepared[this.#next] = prepared;
     this.#preparing = undefined;
@@ -232,8 +264,8 @@ export class MysqlProtocol implements SqlProtocol {
     const at = start + headerBytes;
     const size = bytes.readUIntLE(start, 3);
     const isRow = this.#isInRows && this.#packetsToSkip === 0 && at < end && bytes[at] !== errorPacket;
-    if (!isRow || size <= endBytesMax || size === payloadBytesMax || this.#parts.length > 0) return false;
-    if (this.#replies.isObserved(this.#connection.nextTicket)) return false;
+    if (!isRow || size <= eofBytesMax || size === payloadBytesMax || this.#parts.length > 0) return false;
+    if (this.#replies.isObserved) return false;
     this.#rows++;
     return true;
   }
@@ -257,83 +289,96 @@ export class MysqlProtocol implements SqlProtocol {
     else if (first === errorPacket) this.#onError(bytes, at + 1, end);
     else if (this.#isPreparing) this.#onPrepared(bytes, at, end);
     else if (this.#isInRows) {
-      if (first === endPacket && end - at <= endBytesMax) this.#onEnd(bytes.readUInt16LE(at + 3));
+      if (first === eofPacket && end - at <= eofBytesMax) this.#onEnd(bytes.readUInt16LE(at + 3));
       else this.#onRow(bytes, at);
     } else if (first === okPacket) {
-      // How many rows it has changed, and the last id that it has drawn, stand before the status.
-      const behind = behindNumber(bytes, behindNumber(bytes, at + 1));
-      this.#onEnd(bytes.readUInt16LE(behind));
+      this.#onOk(bytes, at + 1);
     } else if (first === fileRequest) {
-      throw new Error('a statement asks for a file of the client, as LOAD DATA LOCAL does; rkv sends none');
+      throw new Error('a statement such as LOAD DATA LOCAL asked for a local file, which rkv does not send');
     } else {
       this.#isInRows = true;
       this.#packetsToSkip = (first < 251 ? first : bytes.readUInt16LE(at + 1)) + 1;
     }
   }
 
+  /** An OK packet has the affected rows, the last insert id, the status flags and the number of warnings. */
+  #onOk(bytes: Buffer, at: number): void {
+    const statusAt = skipInteger(bytes, skipInteger(bytes, at));
+    // SELECT ... INTO sends no result set, and reports the row that it found here.
+    this.#rows += integerAt(bytes, at);
+    const isIncomplete = this.#running === 'rollback' && bytes.readUInt16LE(statusAt + 2) > 0;
+    this.#onEnd(bytes.readUInt16LE(statusAt), isIncomplete ? incompleteRollback : undefined);
+  }
+
   #onRow(bytes: Buffer, at: number): void {
-    const ticket = this.#connection.nextTicket;
-    if (this.#rows === 0 && this.#replies.isObserved(ticket)) {
-      // Behind a zero byte and that of the columns that are null.
+    if (this.#rows === 0 && this.#replies.isObserved) {
+      // The value follows a zero byte and the null bitmap.
       const lengthAt = at + 2;
-      const start = behindNumber(bytes, lengthAt);
-      this.#replies.observe(ticket, bytes, start, start + numberAt(bytes, lengthAt));
+      const start = skipInteger(bytes, lengthAt);
+      this.#replies.observe(bytes, start, start + integerAt(bytes, lengthAt));
     }
     this.#rows++;
   }
 
-  #onEnd(status: number): void {
+  #onEnd(status: number, error?: SqlError): void {
     this.#isInRows = false;
-    // A procedure may give several results.
+    // A procedure may return several result sets.
     if ((status & moreResultsStatus) !== 0) return;
-    this.#isInTransaction = (status & inTransactionStatus) !== 0;
-    this.#finish(undefined);
+    this.#status = status;
+    if ((status & inTransactionStatus) === 0) this.#finish(error, 'idle');
+    else this.#finish(error, (status & autocommitStatus) === 0 ? 'implicit' : 'open');
   }
 
-  #finish(error: SqlError | undefined): void {
+  /** An error packet has no status flags. Only an atomic statement in autocommit mode is known to leave no transaction. */
+  #finishWithError(error: SqlError): void {
+    const wasIdle = (this.#status & (inTransactionStatus | autocommitStatus)) === autocommitStatus;
+    this.#finish(error, wasIdle && this.#running === 'atomic' ? 'idle' : 'open');
+  }
+
+  #finish(error: SqlError | undefined, transaction: Transaction): void {
     const rows = this.#rows;
     this.#rows = 0;
     this.#isInRows = false;
-    this.#replies.ended(this.#connection.takeTicket(), rows, error, this.#isInTransaction);
+    this.#connection.takeTicket();
+    this.#replies.ended(rows, error, transaction);
   }
 
   #onError(bytes: Buffer, at: number, end: number): void {
     const code = bytes.readUInt16LE(at);
-    // '#' and an SQLSTATE, which are missing in errors from before the login.
+    // Errors from before the login lack the '#' and the SQLSTATE.
     const hasState = bytes[at + 2] === 0x23;
     const state = hasState ? bytes.toString('latin1', at + 3, at + 8) : '';
     const message = bytes.toString('utf8', at + (hasState ? 8 : 2), end);
-    const isIndefinite =
-      state.startsWith('08') || indefiniteCodes.has(code) || /^(2|9)\d{3}$/.test(String(code));
-    const error = { code: String(code), definite: !isIndefinite, message };
-    if (!this.#isPreparing) this.#finish(error);
+    const isRolledBack =
+      this.#running !== 'other' && (rolledBackStates.test(state) || rolledBackCodes.has(code));
+    const error = { code: String(code), definite: this.#isPreparing || isRolledBack, message };
+    if (!this.#isPreparing) this.#finishWithError(error);
     else if (unpreparable.has(code) && this.#statements[this.#next]!.parameters.length === 0)
       this.#onStatement({ head: undefined, headBytes: 0, types: [] });
     else this.#refuse(error);
   }
 
-  /** Before the run, a statement that cannot be prepared ends it; later, it is a failure. */
+  /** A statement that cannot be prepared fails the handshake or, on first use, its operation. */
   #refuse(error: SqlError): void {
     if (this.#isOpen) {
       this.#isPreparing = false;
-      this.#finish(error);
+      this.#finishWithError(error);
       return;
     }
     this.#replies.refused(this.#next, error.message);
     this.#connection.refuse(error.message);
   }
 
-  /** The reply to a statement: its id, and the numbers of its columns and parameters, whose definitions follow. */
+  /** Handles COM_STMT_PREPARE_OK, which has the statement's id and the number of definitions that follow. */
   #onPrepared(bytes: Buffer, at: number, end: number): void {
     if (bytes[at] !== okPacket || end - at < 12)
-      throw new Error('a statement is answered with another packet');
+      throw new Error('the reply to COM_STMT_PREPARE is malformed');
     const columns = bytes.readUInt16LE(at + 5);
     const parametersLeft = bytes.readUInt16LE(at + 7);
-    const { parameters } = this.#statements[this.#next]!;
-    if (parametersLeft !== parameters.length) {
-      const hint = 'inside of a text, write a quote twice';
-      const message = `it has ${parametersLeft} parameters, and ${parameters.length} are drawn; ${hint}`;
-      // What the server still defines would be taken for the next reply.
+    const statement = this.#statements[this.#next]!;
+    if (parametersLeft !== statement.parameters.length) {
+      const message = parameterMismatch(parametersLeft, statement);
+      // The definitions that follow would be mistaken for the next reply.
       if (this.#isOpen) throw new Error(message);
       this.#refuse({ code: 'refused', definite: true, message });
       return;
@@ -343,7 +388,7 @@ export class MysqlProtocol implements SqlProtocol {
     if (this.#packetsToSkip === 0) this.#onAllDefined();
   }
 
-  /** Those of parameters come first. */
+  /** The parameter definitions come before the column definitions. */
   #onDefinition(bytes: Buffer, end: number): void {
     this.#packetsToSkip--;
     const preparing = this.#preparing;
@@ -362,24 +407,25 @@ export class MysqlProtocol implements SqlProtocol {
   }
 }
 
-/** A number of one byte, or of the bytes behind it. */
-function numberAt(bytes: Buffer, at: number): number {
+/** Reads a length-encoded integer. */
+function integerAt(bytes: Buffer, at: number): number {
   const first = bytes[at]!;
   if (first < 251) return first;
   if (first === 0xfc) return bytes.readUInt16LE(at + 1);
   return first === 0xfd ? bytes.readUIntLE(at + 1, 3) : Number(bytes.readBigUInt64LE(at + 1));
 }
 
-/** Behind a number of one byte or more. */
-function behindNumber(bytes: Buffer, at: number): number {
+/** Returns the index after a length-encoded integer. */
+function skipInteger(bytes: Buffer, at: number): number {
   const first = bytes[at]!;
   if (first < 251) return at + 1;
   return at + (first === 0xfc ? 3 : first === 0xfd ? 4 : 9);
 }
 
 /**
- * How a parameter is sent, by the end of its definition: character set, length, type, flags and decimals. MariaDB knows no
- * types there, and compares a text with a number as the column needs it. A number would make it read all texts of a column.
+ * Chooses a parameter's type from the last fields of its definition: character set, length, type, flags and decimals. MariaDB
+ * reports no types there, so it gets text, which it converts as the column requires. An integer compared with a text column
+ * would make it scan the whole column.
  */
 function typeOf(definition: Buffer, end: number, { isCount, isValue }: SqlParameter): number {
   const [charset, type] = [definition.readUInt16LE(end - 12), definition[end - 6]!];
@@ -391,9 +437,9 @@ function preparedStatement(id: number, types: readonly number[]): PreparedStatem
   const fixed = Buffer.alloc(headerBytes + 10);
   fixed[headerBytes] = executeCommand;
   fixed.writeUInt32LE(id, headerBytes + 1);
-  // Without a cursor, and once.
+  // The flags request no cursor, and the iteration count is always 1.
   fixed.writeUInt32LE(1, headerBytes + 6);
-  // No parameter is null, and each has its type here.
+  // The null bitmap is empty, and the types are sent with every execution.
   const nulls = Buffer.alloc(Math.ceil(types.length / 8));
   const typed = types.length === 0 ? [] : [nulls, Buffer.from([1, ...types.flatMap((type) => [type, 0])])];
   const head = Buffer.concat([fixed, ...typed]);

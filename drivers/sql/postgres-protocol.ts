@@ -1,21 +1,30 @@
-// PostgreSQL's extended protocol, version 3, as far as a load needs it: statements are parsed once per connection, then an
-// operation is one Bind, Execute and Sync. Rows are counted and not built. A client library has logged in before.
+// The part of PostgreSQL's extended query protocol (version 3) that a load needs, after a client library has authenticated.
+// An operation is one Bind, Execute and Sync. Rows are counted, not decoded.
+// Invariant: a Bind can only reach a statement with the intended text, even if a pooler switches server sessions. Named
+// statements carry a hash of their text, and the unnamed statement is parsed in the same batch as its Bind.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
+import { createHash } from 'node:crypto';
 import { type EncodedWords, TextHead } from '../wire/byte-writer.js';
 import { noTicket, type WireConnection } from '../wire/connection.js';
 import { FrameReader } from '../wire/frame-reader.js';
-import type { SqlError, SqlProtocol, SqlReplies } from './session.js';
-import type { SqlStatement } from './statement.js';
+import { parameterMismatch, type SqlStatement } from './statement.js';
+import type { SqlError, SqlProtocol, SqlReplies } from './worker.js';
 
-/** Type byte and size. */
+/** A message starts with a type byte and a four-byte length. */
 const headerBytes = 5;
-/** The server's own limit on a message. */
+/** This is the server's own limit. */
 const messageBytesMax = 2 ** 30;
-/** The type whose parameters are sent as they are; texts of all others are read by the server. */
+/** Parameters of this type are sent in binary. All others are sent as text, which the server parses. */
 const byteaType = 17;
 
-/** Codes of errors after which a statement may have taken effect: lost connections and servers that end. */
-const indefiniteStates = /^(08|57P|40003)/;
+/**
+ * The SQLSTATEs with which the server aborts a statement before it commits. Any other error may follow a commit: connection
+ * errors (08), which poolers also use for their own, 40003, shutdowns (57P), and system or internal errors (58, XX).
+ * https://www.postgresql.org/docs/current/errcodes-appendix.html
+ */
+const abortedStates = /^(0[9ABFLPZ]|2[0-8BDF]|3[489BDF]|40(?!003)|4[24]|5[345]|57014|72|P0)/;
+const unknownStatement = '26000';
+const idleStatus = 0x49; // I
 
 const rowMessage = 0x44; // D
 const errorMessage = 0x45; // E
@@ -24,34 +33,37 @@ const parameterMessage = 0x74; // t
 const copyInMessage = 0x47; // G
 const copyBothMessage = 0x57; // W
 
-/** All other messages that a server may send here; none of them matters to a load. */
+/** The server may also send these messages, none of which matters to a load. */
 const ignoredMessages = new Set([...'123ACHITNSdcnsv'].map((letter) => letter.charCodeAt(0)));
 
-/** The bytes of a statement's Bind that stay, and all that follows its parameters. */
+/** The constant bytes of one execution, before and after the parameters. */
 interface BoundStatement {
+  /** The Parse message to send first, if the connection keeps no prepared statements. */
+  readonly parse: Buffer | undefined;
   readonly head: EncodedWords;
   readonly tail: EncodedWords;
-  /** The size that Bind names for itself, without parameters. */
+  /** The length field of the Bind message, not counting the parameter values. */
   readonly bindBytes: number;
-  /** Room for head, tail and the sizes of parameters. */
+  /** The size of the head, the tail and the parameters' length fields. */
   readonly bytesMax: number;
 }
 
 export class PostgresProtocol implements SqlProtocol {
   readonly server = 'a PostgreSQL server';
-  readonly silenceHint = 'a lock on a table may hold up the statements';
+  readonly silenceHint = 'a table lock may be blocking the statements';
   readonly lossCodes = { sent: 'connection_lost', unsent: 'disconnected' };
   readonly #connection: WireConnection;
   readonly #statements: readonly SqlStatement[];
   readonly #replies: SqlReplies;
   readonly #reader: FrameReader;
-  /** Of each statement that the server has described on this connection. */
+  /** Has an entry for each statement that the server has described on this connection. */
   readonly #bound: (BoundStatement | undefined)[] = [];
-  /** Statements whose descriptions are awaited, in their order. */
+  /** The statements whose descriptions are outstanding, in request order. */
   readonly #awaited: number[] = [];
   #isPreparing = false;
-  /** The statement that runs as soon as it is prepared. */
+  /** A statement that is being prepared on first use, and runs when that is done. */
   #late: number | undefined;
+  #running: SqlStatement | undefined;
   #rows = 0;
   #error: SqlError | undefined;
 
@@ -64,7 +76,7 @@ export class PostgresProtocol implements SqlProtocol {
       sizeOf: messageSize,
       onFrame: (bytes, start, end) => this.#onMessage(bytes, start, end),
       takesBeginning: (bytes, start) => {
-        if (bytes[start] !== rowMessage || this.#isRowObserved()) return false;
+        if (bytes[start] !== rowMessage || replies.isObserved) return false;
         this.#rows++;
         return true;
       },
@@ -86,9 +98,17 @@ export class PostgresProtocol implements SqlProtocol {
 
   #prepare(index: number): void {
     const { writer } = this.#connection;
-    writer.raw(messageOf('P', `${index}\0${this.#statements[index]!.text}\0\0\0`));
-    writer.raw(messageOf('D', `S${index}\0`));
+    const name = this.#nameOf(index);
+    // The name may be taken by another operation with the same text, or in a pooled session by an earlier client.
+    if (name !== '') writer.raw(messageOf('C', `S${name}\0`));
+    writer.raw(parseMessage(name, this.#statements[index]!.text, []));
+    writer.raw(messageOf('D', `S${name}\0`));
     this.#awaited.push(index);
+  }
+
+  #nameOf(index: number): string {
+    if (!this.#replies.prepares) return '';
+    return `rkv_${createHash('sha256').update(this.#statements[index]!.text).digest('base64url').slice(0, 16)}`;
   }
 
   read(bytes: Buffer, length: number): void {
@@ -104,14 +124,16 @@ export class PostgresProtocol implements SqlProtocol {
       writer.raw(messageOf('S', ''));
       return;
     }
-    const { head, tail, bindBytes, bytesMax } = bound;
-    const { parameters } = this.#statements[statement]!;
-    let drawnBytes = 0;
-    for (const { slots } of parameters) drawnBytes += slots.end[ticket]! - slots.start[ticket]!;
-    writer.reserve(bytesMax + drawnBytes);
+    const { parse, head, tail, bindBytes, bytesMax } = bound;
+    if (parse !== undefined) writer.raw(parse);
+    this.#running = this.#statements[statement]!;
+    const { parameters } = this.#running;
+    let valueBytes = 0;
+    for (const { slots } of parameters) valueBytes += slots.end[ticket]! - slots.start[ticket]!;
+    writer.reserve(bytesMax + valueBytes);
     const sizeAt = writer.end + 1;
     writer.encoded(head);
-    writer.view.setInt32(sizeAt, bindBytes + drawnBytes);
+    writer.view.setInt32(sizeAt, bindBytes + valueBytes);
     for (const { slots, source } of parameters) {
       const start = slots.start[ticket]!;
       const bytes = slots.end[ticket]! - start;
@@ -122,20 +144,15 @@ export class PostgresProtocol implements SqlProtocol {
     writer.encoded(tail);
   }
 
-  rollBack(): void {
-    this.#connection.writer.raw(messageOf('Q', 'ROLLBACK\0'));
-  }
-
-  #isRowObserved(): boolean {
-    const ticket = this.#connection.nextTicket;
-    return ticket !== noTicket && this.#replies.isObserved(ticket);
+  endTransaction(command: 'COMMIT' | 'ROLLBACK'): void {
+    this.#connection.writer.raw(messageOf('Q', `${command}\0`));
   }
 
   #onMessage(bytes: Buffer, start: number, end: number): void {
     const type = bytes[start]!;
     switch (type) {
       case rowMessage:
-        if (this.#rows === 0 && this.#isRowObserved()) this.#observe(bytes, start + headerBytes);
+        if (this.#rows === 0 && this.#replies.isObserved) this.#observe(bytes, start + headerBytes);
         this.#rows++;
         return;
       case readyMessage:
@@ -149,17 +166,17 @@ export class PostgresProtocol implements SqlProtocol {
         return;
       case copyInMessage:
       case copyBothMessage:
-        throw new Error('a statement waits for data, as COPY ... FROM STDIN does; rkv sends none');
+        throw new Error('a statement such as COPY ... FROM STDIN is waiting for data, which rkv cannot send');
       default:
         if (!ignoredMessages.has(type))
-          throw new Error(`a message has the type ${type}, which is not PostgreSQL's`);
+          throw new Error(`message type ${type} is not part of the PostgreSQL protocol`);
     }
   }
 
-  /** The first column of a row: the number of columns, then the value's size and bytes. */
+  /** Reports the first column. A row has the number of columns, then each value's length and bytes. */
   #observe(bytes: Buffer, at: number): void {
     const size = bytes.readInt32BE(at + 2);
-    if (size >= 0) this.#replies.observe(this.#connection.nextTicket, bytes, at + 6, at + 6 + size);
+    if (size >= 0) this.#replies.observe(bytes, at + 6, at + 6 + size);
   }
 
   #onReady(status: number): void {
@@ -178,8 +195,7 @@ export class PostgresProtocol implements SqlProtocol {
       this.#connection.flush();
       return;
     }
-    // 'I' stands for idle, 'T' and 'E' for a transaction that is open or has failed.
-    if (ticket !== noTicket) this.#replies.ended(ticket, rows, error, status !== 0x49);
+    if (!this.#isPreparing) this.#replies.ended(rows, error, status === idleStatus ? 'idle' : 'open');
     else if (error === undefined) {
       this.#isPreparing = false;
       this.#connection.opened();
@@ -188,10 +204,14 @@ export class PostgresProtocol implements SqlProtocol {
 
   #onError(fields: Buffer): void {
     const { severity, code, message } = readError(fields);
-    this.#error = { code, definite: !indefiniteStates.test(code), message };
-    // The server closes the connection without a further word.
+    const hint =
+      code === unknownStatement ? '; behind a transaction pooler, add ?prepare=false to the URL' : '';
+    // A procedure may have committed before it failed, unless it failed while being prepared.
+    const isAtomic = this.#late !== undefined || this.#running?.kind !== 'other';
+    this.#error = { code, definite: isAtomic && abortedStates.test(code), message: message + hint };
+    // After these, the server closes the connection without a ReadyForQuery.
     if (severity === 'FATAL' || severity === 'PANIC') this.#connection.abandon(message);
-    // It prepares nothing behind the first statement that it refuses.
+    // The server skips everything after the first statement that it rejects.
     else if (this.#isPreparing) this.#refuse(this.#awaited[0]!, message);
   }
 
@@ -202,48 +222,60 @@ export class PostgresProtocol implements SqlProtocol {
     this.#connection.refuse(reason);
   }
 
-  /** The types of a statement's parameters, in the order of the statements. */
+  /** Handles a ParameterDescription, which lists the parameter types of the oldest outstanding statement. */
   #onParameters(bytes: Buffer, at: number): void {
     if (this.#error !== undefined) return;
     const index = this.#awaited.shift()!;
-    const { parameters, isObserved } = this.#statements[index]!;
+    const statement = this.#statements[index]!;
+    const { parameters } = statement;
     const count = bytes.readUInt16BE(at);
     if (count !== parameters.length) {
-      const hint = 'inside of a text, write a quote twice';
-      this.#refuse(index, `it has ${count} parameters, and ${parameters.length} are drawn; ${hint}`);
+      this.#refuse(index, parameterMismatch(count, statement));
       return;
     }
     const types = parameters.map((_, parameter) => bytes.readInt32BE(at + 2 + 4 * parameter));
-    this.#bound[index] = boundStatement(index, types, isObserved);
+    this.#bound[index] = boundStatement(this.#nameOf(index), statement, types);
   }
 }
 
 function messageSize(bytes: Buffer, at: number): number {
   const size = (bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) | bytes[at + 4]!;
-  if (size < 4 || size > messageBytesMax) throw new Error(`a message claims ${size} bytes`);
+  if (size < 4 || size > messageBytesMax) throw new Error(`a message has the invalid length ${size}`);
   return size + 1;
 }
 
-/** `text` goes out in UTF-8. */
-function messageOf(type: string, text: string): Buffer {
-  const body = Buffer.from(text);
+function messageOf(type: string, content: string | Buffer): Buffer {
+  const body = Buffer.from(content);
   const header = Buffer.alloc(headerBytes);
   header.write(type);
   header.writeInt32BE(4 + body.length, 1);
   return Buffer.concat([header, body]);
 }
 
-function boundStatement(index: number, types: readonly number[], isBinary: boolean): BoundStatement {
+/** The server infers the types of any parameters that `types` leaves out. */
+function parseMessage(name: string, text: string, types: readonly number[]): Buffer {
+  const typeList = Buffer.alloc(2 + 4 * types.length);
+  typeList.writeUInt16BE(types.length);
+  for (const [index, type] of types.entries()) typeList.writeInt32BE(type, 2 + 4 * index);
+  return messageOf('P', Buffer.concat([Buffer.from(`${name}\0${text}\0`), typeList]));
+}
+
+function boundStatement(
+  name: string,
+  { text, isObserved }: SqlStatement,
+  types: readonly number[],
+): BoundStatement {
   const uint16 = (...numbers: readonly number[]): string =>
     String.fromCharCode(...numbers.flatMap((number) => [number >> 8, number & 255]));
   const formats = types.map((type) => (type === byteaType ? 1 : 0));
-  // The portal has no name. The size is written with each Bind.
-  const head = `B\0\0\0\0\0${index}\0${uint16(types.length, ...formats, types.length)}`;
-  const resultFormats = isBinary ? uint16(1, 1) : uint16(0);
+  // This binds the unnamed portal. The length field is filled in for each execution.
+  const head = `B\0\0\0\0\0${name}\0${uint16(types.length, ...formats, types.length)}`;
+  const resultFormats = isObserved ? uint16(1, 1) : uint16(0);
   const execute = 'E\0\0\0\x09\0\0\0\0\0';
   const tail = `${resultFormats}${execute}S\0\0\0\x04`;
   const sizesBytes = 4 * types.length;
   return {
+    parse: name === '' ? parseMessage(name, text, types) : undefined,
     head: new TextHead(head, '', false).words(0),
     tail: new TextHead(tail, '', false).words(0),
     bindBytes: head.length - 1 + sizesBytes + resultFormats.length,
@@ -251,7 +283,7 @@ function boundStatement(index: number, types: readonly number[], isBinary: boole
   };
 }
 
-/** The fields of an error: a letter, a text and a zero byte each. */
+/** Each field of an ErrorResponse is a letter followed by a null-terminated string. */
 function readError(fields: Buffer): { severity: string; code: string; message: string } {
   const found: Record<string, string> = {};
   for (let at = 0; at < fields.length && fields[at] !== 0; ) {

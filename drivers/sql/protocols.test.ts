@@ -1,26 +1,28 @@
-// Both protocols against written replies, cut into chunks in any way, and against bytes that mean nothing. For longer than a
-// test may take: FUZZ_RUNS=1000000 npx vitest run drivers/sql/protocols.test.ts
+// Feeds both protocols valid replies, split into arbitrary chunks, and random bytes. For a longer run:
+// FUZZ_RUNS=1000000 npx vitest run drivers/sql/protocols.test.ts
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, type WireConnection } from '../wire/connection.js';
-import { endpointInVariables } from './login-socket.js';
+import { endpointFromEnvironment } from './login-socket.js';
 import { MysqlProtocol } from './mysql-protocol.js';
 import { PostgresProtocol } from './postgres-protocol.js';
-import type { SqlProtocol, SqlReplies } from './session.js';
 import type { SqlStatement } from './statement.js';
+import type { SqlProtocol, SqlReplies } from './worker.js';
 
 const fuzzRuns = Number(process.env.FUZZ_RUNS ?? 1000);
 
 const text = (isObserved: boolean): SqlStatement => ({
   text: 'SELECT value FROM t',
   parameters: [],
+  kind: 'atomic',
+  changesSession: false,
   isQuery: true,
   isObserved,
   isLate: false,
 });
 
-/** A protocol on a connection without a server, which has sent `begun` and awaits so many replies. */
+/** Starts a protocol on a fake connection. `events` records what the protocol reports. */
 function harness(kind: 'postgres' | 'mysql', isObserved: boolean) {
   const events: string[] = [];
   const awaited: number[] = [];
@@ -41,10 +43,10 @@ function harness(kind: 'postgres' | 'mysql', isObserved: boolean) {
     flush: () => void connection.writer.take(),
   };
   const replies: SqlReplies = {
-    ended: (_ticket, rows, error, isInTransaction) =>
-      void events.push(JSON.stringify({ rows, error, isInTransaction })),
-    isObserved: () => isObserved,
-    observe: (_ticket, source, start, end) => void events.push(`value ${source.toString('hex', start, end)}`),
+    prepares: true,
+    isObserved,
+    ended: (rows, error) => void events.push(JSON.stringify({ rows, error })),
+    observe: (source, start, end) => void events.push(`value ${source.toString('hex', start, end)}`),
     refused: () => {},
   };
   const Protocol = { postgres: PostgresProtocol, mysql: MysqlProtocol }[kind];
@@ -62,17 +64,17 @@ function cutAt(stream: Buffer, cuts: readonly number[]): Buffer[] {
   return places.slice(1).map((end, index) => stream.subarray(places[index], end));
 }
 
-test('a server is where the variables of its client say', () => {
-  expect(endpointInVariables(undefined, '', 5432)).toBe('127.0.0.1:5432');
-  expect(endpointInVariables('db.example', '6000', 5432)).toBe('db.example:6000');
-  expect(endpointInVariables('/var/run/postgresql', undefined, 5432)).toBe('/var/run/postgresql:5432');
-  expect(endpointInVariables('::1', undefined, 3306)).toBe('[::1]:3306');
+test('the default endpoint comes from the environment', () => {
+  expect(endpointFromEnvironment(undefined, '', 5432)).toBe('127.0.0.1:5432');
+  expect(endpointFromEnvironment('db.example', '6000', 5432)).toBe('db.example:6000');
+  expect(endpointFromEnvironment('/var/run/postgresql', undefined, 5432)).toBe('/var/run/postgresql:5432');
+  expect(endpointFromEnvironment('::1', undefined, 3306)).toBe('[::1]:3306');
 });
 
 interface Reply {
   /** The first column of each row. */
   rows: Uint8Array[];
-  /** An error in place of an end. */
+  /** The reply ends with an error. */
   error: boolean;
 }
 
@@ -137,12 +139,12 @@ const mysqlPrepared = packets(
 );
 
 const protocols = [
-  { kind: 'postgres', prepared: pgPrepared, write: pgReply, code: '23505', isInTransaction: true },
-  { kind: 'mysql', prepared: mysqlPrepared, write: mysqlReply, code: '1062', isInTransaction: false },
+  { kind: 'postgres', prepared: pgPrepared, write: pgReply, code: '23505' },
+  { kind: 'mysql', prepared: mysqlPrepared, write: mysqlReply, code: '1062' },
 ] as const;
 
-describe.each(protocols)('the protocol of $kind', ({ kind, prepared, write, code, isInTransaction }) => {
-  test('reads replies the same however they are cut into chunks', () => {
+describe.each(protocols)('the $kind protocol', ({ kind, prepared, write, code }) => {
+  test('parses replies the same way however they are split into chunks', () => {
     fc.assert(
       fc.property(
         fc.array(reply, { maxLength: 4 }),
@@ -159,17 +161,16 @@ describe.each(protocols)('the protocol of $kind', ({ kind, prepared, write, code
             JSON.stringify({
               rows: rows.length,
               error: error ? { code, definite: true, message: 'taken' } : undefined,
-              isInTransaction: error && isInTransaction,
             }),
           ]);
           expect(events).toEqual(['opened', ...expected]);
         },
       ),
-      { numRuns: Math.ceil(fuzzRuns / 10) },
+      { seed: 37, numRuns: Math.ceil(fuzzRuns / 10) },
     );
   });
 
-  test('reads any bytes or says what is wrong with them', () => {
+  test('parses random bytes or throws an error with a message', () => {
     const noise = fc.uint8Array({ maxLength: 300 });
     fc.assert(
       fc.property(noise, noise, fc.boolean(), fc.boolean(), (first, second, isObserved, isOpen) => {
@@ -182,7 +183,7 @@ describe.each(protocols)('the protocol of $kind', ({ kind, prepared, write, code
           expect((error as Error).message).not.toBe('');
         }
       }),
-      { numRuns: fuzzRuns },
+      { seed: 37, numRuns: fuzzRuns },
     );
   });
 });

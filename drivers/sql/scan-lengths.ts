@@ -1,13 +1,13 @@
-// How many rows each `scan` reads, in slots of its own: the value that is drawn for a scan says it, but is no number itself.
+// Slots for the row count of each `scan`. The count is derived from the generated value, which need not be a number.
 import type { ByteSlots, TicketedContext } from '../../bench/driver.js';
 
-/** More than the digits of any length. */
+/** This leaves room for the digits of any safe integer. */
 const slotBytes = 20;
 
-export interface ScanLengths {
+interface ScanLengths {
   readonly slots: ByteSlots;
   /** Writes the length into the slot of `ticket`, if the operation is a scan. */
-  readonly prepare: (ticket: number, operation: number) => void;
+  readonly fill: (ticket: number, operation: number) => void;
 }
 
 export function scanLengths(
@@ -23,7 +23,7 @@ export function scanLengths(
   const isScan = operations.map(({ name, commands }) => name === 'scan' && commands === undefined);
   return {
     slots,
-    prepare(ticket, operation) {
+    fill(ticket, operation) {
       if (!isScan[operation]) return;
       const value = values.buffers[ticket]!.subarray(values.start[ticket], values.end[ticket]);
       const start = slots.start[ticket]!;

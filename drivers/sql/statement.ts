@@ -1,117 +1,152 @@
-// The statements of a run's operations, each prepared once per connection: what is drawn becomes parameters, never a part of
-// the text. How a parameter is sent is left to the protocol.
-import { isSqlQuery, sqlKeywords } from '../../bench/commands/sql-text.js';
-import type { ByteSlots, TicketedContext } from '../../bench/driver.js';
+// Turns a run's operations into SQL statements. Invariant: generated keys and values become parameters, never part of the
+// text. The protocol decides how a parameter is encoded.
+
+import { valueSlot } from '../../bench/commands/command-template.js';
+import {
+  changesSession,
+  isSqlQuery,
+  type SqlDialect,
+  sqlKeywords,
+  transactionBoundary,
+} from '../../bench/commands/sql-text.js';
+import type { ByteSlots, TicketedContext, TicketedOperation } from '../../bench/driver.js';
 import { ViewedSource } from '../wire/byte-writer.js';
 
 export interface SqlParameter {
   readonly slots: ByteSlots;
   readonly source: ViewedSource;
-  /** It holds values, which may be any bytes; others are text. */
+  /** Values may be arbitrary bytes. All other parameters are text. */
   readonly isValue: boolean;
-  /** It stands behind LIMIT or OFFSET, where some servers take numbers only. */
+  /** The parameter follows LIMIT or OFFSET, where some servers accept only integers. */
   readonly isCount: boolean;
 }
 
 export interface SqlStatement {
-  /** With the places of its parameters as the server reads them: `$1`, or `?`. */
+  /** The text with the server's parameter markers: `$1` or `?`. */
   readonly text: string;
   readonly parameters: readonly SqlParameter[];
-  /** A query: without a row it has found nothing. */
+  /**
+   * - `begin`, `end`: it begins or ends a transaction.
+   * - `atomic`: it cannot commit part of its work, and has no effect if the server rejects it.
+   * - `other`: it may commit or open transactions by itself, as procedures and MySQL's DDL do.
+   */
+  readonly kind: 'begin' | 'end' | 'atomic' | 'other';
+  /** A query that finds no row counts as missing. */
   readonly isQuery: boolean;
-  /** Rows have one column, whose value `--verify` checks. */
+  /** It leaves state, such as a setting or a temporary table, in its session. */
+  readonly changesSession: boolean;
+  /** `--verify` checks the value in its only column. */
   readonly isObserved: boolean;
-  /** It stands behind one that makes tables or changes them, and is prepared when it first runs. */
+  /** It follows a schema change, so it is prepared on first use instead of on connect. */
   readonly isLate: boolean;
 }
 
-/** The statements of an operation: `count` of all statements, from `first` on. */
+/** One operation, or one step of an operation: the statements from index `first` up to, but not including, `end`. */
 export interface SqlOperation {
   readonly first: number;
-  readonly count: number;
-  /** It begins a transaction and ends it, so a failure in between undoes the whole. */
-  readonly isTransaction: boolean;
+  readonly end: number;
+  readonly isFirstStep: boolean;
+  readonly isLastStep: boolean;
+  /** It begins a transaction that a later step has to commit. */
+  readonly leavesOpen: boolean;
 }
 
-/** A text as the driver writes it: strings, and numbers of slots. */
+/** A statement as literal text and slot numbers. */
 export type SqlTemplate = readonly (string | number)[];
 
 export interface SqlStatements {
   readonly statements: readonly SqlStatement[];
-  /** By operation; undefined for one that is never sent itself, because it has steps. */
+  /** Indexed like `TicketedContext.operations`. The entry is undefined for an operation that consists of steps. */
   readonly operations: readonly (SqlOperation | undefined)[];
 }
 
 interface StatementOptions {
-  /** The driver's own operations, by name. */
+  readonly dialect: SqlDialect;
+  /** The driver's built-in operations by name. */
   readonly own: Readonly<Record<string, SqlTemplate>>;
-  /** What the numbers in templates stand for. */
+  /** The slots that the numbers in templates refer to. */
   readonly slots: readonly ByteSlots[];
-  /** The place of parameter `index` (from 0) in a text. */
-  place(index: number): string;
+  /** Returns the marker for the parameter with this zero-based index. */
+  marker(index: number): string;
 }
 
-/** Throws an Error with one sentence where a command cannot be run. */
+export const commitHint = 'write BEGIN; STATEMENT; COMMIT as one command, or as the steps of one operation';
+
+/** Throws if an operation would leave its transaction open. */
 export function statementsOf(context: TicketedContext, options: StatementOptions): SqlStatements {
   const statements: SqlStatement[] = [];
-  const operations = context.operations.map(({ name, commands }) => {
-    const own = Object.hasOwn(options.own, name) ? [options.own[name]!] : undefined;
-    // A statement is one text, so a command has one word.
-    const templates = commands?.map((words) => words.flat()) ?? own;
-    if (templates === undefined) return undefined;
+  const operations = context.operations.map((operation) => {
+    const own = statementsFor(operation, options);
+    if (own === undefined) return undefined;
     const first = statements.length;
-    const isObserved = commands === undefined && (name === 'get' || name === 'get_own_puts');
-    for (const template of templates) statements.push(statementOf(template, isObserved, options));
-    const texts = statements.slice(first).map(({ text }) => text);
-    return { first, count: templates.length, isTransaction: isTransaction(name, texts) };
+    return {
+      first,
+      end: statements.push(...own),
+      isFirstStep: operation.step?.isFirst ?? true,
+      isLastStep: operation.step?.isLast ?? true,
+      leavesOpen: own.findLast(({ kind }) => kind === 'begin' || kind === 'end')?.kind === 'begin',
+    };
   });
-  const words = statements.map(({ text }) => wordsOf(text));
-  if (
-    words.some((text) => begins.test(text) && !/\bEND$/.test(text)) &&
-    !words.some((text) => ends.test(text))
-  )
-    throw new Error('a transaction begins and never ends; write BEGIN; STATEMENT; COMMIT as one command');
-  const change = statements.findIndex(({ text }) => schemaChange.test(sqlKeywords(text, 'sql')));
-  const prepared = statements.map((one, index) => ({ ...one, isLate: change >= 0 && index > change }));
-  return { statements: prepared, operations };
+  // With steps, a lone BEGIN may be listed only to define a step. The worker catches an open transaction at run time.
+  const hasSteps = context.operations.some(({ step }) => step !== undefined);
+  if (!hasSteps && operations.some((operation) => operation?.leavesOpen))
+    throw new Error(`an operation begins a transaction and does not end it; ${commitHint}`);
+  const change = statements.findIndex(({ text }) => schemaChange.test(sqlKeywords(text, options.dialect)));
+  const planned = statements.map((one, index) => ({ ...one, isLate: change >= 0 && index > change }));
+  return { statements: planned, operations };
 }
 
-const schemaChange = /^\s*(?:create|alter|drop|rename|use|set)\b/i;
+const schemaChange = /^(?:CREATE|ALTER|DROP|RENAME|USE|SET)\b/;
+/** MariaDB's `SET STATEMENT ... FOR` can wrap any other statement. */
+const atomic =
+  /^[( ]*(?:SELECT|INSERT|UPDATE|DELETE|REPLACE|MERGE|WITH|VALUES|TABLE|SHOW|COPY|SAVEPOINT|RELEASE|ROLLBACK|SET(?! STATEMENT))\b/;
+const beforeCount = /\b(?:limit|offset)\s+(?:\S+\s*,\s*)?$/i;
+
+function statementsFor(
+  { name, commands }: TicketedOperation,
+  options: StatementOptions,
+): SqlStatement[] | undefined {
+  // A SQL command has a single word, which is the whole statement.
+  if (commands !== undefined) return commands.map((words) => statementOf(words.flat(), false, options));
+  if (!Object.hasOwn(options.own, name)) return undefined;
+  return [statementOf(options.own[name]!, name === 'get' || name === 'get_own_puts', options)];
+}
 
 function statementOf(
   template: SqlTemplate,
   isObserved: boolean,
-  { slots, place }: StatementOptions,
+  { dialect, slots, marker }: StatementOptions,
 ): SqlStatement {
   const parameters: SqlParameter[] = [];
   let text = '';
   for (const part of template) {
     if (typeof part === 'string') {
-      text += part;
+      // Without the space, `{key}0` would become parameter $10.
+      text += parameters.length > 0 && /^\d/.test(part) ? ` ${part}` : part;
       continue;
     }
-    const drawn = slots[part]!;
     const isCount = beforeCount.test(text);
-    parameters.push({ slots: drawn, source: new ViewedSource(), isValue: drawn === slots[1], isCount });
-    text += place(parameters.length - 1);
+    parameters.push({
+      slots: slots[part]!,
+      source: new ViewedSource(),
+      isValue: part === valueSlot,
+      isCount,
+    });
+    text += marker(parameters.length - 1);
   }
-  return { text, parameters, isQuery: isSqlQuery(text), isObserved, isLate: false };
+  const keywords = sqlKeywords(text, dialect);
+  return {
+    text,
+    parameters,
+    kind: transactionBoundary(keywords) ?? (atomic.test(keywords) ? 'atomic' : 'other'),
+    isQuery: isSqlQuery(text, dialect),
+    changesSession: changesSession(keywords),
+    isObserved,
+    isLate: false,
+  };
 }
 
-const beforeCount = /\b(?:limit|offset)\s+(?:\S+\s*,\s*)?$/i;
-const begins = /^(BEGIN|START\s+TRANSACTION)\b/;
-const ends = /^(COMMIT|END|ROLLBACK|ABORT)\b(?!\s+(?:\w+\s+)?TO\b)/;
-
-function wordsOf(text: string): string {
-  return sqlKeywords(text, 'sql').trim().toUpperCase();
-}
-
-/** Whether the texts are one transaction; throws where one begins and never ends. */
-function isTransaction(name: string, texts: readonly string[]): boolean {
-  const words = texts.map(wordsOf);
-  if (words.length < 2 || !begins.test(words[0]!)) return false;
-  const end = words.findIndex((text) => ends.test(text));
-  if (end < 0)
-    throw new Error(`${name} begins a transaction and never ends it; write COMMIT as its last statement`);
-  return end === words.length - 1;
+/** Explains why the server counted another number of parameters than the statement has placeholders. */
+export function parameterMismatch(count: number, { parameters }: SqlStatement): string {
+  return `the server sees ${count} parameters, but the statement has ${parameters.length} placeholders; check its quotes, and write {key} or another placeholder for each parameter`;
 }

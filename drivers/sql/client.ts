@@ -1,0 +1,39 @@
+// An authenticated connection made by a store's client library. Table maintenance queries it directly. For the load, rkv
+// takes over its socket and speaks the protocol itself.
+import type { Socket } from 'node:net';
+import type { DriverOptions } from '../../bench/driver.js';
+
+export type SqlEndpoint = DriverOptions['endpoints'][number];
+
+export interface QueryResult {
+  readonly rows: readonly Readonly<Record<string, unknown>>[];
+  /** The number of rows written or deleted. */
+  readonly changed: number;
+}
+
+export interface SqlClient {
+  /** A pooler may hand the server session to other clients between transactions. */
+  readonly isPooled: boolean;
+  /** Statements are prepared once per connection, instead of being parsed on every execution. */
+  readonly prepares: boolean;
+  query(text: string, values?: readonly unknown[]): Promise<QueryResult>;
+  /** Returns the socket. The library reads no more from it. */
+  takeOver(): Socket;
+  /** Stops the running statement through a second connection, and rejects if that fails. Close this connection afterwards. */
+  cancel(): Promise<void>;
+  close(): void | Promise<void>;
+}
+
+/** Rejects with a message for the user. */
+export type Connect = (endpoint: SqlEndpoint) => Promise<SqlClient>;
+
+/** How long a cancellation may take before its connection is simply closed. */
+export const cancelMsMax = 2000;
+
+/** Rejects with `message` unless `pending` settles in time. The client libraries would wait forever. */
+export function withDeadline<T>(pending: Promise<T>, limitMs: number, message: string): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(message)), limitMs);
+    void pending.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}

@@ -1,0 +1,213 @@
+// Connects to MySQL or MariaDB through the `mysql2` package, and kills a connection whose statement has timed out.
+import type { Socket } from 'node:net';
+import * as z from 'zod';
+import { reasonOf } from '../../platform/rkv-error.js';
+import { importPackage } from '../key-value.js';
+import { foreignMessage, placeOf, silenceMessage, unreachableMessage } from '../wire/connect-errors.js';
+import { loginOf, secureOptionsOf } from '../wire/login.js';
+import { announce } from './announce.js';
+import {
+  type Connect,
+  cancelMsMax,
+  type QueryResult,
+  type SqlClient,
+  type SqlEndpoint,
+  withDeadline,
+} from './client.js';
+import { LoginSocket } from './login-socket.js';
+import { sqlSettings } from './settings.js';
+
+export const mysqlSettings = sqlSettings.extend({
+  database: z.string().min(1).optional(),
+  allowPublicKeyRetrieval: z.boolean().optional(),
+  /** Assignments for every session, as in Connector/J: `sql_mode='ANSI',innodb_lock_wait_timeout=1`. */
+  sessionVariables: z.string().min(1).optional(),
+});
+type Settings = z.output<typeof mysqlSettings>;
+
+type QueryError = Error & { errno?: number; code?: string };
+
+/** The part of `mysql2` that is used here. */
+interface MysqlClient {
+  readonly stream: Socket;
+  /** The connection id from the server's greeting. */
+  readonly threadId: number;
+  readonly config: { allowPublicKeyRetrieval?: boolean };
+  on(event: 'error' | 'connect', listener: (error: QueryError) => void): void;
+  query(
+    text: string,
+    values: readonly unknown[],
+    done: (error: QueryError | null, result: Record<string, unknown>[] | { affectedRows: number }) => void,
+  ): void;
+  destroy(): void;
+}
+
+interface MysqlPackage {
+  readonly default: { createConnection(options: object): MysqlClient };
+}
+
+interface Login extends Pick<SqlClient, 'query' | 'takeOver'> {
+  readonly id: number;
+  close(): void;
+}
+
+type LogIn = (endpoint: SqlEndpoint, timeoutMs: number) => Promise<Login>;
+
+/** Settings that are absent come from MYSQL_USER and MYSQL_PWD. */
+export async function mysqlConnector(settings: Settings, timeoutMs: number): Promise<Connect> {
+  const { connectTimeoutMs = timeoutMs, sessionVariables } = settings;
+  const logIn = await loginFunction(settings);
+  return async (endpoint) => {
+    const login = await logIn(endpoint, connectTimeoutMs);
+    try {
+      const silence = silenceMessage(endpoint, 'sends no reply', 'MySQL');
+      const origin = await withDeadline(startSession(login, sessionVariables), connectTimeoutMs, silence);
+      const cancel = (): Promise<void> => kill(() => logIn(endpoint, cancelMsMax), login.id, origin);
+      return { ...login, isPooled: false, prepares: true, cancel };
+    } catch (error) {
+      login.close();
+      throw error;
+    }
+  };
+}
+
+const originQuery = 'SELECT host AS origin FROM information_schema.processlist WHERE id = ?';
+
+/** Applies the session variables. Returns the client address as the server sees it, or undefined if it does not say. */
+async function startSession(login: Login, sessionVariables: string | undefined): Promise<unknown> {
+  if (sessionVariables !== undefined)
+    await login.query(`SET ${sessionVariables}`).catch((error: unknown) => {
+      throw new Error(`cannot apply sessionVariables (${reasonOf(error)}); write NAME=VALUE,NAME=VALUE`);
+    });
+  const { rows } = await login.query('SELECT @@autocommit AS autocommit');
+  if (Number(rows[0]?.autocommit) === 0)
+    announce('autocommit is off, so rkv ends each operation with a COMMIT, which counts toward its latency.');
+  // Behind a proxy that makes up connection ids, this finds no row. Other servers with this protocol may lack the table.
+  const found = await login
+    .query(`${originQuery} AND id = CONNECTION_ID()`, [login.id])
+    .catch((error: QueryError) => {
+      if (isServerError(error)) return undefined;
+      throw error;
+    });
+  return found?.rows[0]?.origin;
+}
+
+/** A load balancer may send the second connection to another server, so it takes a few attempts to find the right one. */
+const killAttemptsMax = 4;
+const unknownThread = 1094;
+
+/** Ids are only unique within one run of one server, so a connection is killed only if its client address matches too. */
+async function kill(logIn: () => Promise<Login>, id: number, origin: unknown): Promise<void> {
+  for (let attempt = 0; origin !== undefined && attempt < killAttemptsMax; attempt++) {
+    const other = await logIn();
+    const killIfFound = async (): Promise<boolean> => {
+      if ((await other.query(originQuery, [id])).rows[0]?.origin !== origin) return false;
+      await other.query('KILL CONNECTION ?', [id]).catch((error: QueryError) => {
+        if (error.errno !== unknownThread) throw error;
+      });
+      return true;
+    };
+    if (await withDeadline(killIfFound(), cancelMsMax, 'no reply').finally(other.close)) return;
+  }
+  throw new Error('the server does not list its connection');
+}
+
+/** Turns off extensions that change the packets the driver handles itself, and the server's access to local files. */
+const flags = ['-CLIENT_QUERY_ATTRIBUTES', '-SESSION_TRACK', '-LOCAL_FILES', 'PS_MULTI_RESULTS'];
+
+/** On these hosts there is no network on which an attacker could substitute the server's public key. */
+const loopback = /^(?:127(?:\.\d+){3}|::1|localhost)$/;
+
+async function loginFunction(settings: Settings): Promise<LogIn> {
+  const { user = process.env.MYSQL_USER || 'root', database, tls, preferTls } = settings;
+  const hasPassword =
+    settings.password !== undefined || settings.passwordFile !== undefined || Boolean(process.env.MYSQL_PWD);
+  const password = hasPassword ? (await loginOf(settings, { password: 'MYSQL_PWD' }))?.password : undefined;
+  const secure = await secureOptionsOf(tls);
+  const verified = secure && { ca: secure.ca, cert: secure.cert, key: secure.key, verifyIdentity: true };
+  const unverified = tls === undefined && preferTls === true ? { rejectUnauthorized: false } : undefined;
+  const { default: mysql } = await importPackage<MysqlPackage>('mysql', 'mysql2@3');
+  const attempt = async (endpoint: SqlEndpoint, connectTimeout: number, ssl?: object): Promise<Login> => {
+    const socket = new LoginSocket();
+    const client = mysql.createConnection({
+      // This only names the server for TLS. `stream` makes the connection.
+      host: secure?.serverName ?? endpoint.host,
+      // MySQL accepts a cleartext password over a Unix socket, as it does over TLS.
+      socketPath: endpoint.host.startsWith('/') ? endpoint.host : undefined,
+      ...{ user, password, database, connectTimeout, flags },
+      stream: () => openSocket(socket.socket, endpoint),
+      ...(ssl && { ssl: { ...ssl, minVersion: 'TLSv1.2' } }),
+    });
+    // Older versions of mysql2 always request the key, and would warn about this as an option.
+    client.config.allowPublicKeyRetrieval = settings.allowPublicKeyRetrieval ?? loopback.test(endpoint.host);
+    try {
+      await new Promise<void>((resolve, reject) => {
+        client.on('connect', () => resolve());
+        client.on('error', reject);
+      });
+    } catch (error) {
+      socket.socket.destroy();
+      const hasNoTls = (error as QueryError).code === 'HANDSHAKE_NO_SSL_SUPPORT';
+      if (hasNoTls && unverified !== undefined) return attempt(endpoint, connectTimeout);
+      throw connectError(endpoint, error as QueryError, socket.wasConnected);
+    }
+    return {
+      id: client.threadId,
+      query: (text, values = []) => query(client, text, values),
+      takeOver: () => socket.takeOver(client.stream),
+      close() {
+        client.destroy();
+        // mysql2 only half-closes the socket, which an unresponsive server would keep open.
+        socket.socket.destroy();
+      },
+    };
+  };
+  return (endpoint, timeoutMs) => attempt(endpoint, timeoutMs, verified ?? unverified);
+}
+
+function query(client: MysqlClient, text: string, values: readonly unknown[]): Promise<QueryResult> {
+  return new Promise((resolve, reject) => {
+    client.query(text, values, (error, result) => {
+      if (error !== null) reject(error);
+      else if (Array.isArray(result)) resolve({ rows: result, changed: 0 });
+      else resolve({ rows: [], changed: result.affectedRows });
+    });
+  });
+}
+
+function openSocket(socket: Socket, { host, port }: SqlEndpoint): Socket {
+  if (host.startsWith('/')) return socket.connect(host);
+  // When the host is an IP address, Node.js checks the certificate against this name.
+  Object.assign(socket, { _host: host });
+  return socket.setNoDelay(true).connect(port, host);
+}
+
+/** Socket errors have negative numbers. */
+function isServerError({ errno = 0 }: QueryError): boolean {
+  return errno > 0;
+}
+
+const loginHint = 'check --user, --password-file or MYSQL_PWD, and the database';
+const hintsByErrno: Readonly<Record<number, string>> = {
+  1040: 'raise its max_connections, or use fewer --workers, since each has its own connection',
+  // An account with REQUIRE SSL gets the same error as a wrong password.
+  1045: `${loginHint}; if the account requires TLS, add --tls`,
+  // The server has require_secure_transport on.
+  3159: 'add --tls',
+};
+
+function connectError(endpoint: SqlEndpoint, error: QueryError, wasConnected: boolean): Error {
+  const { errno = 0, code, message } = error;
+  const server = `the MySQL server on ${placeOf(endpoint)}`;
+  // A MySQL server speaks first, and sends an error before it closes a connection.
+  if (wasConnected && message.startsWith('connect ETIMEDOUT'))
+    return new Error(silenceMessage(endpoint, 'sends no greeting', 'MySQL'));
+  if (wasConnected && /^(Connection lost|Got packets|Warning)/.test(message))
+    return new Error(foreignMessage(endpoint, 'MySQL'));
+  if (code === 'PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED')
+    return new Error(
+      `${server} requires an encrypted password; use --tls, or on a trusted network add ?allowPublicKeyRetrieval=true to the URL`,
+    );
+  if (!isServerError(error)) return new Error(unreachableMessage(endpoint, message || 'no reply'));
+  return new Error(`${server} rejected the connection (${message}); ${hintsByErrno[errno] ?? loginHint}`);
+}

@@ -1,0 +1,273 @@
+// Connects to PostgreSQL through the `pg` package: picks a host as libpq does, authenticates, and detects a pooler.
+// https://www.postgresql.org/docs/current/libpq-connect.html
+import { connect as connectSocket, type NetConnectOpts, type Socket } from 'node:net';
+import * as z from 'zod';
+import { reasonOf } from '../../platform/rkv-error.js';
+import { importPackage } from '../key-value.js';
+import {
+  clientCertificateHint,
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  unreachableMessage,
+} from '../wire/connect-errors.js';
+import { loginOf, secureOptionsOf } from '../wire/login.js';
+import { announce } from './announce.js';
+import { type Connect, cancelMsMax, type SqlClient, type SqlEndpoint, withDeadline } from './client.js';
+import { LoginSocket } from './login-socket.js';
+import { sqlSettings } from './settings.js';
+
+export const postgresSettings = sqlSettings.extend({
+  /** Session settings in the syntax of PGOPTIONS, such as `-c search_path=app`. */
+  options: z.string().optional(),
+  applicationName: z.string().optional(),
+  /** Whether to use named prepared statements. Defaults to true, except behind a pooler. */
+  prepare: z.boolean().optional(),
+  /** The hosts to try, in order, when the endpoint is unreachable or does not match `targetSessionAttrs`. */
+  fallbackHosts: z.array(z.strictObject({ host: z.string().min(1), port: z.number().int() })).optional(),
+  targetSessionAttrs: z
+    .enum(['any', 'read-write', 'read-only', 'primary', 'standby', 'prefer-standby'])
+    .optional(),
+  channelBinding: z.enum(['disable', 'prefer', 'require']).optional(),
+});
+type Settings = z.output<typeof postgresSettings>;
+type Target = NonNullable<Settings['targetSessionAttrs']>;
+
+/** The part of `pg` that is used here. The package has no types of its own. */
+interface PgClient {
+  readonly connection: {
+    readonly stream: Socket;
+    on(event: 'authenticationSASL', listener: (message: { mechanisms: string[] }) => void): void;
+  };
+  /** The process id and secret from the server's BackendKeyData message. */
+  readonly processID: number;
+  readonly secretKey: number;
+  readonly enableChannelBinding?: boolean;
+  connect(): Promise<void>;
+  query(
+    text: string,
+    values?: readonly unknown[],
+  ): Promise<{ rows?: Record<string, unknown>[]; rowCount?: number | null }>;
+  end(): Promise<void>;
+  on(event: 'error', listener: (error: Error) => void): void;
+}
+
+interface PgPackage {
+  readonly default: { readonly Client: new (options: object) => PgClient };
+}
+
+interface Login {
+  readonly client: PgClient;
+  readonly socket: LoginSocket;
+}
+
+/** A host that is down or of the wrong kind, so the next one is tried. A rejected login ends the search, as in libpq. */
+class UnusableHostError extends Error {}
+
+/** Settings that are absent come from PGUSER and PGDATABASE. `pg` itself reads PGOPTIONS, PGPASSWORD and ~/.pgpass. */
+export async function postgresConnector(settings: Settings, timeoutMs: number): Promise<Connect> {
+  const { fallbackHosts = [], targetSessionAttrs = 'any', connectTimeoutMs = timeoutMs } = settings;
+  const logIn = await loginFunction(settings, connectTimeoutMs);
+  const targets: Target[] =
+    targetSessionAttrs === 'prefer-standby' ? ['standby', 'any'] : [targetSessionAttrs];
+  const connectTo = async (host: SqlEndpoint, target: Target): Promise<SqlClient> => {
+    const login = await logIn(host);
+    try {
+      const server = await withDeadline(
+        describeServer(login.client),
+        connectTimeoutMs,
+        'timeout expired',
+      ).catch((error: unknown) => Promise.reject(connectError(host, error, true)));
+      if (target !== 'any' && !server.attributes.includes(target))
+        throw new UnusableHostError(
+          `${placeOf(host)} does not match target_session_attrs=${target}; name a server that does`,
+        );
+      if (server.isProxied && settings.prepare === undefined) announcePooler(host);
+      return clientOf(login, host, {
+        isPooled: server.isProxied && settings.prepare !== true,
+        prepares: settings.prepare ?? !server.isProxied,
+      });
+    } catch (error) {
+      login.socket.socket.destroy();
+      throw error;
+    }
+  };
+  return async (endpoint) => {
+    const reasons = new Set<string>();
+    for (const target of targets)
+      for (const host of [endpoint, ...fallbackHosts])
+        try {
+          const client = await connectTo(host, target);
+          if (host !== endpoint) announce(`Connected to ${placeOf(host)} instead of ${placeOf(endpoint)}.`);
+          return client;
+        } catch (error) {
+          if (!(error instanceof UnusableHostError)) throw error;
+          reasons.add(error.message);
+        }
+    throw new Error([...reasons].join('. Also, '));
+  };
+}
+
+function announcePooler(endpoint: SqlEndpoint): void {
+  announce(
+    `${placeOf(endpoint)} is a connection pooler, so the server parses each statement on every execution. If the pooler keeps prepared statements, add ?prepare=true to the URL.`,
+  );
+}
+
+/** A pooler gives its clients a made-up process id, because it routes their cancel requests itself. */
+async function describeServer(client: PgClient): Promise<{ isProxied: boolean; attributes: Target[] }> {
+  const columns = `pg_backend_pid() AS pid, pg_is_in_recovery() AS standby, current_setting('transaction_read_only') AS read_only`;
+  try {
+    const { pid, standby, read_only } = (await client.query(`SELECT ${columns}`)).rows![0]!;
+    return {
+      isProxied: Number(pid) !== client.processID,
+      attributes: [standby ? 'standby' : 'primary', read_only === 'on' ? 'read-only' : 'read-write'],
+    };
+  } catch (error) {
+    // A server that only speaks PostgreSQL's protocol may lack these functions.
+    if (/^(42|0A|XX)/.test((error as { code?: string }).code ?? ''))
+      return { isProxied: false, attributes: [] };
+    throw error;
+  }
+}
+
+function clientOf(
+  { client, socket }: Login,
+  endpoint: SqlEndpoint,
+  session: Pick<SqlClient, 'isPooled' | 'prepares'>,
+): SqlClient {
+  const { host, port } = socketDirectoryOf(endpoint);
+  // A host name may have several addresses, and only this one knows the session.
+  const address = host.startsWith('/')
+    ? { path: `${host}/.s.PGSQL.${port}` }
+    : { host: socket.socket.remoteAddress ?? host, port };
+  return {
+    ...session,
+    async query(text, values) {
+      const { rows = [], rowCount } = await client.query(text, values);
+      return { rows, changed: rowCount ?? 0 };
+    },
+    takeOver: () => socket.takeOver(client.connection.stream),
+    cancel: () => sendCancelRequest(address, client),
+    close: () => client.end(),
+  };
+}
+
+const cancelRequestCode = 80_877_102;
+
+/** The request needs no login and no free connection slot. The server sends no reply, and closes once it has acted. */
+function sendCancelRequest(address: NetConnectOpts, { processID, secretKey }: PgClient): Promise<void> {
+  const request = Buffer.alloc(16);
+  for (const [index, field] of [request.length, cancelRequestCode, processID, secretKey].entries())
+    request.writeInt32BE(field, 4 * index);
+  return new Promise((resolve, reject) => {
+    const socket = connectSocket(address, () => socket.write(request));
+    socket.setTimeout(cancelMsMax, () =>
+      socket.destroy(new Error(`no reply within ${cancelMsMax / 1000} s`)),
+    );
+    socket
+      .on('error', reject)
+      .on('close', () => resolve())
+      .resume();
+  });
+}
+
+/** Fills in what the `tls` setting leaves out from PGSSLMODE, PGSSLROOTCERT, PGSSLCERT and PGSSLKEY. */
+function tlsOf({ tls, preferTls }: Settings): Settings['tls'] {
+  const { PGSSLMODE = '', PGSSLROOTCERT: ca, PGSSLCERT: cert, PGSSLKEY: key } = process.env;
+  const wanted = tls ?? (preferTls !== true && /^(require|verify-)/.test(PGSSLMODE));
+  if (wanted === false) return false;
+  const files = { ...(ca && ca !== 'system' ? { ca } : {}), ...(cert && key ? { cert, key } : {}) };
+  return { ...files, ...(wanted === true ? {} : wanted) };
+}
+
+async function loginFunction(
+  settings: Settings,
+  connectTimeoutMs: number,
+): Promise<(endpoint: SqlEndpoint) => Promise<Login>> {
+  const { PGUSER, PGDATABASE, PGSSLMODE } = process.env;
+  const { user = PGUSER || 'postgres', database = PGDATABASE || 'postgres', channelBinding } = settings;
+  const hasPassword = settings.password !== undefined || settings.passwordFile !== undefined;
+  const password = hasPassword ? (await loginOf(settings, { password: 'PGPASSWORD' }))?.password : undefined;
+  const secure = await secureOptionsOf(tlsOf(settings));
+  const verified = secure && {
+    ca: secure.ca,
+    cert: secure.cert,
+    key: secure.key,
+    servername: secure.serverName,
+  };
+  const prefersTls = settings.tls === undefined && (settings.preferTls ?? PGSSLMODE === 'prefer');
+  const { default: pg } = await importPackage<PgPackage>('postgres', 'pg@8');
+  const attempt = async (endpoint: SqlEndpoint, ssl: object | false | undefined): Promise<Login> => {
+    const socket = new LoginSocket();
+    const client = new pg.Client({
+      ...socketDirectoryOf(endpoint),
+      ...{ user, database, password, ssl, options: settings.options },
+      application_name: settings.applicationName,
+      enableChannelBinding: channelBinding === 'prefer' || channelBinding === 'require',
+      connectionTimeoutMillis: connectTimeoutMs,
+      stream: () => socket.socket,
+    });
+    // Without a listener, a lost connection would crash the process.
+    client.on('error', () => {});
+    let isBound = false;
+    client.connection.on('authenticationSASL', ({ mechanisms }) => {
+      isBound = client.enableChannelBinding === true && mechanisms.includes('SCRAM-SHA-256-PLUS');
+    });
+    try {
+      await client.connect();
+    } catch (error) {
+      socket.socket.destroy();
+      if (prefersTls && ssl !== false && /does not support SSL/.test(reasonOf(error)))
+        return attempt(endpoint, false);
+      throw connectError(endpoint, error, socket.wasConnected);
+    }
+    if (channelBinding !== 'require' || isBound) return { client, socket };
+    socket.socket.destroy();
+    throw new Error(
+      `the login on ${placeOf(endpoint)} did not use channel binding, which needs TLS and SCRAM; enable those, or remove channel_binding=require`,
+    );
+  };
+  // If `ssl` is undefined, `pg` consults PGSSLMODE.
+  const unverified = prefersTls ? { rejectUnauthorized: false } : undefined;
+  return (endpoint) => attempt(endpoint, settings.tls === false ? false : (verified ?? unverified));
+}
+
+/** `pg` wants a socket's directory and port separately, but a path may hold both: `/tmp:5433` or `/tmp/.s.PGSQL.5433`. */
+function socketDirectoryOf(endpoint: SqlEndpoint): SqlEndpoint {
+  const [, directory, port] = /^(\/.*)(?::|\/\.s\.PGSQL\.)(\d+)$/.exec(endpoint.host) ?? [];
+  if (directory !== undefined) return { host: directory, port: Number(port) };
+  return { host: endpoint.host, port: endpoint.port || Number(process.env.PGPORT) || 5432 };
+}
+
+/** A SQLSTATE has a digit, unlike socket error codes such as EPIPE. */
+const sqlState = /^(?=.*[0-9])[0-9A-Z]{5}$/;
+const tooManyConnections = '53300';
+const cannotConnectNow = '57P03';
+
+function rejectionHint(code: string, message: string): string {
+  if (code === tooManyConnections)
+    return 'raise its max_connections, or use fewer --workers, since each has its own connection';
+  if (code === cannotConnectNow) return 'try again when it is ready';
+  // These are the wordings of PostgreSQL 14 and later, of earlier versions, and of PgBouncer.
+  if (/no encryption|SSL off|SSL required/.test(message))
+    return 'add --tls if it requires TLS, which psql tries automatically; otherwise check its pg_hba.conf';
+  if (message.includes('client certificate')) return clientCertificateHint;
+  if (message.includes('unsupported startup parameter'))
+    return 'a pooler does not pass session settings on, so set them with ALTER ROLE ... SET instead';
+  return 'check --user, --password-file or PGPASSWORD, and the database';
+}
+
+function connectError(endpoint: SqlEndpoint, error: unknown, wasConnected: boolean): Error {
+  const { code = '', message } = error as { code?: string; message: string };
+  if (sqlState.test(code)) {
+    const text = `PostgreSQL on ${placeOf(endpoint)} rejected the connection (${message}); ${rejectionHint(code, message)}`;
+    return code === cannotConnectNow ? new UnusableHostError(text) : new Error(text);
+  }
+  if (wasConnected && message.startsWith('timeout expired'))
+    return new UnusableHostError(silenceMessage(endpoint, 'sends no reply', 'PostgreSQL'));
+  // PostgreSQL would have sent an error before closing the connection.
+  if (wasConnected && /^(Received unexpected|Connection terminated)/.test(message))
+    return new UnusableHostError(foreignMessage(endpoint, 'PostgreSQL'));
+  return new UnusableHostError(unreachableMessage(endpoint, message || 'no reply'));
+}

@@ -1,0 +1,18 @@
+// The `driverOptions` that the postgres and mysql drivers share.
+import * as z from 'zod';
+import { loginSettings } from '../wire/login.js';
+
+export const sqlSettings = loginSettings.extend({
+  database: z.string().optional(),
+  table: z
+    .string()
+    .regex(
+      /^[a-z_][a-z0-9_]{0,62}$/,
+      'use at most 63 lowercase letters, digits and _, not starting with a digit',
+    )
+    .default('rkv_bench'),
+  /** Defaults to the timeout of an operation. */
+  connectTimeoutMs: z.number().int().positive().max(3_600_000).optional(),
+  /** Without `tls`: encrypts if the server offers TLS, and does not verify its certificate, as `sslmode=prefer` does. */
+  preferTls: z.boolean().optional(),
+});

@@ -1,0 +1,307 @@
+// Runs one worker's operations on its own connection. Each statement is sent after the previous one has succeeded.
+// Invariants: an operation is reported ok only once no transaction is open, and a failure is definite only if nothing
+// that the operation sent can have been committed.
+import type { Socket } from 'node:net';
+import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/driver.js';
+import { reasonOf } from '../../platform/rkv-error.js';
+import { ByteWriter } from '../wire/byte-writer.js';
+import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
+import { announce } from './announce.js';
+import { type Connect, cancelMsMax, type SqlClient, type SqlEndpoint, withDeadline } from './client.js';
+import { commitHint, type SqlOperation, type SqlStatement, type SqlStatements } from './statement.js';
+
+export interface SqlError {
+  readonly code: string;
+  /** The statement definitely had no effect. */
+  readonly definite: boolean;
+  readonly message: string;
+}
+
+/**
+ * The transaction state after a statement. `open` includes a failed transaction, and one that may be open for all the
+ * protocol can tell. `implicit` is an open transaction in a session with autocommit off.
+ */
+export type Transaction = 'idle' | 'open' | 'implicit';
+
+/** What a protocol reports to its worker. */
+export interface SqlReplies {
+  /** Whether the current connection keeps prepared statements. */
+  readonly prepares: boolean;
+  /** Whether `observe` wants the first value of the running statement. */
+  readonly isObserved: boolean;
+  observe(source: Buffer, start: number, end: number): void;
+  /** A statement has finished. The protocol has already taken its ticket. */
+  ended(rows: number, error: SqlError | undefined, transaction: Transaction): void;
+  /** The server would not prepare a statement during the handshake. */
+  refused(statement: number, reason: string): void;
+}
+
+export interface SqlProtocol extends WireProtocol {
+  /** Writes the request to run a statement with the parameters of `ticket`. */
+  execute(statement: number, ticket: number): void;
+  endTransaction(command: 'COMMIT' | 'ROLLBACK'): void;
+}
+
+export interface SqlWorkerOptions {
+  readonly context: TicketedContext;
+  readonly statements: SqlStatements;
+  readonly connect: Connect;
+  protocol(connection: WireConnection, statements: readonly SqlStatement[], replies: SqlReplies): SqlProtocol;
+}
+
+/**
+ * - `running`: a statement of the operation is in flight.
+ * - `committing`: the COMMIT that rkv adds with autocommit off is in flight.
+ * - `failing`: a ROLLBACK is in flight, after which the operation fails.
+ * - `resetting`: a ROLLBACK for an abandoned operation is in flight. The next operation waits for it.
+ * - `cancelling`: the operation has timed out, and fails when the connection is closed after the cancellation.
+ */
+type State = 'idle' | 'running' | 'committing' | 'failing' | 'resetting' | 'cancelling';
+
+const uncommitted: SqlError = {
+  code: 'uncommitted',
+  definite: true,
+  message: `the operation left a transaction open, so rkv rolled it back; ${commitHint}`,
+};
+const timeoutReason = 'an operation timed out';
+
+export class SqlWorker implements SqlReplies {
+  readonly connection: WireConnection;
+  /** Why the server would not prepare a statement. */
+  refusal: Error | undefined;
+  readonly #ticket: number;
+  readonly #context: TicketedContext;
+  readonly #statements: readonly SqlStatement[];
+  #protocol!: SqlProtocol;
+  #client: SqlClient | undefined;
+  /** The connection generation that `#state` and `#transaction` describe. */
+  #generation = 0;
+  #state: State = 'idle';
+  #transaction: Transaction = 'idle';
+  #operation: SqlOperation | undefined;
+  /** The index of the statement in flight. */
+  #statement = 0;
+  #result = ticketOk;
+  #hasRows = false;
+  /** An earlier statement of this step may have been committed. */
+  #mayHaveCommitted = false;
+  /** This step is part of a transaction that spans several steps. */
+  #spansSteps = false;
+  /** Such a transaction has failed, so the remaining steps must not run outside of it. */
+  #isAborted = false;
+  /** The error to report after the rollback. */
+  #error = uncommitted;
+  #cancellation: Promise<void> | undefined;
+
+  constructor(ticket: number, endpoint: SqlEndpoint, options: SqlWorkerOptions) {
+    this.#ticket = ticket;
+    this.#context = options.context;
+    this.#statements = options.statements.statements;
+    this.connection = new WireConnection({
+      ...endpoint,
+      secure: undefined,
+      context: options.context,
+      writer: new ByteWriter(),
+      protocol: (connection) => {
+        this.#protocol = options.protocol(connection, this.#statements, this);
+        return this.#protocol;
+      },
+      inFlightMax: 2,
+      dial: async () => this.#takeOver(await options.connect(endpoint)),
+    });
+  }
+
+  get prepares(): boolean {
+    return this.#client!.prepares;
+  }
+
+  get isObserved(): boolean {
+    return (
+      this.#context.observe !== undefined &&
+      this.#state === 'running' &&
+      this.#statements[this.#statement]!.isObserved
+    );
+  }
+
+  /** Writes the first statement of an operation or step. The connection is ready. */
+  start(operation: SqlOperation): void {
+    const isSameSession = this.#generation === this.connection.generation;
+    if (!operation.isFirstStep && (!isSameSession || this.#isAborted)) {
+      this.#failStep(isSameSession);
+      return;
+    }
+    if (!isSameSession) {
+      this.#generation = this.connection.generation;
+      this.#state = 'idle';
+      this.#transaction = 'idle';
+    }
+    this.#operation = operation;
+    this.#result = ticketOk;
+    this.#hasRows = false;
+    this.#mayHaveCommitted = false;
+    this.#isAborted = false;
+    this.#spansSteps = operation.leavesOpen || (!operation.isFirstStep && this.#transaction !== 'idle');
+    if (this.#state !== 'resetting') this.#execute(operation.first);
+    this.connection.expect(this.#ticket);
+  }
+
+  observe(source: Buffer, start: number, end: number): void {
+    this.#context.observe!(this.#ticket, source, start, end);
+  }
+
+  refused(statement: number, reason: string): void {
+    this.refusal = new Error(`the server rejected ${this.#statements[statement]!.text.trim()}: ${reason}`);
+  }
+
+  ended(rows: number, error: SqlError | undefined, transaction: Transaction): void {
+    const wasOpen = this.#transaction !== 'idle';
+    this.#transaction = transaction;
+    if (this.#state !== 'running') this.#onOwnReply(error);
+    else if (error !== undefined) this.#fail(error);
+    else {
+      const { kind, isQuery } = this.#statements[this.#statement]!;
+      if (isQuery) {
+        this.#hasRows ||= rows > 0;
+        this.#result = this.#hasRows ? ticketOk : ticketMissing;
+      }
+      // In MySQL, BEGIN commits a transaction that is already open.
+      if (transaction === 'idle' || (kind === 'begin' ? wasOpen : kind !== 'atomic'))
+        this.#mayHaveCommitted = true;
+      this.#proceed();
+    }
+  }
+
+  /** Rolls back the transaction of an operation that ended before its last step. */
+  abandon(): void {
+    if (this.#transaction === 'idle' || this.#state !== 'idle' || !this.#isConnected()) return;
+    this.#operation = undefined;
+    this.#endTransaction('resetting', noTicket);
+  }
+
+  /** Cancels the statement in flight, then closes the connection, which fails the operation. */
+  expire(): void {
+    if (this.#state === 'idle' || !this.#isConnected()) this.connection.abandon(timeoutReason);
+    else if (this.#state !== 'cancelling') this.#cancellation = this.#cancel();
+  }
+
+  /** Resolves once no statement of this worker is left running, as far as the server can be told. */
+  async stop(): Promise<void> {
+    if (this.#state === 'running') this.expire();
+    await this.#cancellation;
+  }
+
+  #isConnected(): boolean {
+    return this.connection.ready && this.#generation === this.connection.generation;
+  }
+
+  async #takeOver(client: SqlClient): Promise<Socket> {
+    const stateful = client.isPooled ? this.#statements.find((one) => one.changesSession) : undefined;
+    if (stateful !== undefined) {
+      await client.close();
+      throw new Error(
+        `${stateful.text.trim()} would change a session that the connection pooler shares with other clients; use SET LOCAL or the like inside a transaction, or add ?prepare=true to the URL if the pooler is in session mode`,
+      );
+    }
+    this.#client = client;
+    return client.takeOver();
+  }
+
+  #execute(statement: number): void {
+    this.#state = 'running';
+    this.#statement = statement;
+    this.#protocol.execute(statement, this.#ticket);
+  }
+
+  #proceed(): void {
+    const { end, isLastStep } = this.#operation!;
+    if (this.#statement + 1 < end) {
+      this.#execute(this.#statement + 1);
+      this.connection.expect(this.#ticket);
+      this.connection.flush();
+    } else if (this.#transaction === 'idle' || !isLastStep) this.#complete(this.#result);
+    else if (this.#transaction === 'implicit') this.#endTransaction('committing', this.#ticket);
+    else this.#fail(uncommitted);
+  }
+
+  /** Handles the reply to a request that is not one of the operation's statements, or that is no longer wanted. */
+  #onOwnReply(error: SqlError | undefined): void {
+    switch (this.#state) {
+      case 'committing':
+        if (error === undefined) this.#complete(this.#result);
+        else this.#fail(error);
+        return;
+      case 'failing':
+        if (error !== undefined) this.#mayHaveCommitted = true;
+        // After a failed ROLLBACK the state of the session is unknown.
+        if (this.#transaction !== 'idle') this.connection.abandon(error?.message ?? 'ROLLBACK had no effect');
+        this.#report(this.#error);
+        return;
+      case 'resetting':
+        this.#state = 'idle';
+        if (this.#transaction !== 'idle') this.connection.abandon(error?.message ?? 'ROLLBACK had no effect');
+        else if (this.#operation !== undefined) {
+          // `start` has already registered the ticket.
+          this.#execute(this.#operation.first);
+          this.connection.flush();
+        }
+        return;
+      default:
+        // The cancel request may still be on its way and would hit the next statement, so the connection is not reused.
+        if (this.connection.nextTicket === noTicket) this.connection.expect(this.#ticket);
+    }
+  }
+
+  #fail(error: SqlError): void {
+    this.#isAborted = this.#spansSteps;
+    this.#error = error;
+    if (this.#transaction === 'idle') this.#report(error);
+    else this.#endTransaction('failing', this.#ticket);
+  }
+
+  #report({ code, definite, message }: SqlError): void {
+    this.#complete(
+      this.#context.failure(code, definite && !this.#mayHaveCommitted, message + hintFor(message)),
+    );
+  }
+
+  #complete(result: number): void {
+    this.#state = 'idle';
+    this.#context.complete(this.#ticket, result);
+  }
+
+  #endTransaction(state: 'committing' | 'failing' | 'resetting', ticket: number): void {
+    this.#state = state;
+    this.#protocol.endTransaction(state === 'committing' ? 'COMMIT' : 'ROLLBACK');
+    this.connection.expect(ticket);
+    this.connection.flush();
+  }
+
+  /** Fails a later step without sending it, because the session or transaction that the earlier steps used is gone. */
+  #failStep(isSameSession: boolean): void {
+    const [code, message] = isSameSession
+      ? ['transaction_aborted', 'an earlier step failed, and its transaction was rolled back']
+      : [this.#protocol.lossCodes!.sent, 'the connection was lost between two steps of the operation'];
+    this.connection.fail(this.#ticket, this.#context.failure(code, false, message));
+  }
+
+  /** The connection stays open meanwhile, because PgBouncer can only route a cancel request while its client is connected. */
+  async #cancel(): Promise<void> {
+    const generation = this.#generation;
+    this.#state = 'cancelling';
+    try {
+      await withDeadline(this.#client!.cancel(), cancelMsMax, `no reply within ${cancelMsMax / 1000} s`);
+    } catch (error) {
+      announce(
+        `A statement timed out and could not be cancelled (${reasonOf(error)}). It may still be running.`,
+      );
+    }
+    if (this.connection.generation === generation && this.connection.ready)
+      this.connection.abandon(timeoutReason);
+  }
+}
+
+/** Values are random bytes by default, and are rarely valid text. */
+function hintFor(message: string): string {
+  const isNotText = /^(invalid byte sequence for encoding|Incorrect string value)/.test(message);
+  return isNotText ? '; for a text column, generate text, such as {uuid_v4_s} instead of {value}' : '';
+}
