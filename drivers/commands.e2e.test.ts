@@ -52,7 +52,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
         ...['--command', 'none=GET nothing'],
       );
       expect(errors.map(({ operation, code, definite }) => [operation, code, definite]).sort()).toEqual([
-        ['first', 'WRONGTYPE', false],
+        ['first', 'WRONGTYPE', true],
         ['inside', 'WRONGTYPE', false],
       ]);
       expect(operations.none!.missing).toBe(operations.none!.ok);

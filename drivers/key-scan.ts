@@ -13,8 +13,11 @@ import {
   type TicketedContext,
   type TicketedSession,
   ticketFailed,
+  ticketMissing,
 } from '../bench/driver.js';
 import { foundKeysMax } from './key-value.js';
+import { askServer, NoAnswerError, type ServerAccess } from './resp/ask-server.js';
+import { ErrorReply } from './resp/reply-value.js';
 
 /** Keys that a server looks at for one page. */
 const pageKeys = 1000;
@@ -63,16 +66,28 @@ export async function openKeyScan({
       let deleted = 0;
       for (let pass = 0; pass < passesMax; pass++) {
         const before = deleted;
-        for await (const page of pagesOf(sender, prefix)) {
-          await sender.sendAll(unlink, page);
-          deleted += page.length;
-        }
+        for await (const page of pagesOf(sender, prefix)) deleted += await sender.deleteAll(page);
         if (deleted === before) break;
       }
       return deleted;
     },
     close: () => session.close(),
   };
+}
+
+/** Whether the first endpoint implements SCAN. Proxies reply with an error or close the connection. */
+export async function supportsScan(
+  { endpoints, timeoutMs }: DriverOptions,
+  access: ServerAccess,
+): Promise<boolean> {
+  try {
+    const questions = [['SCAN', '0', 'COUNT', '1']];
+    const [reply] = await askServer({ ...endpoints[0]!, ...access, timeoutMs, questions });
+    return !(reply instanceof ErrorReply && /unknown|unsupported|not (supported|allowed)/i.test(reply.text));
+  } catch (error) {
+    if (error instanceof NoAnswerError) return false;
+    throw error;
+  }
 }
 
 function countedIn(database: number, sender: CommandSender): Pick<StoreMaintenance, 'place' | 'countKeys'> {
@@ -123,6 +138,7 @@ class CommandSender implements TicketedContext {
     name: String(words[0]),
     kind: 'get' as const,
     commands: [words],
+    outcomes: { zero: 'missing' as const },
   }));
   readonly slots = [emptySlots(), emptySlots(), emptySlots()] as const;
   readonly keys = this.slots[0];
@@ -131,6 +147,7 @@ class CommandSender implements TicketedContext {
   readonly #replies: Buffer[][] = [];
   readonly #endOf: ((failure: string | undefined) => void)[] = [];
   readonly #failures: string[] = [];
+  #missing = 0;
   #session: TicketedSession | undefined;
 
   constructor(options: DriverOptions) {
@@ -148,14 +165,17 @@ class CommandSender implements TicketedContext {
     return reply;
   }
 
-  async sendAll(command: number, keys: readonly Buffer[]): Promise<void> {
+  /** Returns how many of the keys existed. SCAN may return a key twice, or one that has expired since. */
+  async deleteAll(keys: readonly Buffer[]): Promise<number> {
+    this.#missing = 0;
     for (let from = 0; from < keys.length; from += deletesAtOnce) {
       const replies = keys
         .slice(from, from + deletesAtOnce)
-        .map((key, ticket) => this.#submit(ticket, command, [key]));
+        .map((key, ticket) => this.#submit(ticket, unlink, [key]));
       this.#session!.flush();
       await Promise.all(replies);
     }
+    return keys.length - this.#missing;
   }
 
   #submit(ticket: number, command: number, given: readonly (Buffer | undefined)[]): Promise<Buffer[]> {
@@ -184,6 +204,7 @@ class CommandSender implements TicketedContext {
   }
 
   complete(ticket: number, result: number): void {
+    if (result === ticketMissing) this.#missing++;
     this.#endOf[ticket]!(result < ticketFailed ? undefined : this.#failures[result - ticketFailed]);
   }
 

@@ -77,7 +77,7 @@ describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', ()
   });
 
   test('refuses others, and the message says what to set', async () => {
-    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(/wants a login: set --user/);
+    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(/requires credentials; set --user/);
     const wrong = { user: 'app', passwordFile: file('wrong') };
     await expect(openDriver(memcachedDriver, endpoints(), wrong)).rejects.toThrow(/another password/);
     const spaced = { user: 'app', password: 'open sesame' };
@@ -123,14 +123,14 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
   driverConformance('the driver', memcachedDriver, { endpoints, settings: login });
 
   test('refuses others, and the message says what to set', async () => {
-    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(/wants a login: set --user/);
+    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(/requires credentials; set --user/);
     const wrong = [
       { user: 'app', password: 'sesame' },
       { user: 'nobody', password: 'open sesame' },
     ];
     for (const settings of wrong)
       await expect(openDriver(memcachedDriver, endpoints(), settings)).rejects.toThrow(
-        /rejected the connection: .*Auth failure\. Set another --user, or another password/,
+        /rejected the connection: .*Auth failure\. Check --user and --password-file/,
       );
   });
 

@@ -8,12 +8,13 @@ import type { z } from 'zod';
 import { defineDriver, type TicketedContext, type TicketedSession } from '../bench/driver.js';
 import { readSettings } from './key-value.js';
 import { openItemCount } from './memcached/count-items.js';
-import { memcachedOperations, openMemcachedSession } from './memcached/session.js';
+import { memcachedOperations } from './memcached/operations.js';
+import { openMemcachedSession } from './memcached/pool.js';
 import { type Login, loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 
 export const memcachedDriver = defineDriver({
   name: 'memcached',
-  description: 'get, set and delete on a memcached server',
+  description: 'get, set and delete on a memcached server or pool',
   operations: memcachedOperations,
   defaultEndpoint: '127.0.0.1:11211',
   logsIn: true,
@@ -28,13 +29,14 @@ async function openTicketed(context: TicketedContext): Promise<TicketedSession> 
   const settings = readSettings('memcached', loginSettings, context.options);
   return openMemcachedSession({
     context,
-    login: await loginWords(settings),
+    login: await credentialsOf(settings),
     secure: await secureOptionsOf(settings.tls),
   });
 }
 
 /** Only for a user who was named: a password in the environment may be meant for another server. */
-async function loginWords(settings: z.output<typeof loginSettings>): Promise<Login | undefined> {
-  if (settings.user === undefined) return undefined;
-  return loginOf(settings, { password: 'RKV_PASSWORD' });
+async function credentialsOf(settings: z.output<typeof loginSettings>): Promise<Login | undefined> {
+  if (settings.user !== undefined) return loginOf(settings, { password: 'RKV_PASSWORD' });
+  if (settings.password === undefined && settings.passwordFile === undefined) return undefined;
+  throw new Error('memcached needs a user together with the password; add --user');
 }

@@ -9,12 +9,13 @@ import {
   type StoreMaintenance,
   type TicketedContext,
 } from '../bench/driver.js';
-import { openKeyScan, together } from './key-scan.js';
+import { openKeyScan, supportsScan, together } from './key-scan.js';
 import { readSettings } from './key-value.js';
 import { findCluster } from './redis-cluster/find-cluster.js';
 import { UnreachableMasterError } from './redis-cluster/nodes.js';
 import { openClusterSession } from './redis-cluster/session.js';
 import type { ServerAccess } from './resp/ask-server.js';
+import { isDefiniteRedisError } from './resp/error-effects.js';
 import { openRespSession, respOperations } from './resp/session.js';
 import { placeOf } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
@@ -39,7 +40,7 @@ export const redisDriver = defineDriver({
     const { database, readFrom, ...access } = await settingsOf(context.options);
     const readsFromReplicas = readFrom === 'replicas';
     if (readsFromReplicas) checkReplicaReads(context);
-    const common = { driver: 'redis', context, ...access, database, isIndefinite };
+    const common = { driver: 'redis', context, ...access, database, isDefinite: isDefiniteRedisError };
     const cluster = await findCluster(endpoints, access);
     if (cluster !== undefined) {
       const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch(
@@ -66,13 +67,15 @@ export const redisDriver = defineDriver({
   async openMaintenance(options) {
     const { database = 0, readFrom, ...access } = await settingsOf(options);
     const cluster = await findCluster(options.endpoints, access);
+    // Without SCAN, as behind twemproxy, --clean-up deletes the keys one by one.
+    if (cluster === undefined && !(await supportsScan(options, access))) return { close: () => {} };
     const servers = cluster?.shards.map(({ master }) => master) ?? options.endpoints;
     const scans = servers.map((server) => {
       const only = {
         driver: 'redis',
         ...access,
         database,
-        isIndefinite,
+        isDefinite: isDefiniteRedisError,
         endpoints: [server],
         route: () => 0,
       };
@@ -120,33 +123,3 @@ function checkReplicaReads({ observe }: TicketedContext): void {
     'readFrom: replicas cannot be verified: a replica may not have the last write yet, which would count as lost; leave out --verify or readFrom',
   );
 }
-
-function isIndefinite(code: string, text: string): boolean {
-  return !refusals.has(code) || ofProxy.test(text.slice(code.length));
-}
-
-/** Codes with which a Redis server refuses a command before it has any effect. */
-const refusals: ReadonlySet<string> = new Set([
-  'ERR',
-  'WRONGTYPE',
-  'NOAUTH',
-  'NOPERM',
-  'WRONGPASS',
-  'OOM',
-  'READONLY',
-  'LOADING',
-  'BUSY',
-  'MISCONF',
-  'NOREPLICAS',
-  'MASTERDOWN',
-  'CLUSTERDOWN',
-  'MOVED',
-  'ASK',
-  'TRYAGAIN',
-  'CROSSSLOT',
-  // Of an rkv server.
-  'UNAVAILABLE',
-]);
-
-/** Proxies use ERR, too, for example twemproxy: "ERR Connection timed out". */
-const ofProxy = /time(?:d ?)?out|connection|closed|upstream|backend|unavailable|broken pipe|unreachable/i;

@@ -126,7 +126,8 @@ async function openSession(
     // The keys of a node that is down go to the others, at the start as well.
     opensWithSome: true,
     hasVersions: true,
-    isIndefinite: (code) => code === 'UNCERTAIN',
+    isDefinite: (error) =>
+      /^(?:ERR|BUSY|UNAVAILABLE|OOM|LOADING|NOAUTH|NOPERM|WRONGPASS|WRONGTYPE)\b/.test(error),
   });
   const watch = new RingWatch({
     view,

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ByteWriter } from '../wire/byte-writer.js';
 import type { RequestWord } from '../wire/request-builder.js';
-import { binaryCommand, hasNumbers, writeBinaryCommand } from './binary-command.js';
+import { binaryCommand, hasNumbers, writeBinaryRequest } from './binary-command.js';
 import { field, headerBytes, opcode, packetOf, requestMagic } from './binary-packet.js';
 
 function drawn(text: string | Uint8Array) {
@@ -14,7 +14,7 @@ function written(...words: RequestWord[]): Buffer {
   const writer = new ByteWriter();
   // A request before it: nothing may stand at a fixed place of the buffer.
   writer.raw(Buffer.from('before'));
-  writeBinaryCommand(writer, binaryCommand(words), 0);
+  for (const request of binaryCommand(words).requests) writeBinaryRequest(writer, request, 0);
   return writer.take()!.subarray(6);
 }
 

@@ -3,6 +3,7 @@
 import { type ByteWriter, TextHead, type TextRequest, writeRequest } from '../wire/byte-writer.js';
 import {
   bytesOf,
+  integerOf,
   type MeasuredWord,
   measured,
   RequestBuilder,
@@ -175,43 +176,26 @@ function writeNumber(packet: Buffer, { at, bytes, min = 0 }: NumberPlace, text: 
 export function hasNumbers({ requests }: BinaryCommand, ticket: number): boolean {
   for (const { drawnNumbers } of requests)
     for (const { word, bytes, min = 0 } of drawnNumbers) {
-      const number = numberOf(word, ticket);
+      const number = integerOf(word, ticket);
       if (!(number >= min && number < (bytes === 4 ? 2 ** 32 : Number.MAX_SAFE_INTEGER))) return false;
     }
   return true;
 }
 
-/** The number in digits that a word is for `ticket`; NaN where it is none. */
-function numberOf(word: RequestWord, ticket: number): number {
-  let number = 0;
-  let digits = 0;
-  for (const part of word) {
-    const isText = typeof part === 'string';
-    const end = isText ? part.length : part.end[ticket]!;
-    for (let at = isText ? 0 : part.start[ticket]!; at < end; at++, digits++) {
-      const digit = (isText ? part.charCodeAt(at) : part.buffers[ticket]![at]!) - 48;
-      if (digit < 0 || digit > 9) return Number.NaN;
-      number = number * 10 + digit;
-    }
-  }
-  return digits === 0 ? Number.NaN : number;
-}
-
 /** Writes the requests of a command with what was drawn for `ticket`. */
-export function writeBinaryCommand(writer: ByteWriter, { requests }: BinaryCommand, ticket: number): void {
-  for (const { head, extrasBytes, drawnNumbers, key, value, body } of requests) {
-    const start = writer.end;
-    writer.reserve(head.bytesMax);
-    writer.encoded(head.words(0));
-    const { view } = writer;
-    const keyBytes = bytesOf(key, ticket);
-    view.setUint16(start + field.keyBytes, keyBytes);
-    view.setUint32(start + field.bodyBytes, extrasBytes + keyBytes + bytesOf(value, ticket));
-    for (const { at, bytes, word } of drawnNumbers) {
-      const number = numberOf(word, ticket);
-      if (bytes === 8) view.setUint32(start + at, Math.floor(number / 2 ** 32));
-      view.setUint32(start + at + bytes - 4, number % 2 ** 32);
-    }
-    writeRequest(writer, body, ticket);
+export function writeBinaryRequest(writer: ByteWriter, request: BinaryRequest, ticket: number): void {
+  const { head, extrasBytes, drawnNumbers, key, value, body } = request;
+  const start = writer.end;
+  writer.reserve(head.bytesMax);
+  writer.encoded(head.words(0));
+  const { view } = writer;
+  const keyBytes = bytesOf(key, ticket);
+  view.setUint16(start + field.keyBytes, keyBytes);
+  view.setUint32(start + field.bodyBytes, extrasBytes + keyBytes + bytesOf(value, ticket));
+  for (const { at, bytes, word } of drawnNumbers) {
+    const number = integerOf(word, ticket);
+    if (bytes === 8) view.setUint32(start + at, Math.floor(number / 2 ** 32));
+    view.setUint32(start + at + bytes - 4, number % 2 ** 32);
   }
+  writeRequest(writer, body, ticket);
 }

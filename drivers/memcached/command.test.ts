@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ByteWriter, writeRequest } from '../wire/byte-writer.js';
 import type { RequestWord } from '../wire/request-builder.js';
-import { hasWords, memcachedCommand } from './command.js';
+import { hasIntegers, hasWords, memcachedCommand } from './command.js';
 
 function drawn(text: string | Uint8Array) {
   const buffer = Buffer.concat([Buffer.from('other'), Buffer.from(text)]);
@@ -16,7 +16,7 @@ function written(...words: RequestWord[]): string {
 }
 
 describe('a command', () => {
-  test('has the length of its value where the protocol wants it', () => {
+  test('has the length of its value in the right place', () => {
     const key = ['user:', drawn('7')];
     const value = ['<', drawn('a b\r\n'), '>'];
     expect(written(['set'], key, ['0'], ['60'], value)).toBe('set user:7 0 60 7\r\n<a b\r\n>\r\n');
@@ -39,7 +39,7 @@ describe('a command', () => {
     );
   });
 
-  test('is not sent with a drawn word that would be several, or none', () => {
+  test('is not sent with a generated word that is invalid', () => {
     const isSent = (key: string) => hasWords(memcachedCommand([['get'], [drawn(key)]]), 0);
     expect(['k', 'à', 'x'.repeat(250)].map(isSent)).toEqual([true, true, true]);
     expect(['', 'a b', 'a\r\nflush_all', 'x'.repeat(251), 'a\x7f'].map(isSent)).toEqual([
@@ -51,14 +51,36 @@ describe('a command', () => {
     ]);
   });
 
+  test('is not sent with a generated number that is invalid', () => {
+    const isSent = (expiry: string) =>
+      hasIntegers(memcachedCommand([['set'], ['k'], ['0'], [drawn(expiry)], ['v']]), 0);
+    expect(['60', '2147483647', '2147483648', '6x', ''].map(isSent)).toEqual([
+      true,
+      true,
+      false,
+      false,
+      false,
+    ]);
+  });
+
+  test('is rejected if the literal part of a generated word has a line break', () => {
+    expect(() => memcachedCommand([['get'], ['a\r\nflush_all ', drawn('k')]])).toThrow(/is not valid/);
+  });
+
   test.each([
-    [['sett', 'k'], /memcached has no command "sett".* it has set, add/],
+    [['sett', 'k'], /has no command "sett"; use set, add/],
     [['quit'], /has no command "quit"/],
-    [['set', 'k', '0', '60', '5', 'value'], /written as set \{key\} 0 60 \{value\}: .*rkv adds itself/],
-    [['get', 'a b'], /"a b" in the command get is no word/],
-    [['delete', 'k', 'noreply'], /leave out noreply/],
-    [['mg', 'k', 'v', 'q'], /leave out the flag q/],
-  ])('%j is refused', (words, message) => {
+    [['set', 'k', '0', '60', '5', 'value'], /write set \{key\} 0 60 \{value\} .*rkv adds its length/],
+    [['set', 'k', '0', '60s', 'value'], /"60s" in the command set is not an integer/],
+    [['set', 'k', '-1', '0', 'value'], /"-1" in the command set is not an integer from 0/],
+    [['add', 'k', '0', '2147483648', 'value'], /is not an integer/],
+    [['cas', 'k', '0', '0', '18446744073709551616', 'value'], /is not an integer/],
+    [['ms', 'k', ...Array(17).fill('c'), 'value'], /up to 16 flags/],
+    [['get', 'a b'], /"a b" is not valid in the command get/],
+    [['get'], /wrong number of arguments/],
+    [['delete', 'k', 'noreply'], /remove noreply/],
+    [['mg', 'k', 'v', 'q'], /remove the flag q/],
+  ])('%j is rejected', (words, message) => {
     expect(() => memcachedCommand(words.map((word) => [word]))).toThrow(message);
   });
 });

@@ -1,8 +1,10 @@
-// Commands of memcached's text protocol, as the driver has them and as users write them: `set {key} 0 60 {value}`. A value is the
-// last word, and its length, which the protocol wants before it, is written by the driver.
+// Validates and encodes commands of memcached's text protocol, such as `set {key} 0 60 {value}`. The value is the last word, and
+// the driver inserts its length. Validation is strict because memcached runs the value of a malformed line as commands.
+import { bytesOfText } from '../../bench/commands/raw-bytes.js';
 import type { TextRequest } from '../wire/byte-writer.js';
 import {
   bytesOf,
+  integerOf,
   isAllowed,
   type MeasuredWord,
   measured,
@@ -14,73 +16,140 @@ import {
 export interface MemcachedCommand {
   readonly words: readonly RequestWord[];
   readonly request: TextRequest;
-  /** Words with drawn parts, which must be words when they are sent; a value may have any bytes. */
+  /** The keys, which decide the servers of a pool. Only retrieval commands have several, as their last words. */
+  readonly keys: readonly RequestWord[];
+  /** The words with generated parts, except the value. They are checked before each request. */
   readonly drawnWords: readonly MeasuredWord[];
+  readonly drawnNumbers: readonly { readonly word: RequestWord; readonly max: number }[];
   /** What the command stores. */
   readonly item: { readonly key: MeasuredWord; readonly value: MeasuredWord } | undefined;
 }
 
-/** Of keys, and so of any word. */
+/** The maximum length of a key. The driver applies it to every word. */
 export const wordBytesMax = 250;
-/** By byte: 1 for those that may be in a key. */
+/** Has 1 for each byte that is allowed in a key. */
 const wordBytes = Uint8Array.from({ length: 256 }, (_, byte) => (byte > 32 && byte !== 127 ? 1 : 0));
+/** With more, memcached rejects a meta command without skipping its value. */
+const metaFlagsMax = 16;
 
-/** Commands with a value: how they are written, and which word the length of the value stands before. */
-const storing: Readonly<Record<string, { example: string; words?: number; lengthAt: number }>> = {
-  set: { example: 'set {key} 0 60 {value}', words: 5, lengthAt: 4 },
-  add: { example: 'add {key} 0 60 {value}', words: 5, lengthAt: 4 },
-  replace: { example: 'replace {key} 0 60 {value}', words: 5, lengthAt: 4 },
-  append: { example: 'append {key} 0 0 {value}', words: 5, lengthAt: 4 },
-  prepend: { example: 'prepend {key} 0 0 {value}', words: 5, lengthAt: 4 },
-  cas: { example: 'cas {key} 0 60 1 {value}', words: 6, lengthAt: 4 },
-  ms: { example: 'ms {key} T60 {value}', lengthAt: 2 },
-};
+const numberRanges = {
+  flags: { min: 0n, max: 2n ** 32n - 1n },
+  expiry: { min: -(2n ** 31n), max: 2n ** 31n - 1n },
+  number: { min: 0n, max: 2n ** 64n - 1n },
+} as const;
 
-const others = 'get gets gat gats touch delete incr decr mg md ma me mn flush_all stats version'.split(' ');
+interface Grammar {
+  readonly example: string;
+  readonly required: readonly ('key' | keyof typeof numberRanges)[];
+  /** What may follow the required arguments. */
+  readonly rest?: 'keys' | 'metaFlags' | 'words';
+  /** For a storage command, the index of the word that the value's length is inserted before. */
+  readonly lengthAt?: number;
+}
 
-/** The command of a user. Throws an error of one sentence where the protocol has no such command. */
+const storage = { required: ['key', 'flags', 'expiry'], lengthAt: 4 } as const;
+const retrieval = { required: ['key'], rest: 'keys' } as const;
+const touching = { required: ['expiry', 'key'], rest: 'keys' } as const;
+const meta = { required: ['key'], rest: 'metaFlags' } as const;
+
+const grammars = new Map<string, Grammar>(
+  (
+    [
+      { ...storage, example: 'set {key} 0 60 {value}' },
+      { ...storage, example: 'add {key} 0 60 {value}' },
+      { ...storage, example: 'replace {key} 0 60 {value}' },
+      { ...storage, example: 'append {key} 0 0 {value}' },
+      { ...storage, example: 'prepend {key} 0 0 {value}' },
+      { required: [...storage.required, 'number'], lengthAt: 4, example: 'cas {key} 0 60 1 {value}' },
+      { ...meta, lengthAt: 2, example: 'ms {key} T60 {value}' },
+      { ...retrieval, example: 'get {key}' },
+      { ...retrieval, example: 'gets {key}' },
+      { ...touching, example: 'gat 60 {key}' },
+      { ...touching, example: 'gats 60 {key}' },
+      { required: ['key', 'expiry'], example: 'touch {key} 60' },
+      { required: ['key'], rest: 'words', example: 'delete {key}' },
+      { required: ['key', 'number'], example: 'incr {key} 1' },
+      { required: ['key', 'number'], example: 'decr {key} 1' },
+      { ...meta, example: 'mg {key} v' },
+      { ...meta, example: 'md {key}' },
+      { ...meta, example: 'ma {key}' },
+      { ...meta, example: 'me {key}' },
+      { required: [], example: 'mn' },
+      { required: [], rest: 'words', example: 'flush_all' },
+      { required: [], rest: 'words', example: 'stats' },
+      { required: [], example: 'version' },
+    ] satisfies Grammar[]
+  ).map((grammar) => [grammar.example.split(' ', 1)[0]!, grammar]),
+);
+
+/** Throws an error with a message for the user if the words are not a valid command. */
 export function memcachedCommand(words: readonly RequestWord[]): MemcachedCommand {
   const name = textOf(words[0]!) ?? '';
-  const stores = Object.hasOwn(storing, name) ? storing[name] : undefined;
-  const line = stores === undefined ? words : words.slice(0, -1);
-  if (stores === undefined && !others.includes(name)) {
-    const known = [...Object.keys(storing), ...others].join(', ');
-    throw new Error(`memcached has no command "${name}" that a load can consist of; it has ${known}`);
+  const grammar = grammars.get(name);
+  if (grammar === undefined)
+    throw new Error(`the memcached driver has no command "${name}"; use ${[...grammars.keys()].join(', ')}`);
+  const { required, rest, lengthAt } = grammar;
+  const line = lengthAt === undefined ? words : words.slice(0, -1);
+  const args = line.slice(1);
+  checkArguments(name, grammar, args);
+  const value = lengthAt === undefined ? undefined : words.at(-1);
+  return {
+    words,
+    request: encode(line, value, lengthAt ?? 0),
+    keys: args.filter((_, at) => (at < required.length ? required[at] === 'key' : rest === 'keys')),
+    drawnWords: args.map(measured).filter(({ drawn }) => drawn.length > 0),
+    drawnNumbers: required.flatMap((kind, at) =>
+      kind === 'key' || textOf(args[at]!) !== undefined
+        ? []
+        : [{ word: args[at]!, max: Math.min(Number(numberRanges[kind].max), Number.MAX_SAFE_INTEGER) }],
+    ),
+    item: value && { key: measured(args[0]!), value: measured(value) },
+  };
+}
+
+function checkArguments(name: string, grammar: Grammar, args: readonly RequestWord[]): void {
+  const { required, rest, example, lengthAt } = grammar;
+  for (const word of args) {
+    const literal = bytesOfText(word.map((part) => (typeof part === 'string' ? part : '0')).join(''));
+    if (!isKey(literal, 0, literal.length))
+      throw new Error(
+        `${JSON.stringify(String(literal))} is not valid in the command ${name}; use 1 to ${wordBytesMax} bytes without spaces or control characters`,
+      );
   }
-  const texts = line.map(textOf);
-  const wrong = texts.find((text) => text !== undefined && !isWord(text));
-  if (wrong !== undefined)
+  const extra = args.slice(required.length);
+  const noReply = `the command ${name} suppresses its reply, but rkv measures the time until the reply`;
+  if (rest !== 'keys' && extra.some((word) => textOf(word) === 'noreply'))
+    throw new Error(`${noReply}; remove noreply`);
+  if (args.length < required.length || (rest === undefined && extra.length > 0)) {
+    const hint = lengthAt === undefined ? '' : ' (the value comes last, and rkv adds its length)';
+    throw new Error(`the command ${name} has the wrong number of arguments; write ${example}${hint}`);
+  }
+  for (const [at, kind] of required.entries()) {
+    const text = textOf(args[at]!);
+    if (kind === 'key' || text === undefined) continue;
+    const { min, max } = numberRanges[kind];
+    if (!/^-?\d{1,20}$/.test(text) || BigInt(text) < min || BigInt(text) > max)
+      throw new Error(
+        `"${text}" in the command ${name} is not an integer from ${min} to ${max}; write for example ${example}`,
+      );
+  }
+  if (rest !== 'metaFlags') return;
+  const flags = extra.map(([first]) => (typeof first === 'string' ? first : ''));
+  if (flags.some((flag) => flag.startsWith('q'))) throw new Error(`${noReply}; remove the flag q`);
+  if (flags.length > metaFlagsMax || flags.some((flag) => !/^[a-zA-Z]/.test(flag)))
     throw new Error(
-      `"${wrong}" in the command ${name} is no word of memcached: these have 1 to ${wordBytesMax} bytes without spaces`,
+      `the command ${name} takes up to ${metaFlagsMax} flags, each starting with a letter; write for example ${example}`,
     );
-  if (texts.at(-1) === 'noreply' || (/^m[gsdan]$/.test(name) && texts.includes('q', 1)))
-    throw new Error(
-      `the command ${name} asks for no reply, which is what rkv waits for and measures; leave out ${texts.at(-1) === 'noreply' ? 'noreply' : 'the flag q'}`,
-    );
-  if (stores === undefined) return { words, ...build(line, undefined, 0) };
-  if (words.length < 3 || (stores.words !== undefined && words.length !== stores.words))
-    throw new Error(
-      `the command ${name} is written as ${stores.example}: its last word is the value, whose length rkv adds itself`,
-    );
-  return { words, ...build(line, words.at(-1), stores.lengthAt) };
 }
 
-function isWord(text: string): boolean {
-  return isKey(Buffer.from(text), 0, Buffer.byteLength(text));
-}
-
-/** Whether `count` bytes from `start` on may be a key, and so any word. */
+/** Whether the `count` bytes from `start` are a valid key. */
 export function isKey(bytes: Buffer, start: number, count: number): boolean {
   if (count === 0 || count > wordBytesMax) return false;
   for (let at = start; at < start + count; at++) if (wordBytes[bytes[at]!] === 0) return false;
   return true;
 }
 
-function build(
-  line: readonly RequestWord[],
-  value: RequestWord | undefined,
-  lengthAt: number,
-): Omit<MemcachedCommand, 'words'> {
+function encode(line: readonly RequestWord[], value: RequestWord | undefined, lengthAt: number): TextRequest {
   const builder = new RequestBuilder();
   for (const [index, word] of line.entries()) {
     if (value !== undefined && index === lengthAt) builder.text(' ').length(value);
@@ -90,18 +159,20 @@ function build(
     if (lengthAt >= line.length) builder.text(' ').length(value);
     builder.text('\r\n').word(value);
   }
-  return {
-    request: builder.text('\r\n').build(),
-    drawnWords: line.map(measured).filter(({ drawn }) => drawn.length > 0),
-    item: value && { key: measured(line[1]!), value: measured(value) },
-  };
+  return builder.text('\r\n').build();
 }
 
-/** Whether all drawn words of `ticket` are words: none is empty, too long, or has a space or a line end in it. */
+/** Whether the words generated for `ticket` are valid: not empty, not too long, and without spaces or control characters. */
 export function hasWords({ drawnWords }: MemcachedCommand, ticket: number): boolean {
   for (const word of drawnWords) {
     const bytes = bytesOf(word, ticket);
     if (bytes === 0 || bytes > wordBytesMax || !isAllowed(word, wordBytes, ticket)) return false;
   }
+  return true;
+}
+
+/** Whether the numeric arguments generated for `ticket` are integers in range. */
+export function hasIntegers({ drawnNumbers }: MemcachedCommand, ticket: number): boolean {
+  for (const { word, max } of drawnNumbers) if (!(integerOf(word, ticket) <= max)) return false;
   return true;
 }

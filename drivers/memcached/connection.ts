@@ -34,6 +34,8 @@ interface MemcachedOptions
   server: ServerTraits;
   /** Commands that an operation may consist of. */
   commandsMax: number;
+  /** The load uses `ms`. A server without meta commands would run its value as commands, so the handshake checks for them. */
+  needsMeta: boolean;
   replies: ReplyHandlers;
 }
 
@@ -64,6 +66,11 @@ export function expectPart(connection: MemcachedConnection, ticket: number): voi
   connection.expect(firstPart - ticket);
 }
 
+type HandshakeStep = 'greeting' | 'login' | 'settings' | 'meta';
+
+const noMetaCommands = 'it does not support meta commands such as ms; use set, or memcached 1.6 or later';
+const metaNoOp = Buffer.from('mn\r\n');
+
 class MemcachedProtocol implements WireProtocol {
   readonly server = 'memcached';
   readonly lossCodes = { sent: 'connection_lost', unsent: 'disconnected' };
@@ -73,7 +80,7 @@ class MemcachedProtocol implements WireProtocol {
   #reader: ReplyReader | BinaryReplyReader;
   #handshake: Handshake = textHandshake;
   /** Which reply of the beginning is awaited. */
-  #step: 'greeting' | 'login' | 'settings' | 'none' = 'greeting';
+  #step: HandshakeStep | 'none' = 'greeting';
 
   constructor(connection: MemcachedConnection, options: MemcachedOptions) {
     this.#connection = connection;
@@ -117,6 +124,7 @@ class MemcachedProtocol implements WireProtocol {
       server.speaksBinary = true;
       return true;
     }
+    if (this.#step === 'meta') this.#connection.refuse(noMetaCommands);
     // Some proxies end the connection when they are asked for settings.
     if (this.#step !== 'settings') return false;
     server.itemBytesMax ??= Number.POSITIVE_INFINITY;
@@ -126,11 +134,11 @@ class MemcachedProtocol implements WireProtocol {
   hintFor(refusal: string): string {
     if (!/auth/i.test(refusal)) return '';
     return /unauthenticated/i.test(refusal)
-      ? '. It wants a login: set --user and --password-file'
-      : '. Set another --user, or another password with --password-file';
+      ? '. It requires credentials; set --user and --password-file'
+      : '. Check --user and --password-file';
   }
 
-  #ask(step: 'greeting' | 'login' | 'settings', request: Buffer): void {
+  #ask(step: HandshakeStep, request: Buffer): void {
     this.#step = step;
     this.#connection.writer.raw(request);
     this.#connection.expect(ownCommand);
@@ -158,9 +166,14 @@ class MemcachedProtocol implements WireProtocol {
       }
     }
     if (this.#step === 'login' && kind !== loggedIn) this.#connection.refuse(text);
+    else if (this.#step === 'meta' && text !== 'MN') this.#connection.refuse(noMetaCommands);
     else if (this.#step !== 'settings' && server.itemBytesMax === undefined) this.#ask('settings', settings);
     else {
       server.itemBytesMax ??= Number.POSITIVE_INFINITY;
+      if (this.#step !== 'meta' && this.#options.needsMeta && !this.#connection.writer.speaksBinary) {
+        this.#ask('meta', metaNoOp);
+        return;
+      }
       this.#step = 'none';
       this.#connection.opened();
     }

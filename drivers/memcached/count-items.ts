@@ -1,54 +1,45 @@
-// Asks memcached servers how many items they hold, before a run writes to them. Which ones these are, memcached does not tell
-// dependably, so `--clean-up` reads and deletes single keys.
+// Counts the items of a memcached pool before a run writes to it. memcached cannot list its keys reliably, so `--clean-up`
+// reads and deletes them one by one.
 import {
   type Driver,
   type DriverOptions,
   type StoreMaintenance,
-  type TicketedContext,
+  ticketFailed,
   ticketOk,
 } from '../../bench/driver.js';
 
 const itemsLine = /^STAT curr_items (\d+)/;
 
-/** Opens a connection to each endpoint as a load does, with its login and encryption. */
+/** Opens a session of the driver itself, so that it uses the same credentials and TLS settings as the load. */
 export async function openItemCount(
   openTicketed: NonNullable<Driver['openTicketed']>,
   options: DriverOptions,
 ): Promise<StoreMaintenance> {
-  const workers = options.endpoints.length;
-  const none = (): TicketedContext['keys'] => ({
-    buffers: [],
-    start: new Int32Array(workers),
-    end: new Int32Array(workers),
-  });
+  const noSlots = { buffers: [], start: new Int32Array(1), end: new Int32Array(1) };
   let items = 0;
-  let left = 0;
-  let isKnown = true;
   let resolve: (count: number | undefined) => void = () => {};
   const session = await openTicketed({
     options: { ...options, connections: 'shared' },
-    workers,
+    workers: 1,
+    // A command without a key goes to every server.
     operations: [{ name: 'stats', kind: 'get', commands: [[['stats']]] }],
-    keys: none(),
-    values: none(),
-    keyIntegers: new Float64Array(workers),
-    failure: () => ticketOk + 1,
+    keys: noSlots,
+    values: noSlots,
+    keyIntegers: new Float64Array(1),
+    failure: () => ticketFailed,
     arrived: () => {},
     settled: () => {},
     observe: (_, source, start, end) => {
       items += Number(itemsLine.exec(source.toString('latin1', start, end))?.[1] ?? 0);
     },
-    complete: (_, result) => {
-      if (result !== ticketOk) isKnown = false;
-      if (--left === 0) resolve(isKnown ? items : undefined);
-    },
+    complete: (_, result) => resolve(result === ticketOk ? items : undefined),
   });
   return {
     countKeys: () =>
       new Promise((settle) => {
         resolve = settle;
-        [items, left, isKnown] = [0, workers, true];
-        for (let ticket = 0; ticket < workers; ticket++) session.submit(ticket, 0);
+        items = 0;
+        session.submit(0, 0);
         session.flush();
       }),
     close: () => session.close(),

@@ -1,12 +1,12 @@
-// The workers of a load thread on memcached servers: writes the commands of each operation, and turns replies into outcomes.
-import { type TicketedContext, type TicketedSession, ticketMissing, ticketOk } from '../../bench/driver.js';
-import { writeRequest } from '../wire/byte-writer.js';
+// Runs the workers of a load thread on one memcached server: writes the commands of each operation, and turns replies into
+// outcomes. In a pool, the session writes only the commands and keys that belong to its server.
+import { type TicketedContext, type TicketedSession, ticketMissing } from '../../bench/driver.js';
+import { type TextRequest, writeRequest } from '../wire/byte-writer.js';
 import type { Login, SecureOptions } from '../wire/login.js';
-import { bytesOf, requestWord } from '../wire/request-builder.js';
-import { connectionCount, openWireSession } from '../wire/session.js';
-import { type BinaryCommand, binaryCommand, hasNumbers, writeBinaryCommand } from './binary-command.js';
-import { hasWords, type MemcachedCommand, memcachedCommand, wordBytesMax } from './command.js';
-import { type BuiltInWriter, builtInWriter } from './command-writer.js';
+import { bytesOf, RequestBuilder, textOf } from '../wire/request-builder.js';
+import { openWireSession } from '../wire/session.js';
+import { type BinaryCommand, binaryCommand, hasNumbers, writeBinaryRequest } from './binary-command.js';
+import { hasIntegers, hasWords, type MemcachedCommand, wordBytesMax } from './command.js';
 import {
   expectPart,
   type MemcachedConnection,
@@ -14,86 +14,45 @@ import {
   type ReplyHandlers,
   type ServerTraits,
 } from './connection.js';
-import { reply, replyKinds } from './reply-reader.js';
+import { type Operation, unexpected } from './operations.js';
+import { reply } from './reply-reader.js';
 
-interface MemcachedSessionOptions {
+export interface ServerSessionOptions {
   context: TicketedContext;
+  operations: readonly (Operation | undefined)[];
+  endpoint: { readonly host: string; readonly port: number };
+  connectionCount: number;
   login: Login | undefined;
   secure: SecureOptions | undefined;
+  /** In a pool, whether this server owns a key of a command, both given by position. Without `key`, whether it owns any. */
+  owns?: (ticket: number, command: number, key?: number) => boolean;
 }
 
-interface Operation {
-  /** Of a built-in operation: writes the same bytes as its command in the text protocol, only faster. */
-  readonly writeText: BuiltInWriter | undefined;
-  /** Sent together; the reply to the last one ends the operation. */
-  readonly commands: readonly MemcachedCommand[];
-  /** The result by the kind of the reply; negative for one that the command cannot have. */
-  readonly results: Int8Array;
-}
-
-const unexpected = -1;
-
-function resultsOf(results: Partial<Record<keyof typeof reply, number>>): Int8Array {
-  const byKind = new Int8Array(replyKinds).fill(unexpected);
-  for (const [name, result] of Object.entries(results)) byKind[reply[name as keyof typeof reply]] = result;
-  return byKind;
-}
-
-const get = { words: [['get'], [0]], results: resultsOf({ values: ticketOk, none: ticketMissing }) };
-const builtIn: Readonly<Record<string, { words: (string | number)[][]; results: Int8Array }>> = {
-  get,
-  put: { words: [['set'], [0], ['0'], ['0'], [1]], results: resultsOf({ stored: ticketOk }) },
-  delete: { words: [['delete'], [0]], results: resultsOf({ deleted: ticketOk, notFound: ticketOk }) },
-  get_own_puts: get,
-};
-/** Of commands of users: a command that found nothing to do has not failed. */
-const anyResults = resultsOf({
-  values: ticketOk,
-  stored: ticketOk,
-  deleted: ticketOk,
-  done: ticketOk,
-  none: ticketMissing,
-  notFound: ticketMissing,
-  unchanged: ticketMissing,
-});
-
-export const memcachedOperations: readonly string[] = Object.keys(builtIn);
-
-/** Opens all connections. Rejects with an error of one sentence when one of them fails, or a command is wrong. */
-export async function openMemcachedSession(options: MemcachedSessionOptions): Promise<TicketedSession> {
-  const { context, login, secure } = options;
-  const { endpoints } = context.options;
-  const operations = operationsOf(context);
-  const operationOf = new Int32Array(context.workers);
-  const servers = endpoints.map((): ServerTraits => ({ speaksBinary: undefined, itemBytesMax: undefined }));
-  /** The failure of a command before the last one of its operation, by ticket. */
-  const parts = new Map<number, number>();
-  const replies = replyHandlers(context, operations, operationOf, parts);
-  const count = connectionCount(context);
-  const serverOf = Array.from(
-    { length: context.workers },
-    (_, ticket) => servers[(ticket % count) % endpoints.length]!,
-  );
+/** Opens all connections to a server. Rejects with a message for the user if one fails or a command is unsupported. */
+export async function openServerSession(options: ServerSessionOptions): Promise<TicketedSession> {
+  const { context, operations, endpoint, connectionCount, login, secure } = options;
+  const flow = new CommandFlow(options);
   const commandsMax = Math.max(1, ...operations.map((operation) => operation?.commands.length ?? 1));
-  /** By operation; empty where no server needs them. */
-  const binaryCommands: BinaryCommand[][] = [];
+  const needsMeta = operations.some((one) => one?.commands.some(({ words }) => textOf(words[0]!) === 'ms'));
+  const shared = {
+    ...endpoint,
+    secure,
+    context,
+    login,
+    server: flow.server,
+    replies: flow,
+    commandsMax,
+    needsMeta,
+  };
   const session = await openWireSession({
     context,
-    connections: Array.from({ length: count }, (_, index) => {
-      const endpoint = index % endpoints.length;
-      const { host, port } = endpoints[endpoint]!;
-      const own = { login, server: servers[endpoint]!, replies, commandsMax };
-      return memcachedConnection({ host, port, secure, context, ...own });
-    }),
-    operationOf,
-    // Worker i has endpoint i modulo their number, as in basho_bench.
-    route: (ticket) => ticket % count,
-    write: commandWriter({ context, operations, binaryCommands, parts, serverOf }),
+    connections: Array.from({ length: connectionCount }, () => memcachedConnection(shared)),
+    operationOf: flow.operationOf,
+    route: (ticket) => ticket % connectionCount,
+    write: flow.write,
   });
-  if (!servers.some(({ speaksBinary }) => speaksBinary)) return session;
   try {
-    for (const operation of operations)
-      binaryCommands.push((operation?.commands ?? []).map(({ words }) => binaryCommand(words)));
+    if (flow.server.speaksBinary === true) flow.prepareBinary();
   } catch (error) {
     await session.close();
     throw error;
@@ -101,127 +60,147 @@ export async function openMemcachedSession(options: MemcachedSessionOptions): Pr
   return session;
 }
 
-/** By operation; undefined for one that is never sent itself, because it has steps. */
-function operationsOf({ operations, slots, keys, values }: TicketedContext): (Operation | undefined)[] {
-  const drawn = slots ?? [keys, values];
-  const commandOf = (words: readonly (readonly (string | number)[])[]): MemcachedCommand =>
-    memcachedCommand(words.map((word) => requestWord(word, drawn)));
-  return operations.map(({ name, commands }) => {
-    if (commands !== undefined)
-      return { writeText: undefined, commands: commands.map(commandOf), results: anyResults };
-    if (!Object.hasOwn(builtIn, name)) return undefined;
-    const { words, results } = builtIn[name]!;
-    const writeText = builtInWriter(String(words[0]![0]), keys, name === 'put' ? values : undefined);
-    return { writeText, commands: [commandOf(words)], results };
-  });
-}
+/** The memory that the server counts for an item in addition to its key and value. */
+const itemOverheadBytes = 59;
+const lineEnd = Buffer.from('\r\n');
 
-function replyHandlers(
-  context: TicketedContext,
-  operations: readonly (Operation | undefined)[],
-  operationOf: Int32Array,
-  parts: Map<number, number>,
-): ReplyHandlers {
-  const resultOf = (ticket: number, kind: number, text: string): number => {
-    const { commands, results } = operations[operationOf[ticket]!]!;
-    const result = results[kind]!;
-    if (result !== unexpected) return result;
-    const [code = 'error'] = text.split(' ', 1);
-    // Of several commands, the others may have taken effect.
-    return context.failure(code, kind === reply.refused && commands.length === 1, text);
-  };
-  return {
-    onValue: context.observe,
-    onPart(ticket, kind, text) {
-      const result = resultOf(ticket, kind, text);
-      if (result > ticketMissing && !parts.has(ticket)) parts.set(ticket, result);
-    },
-    onReply(ticket, kind, text) {
-      let result = resultOf(ticket, kind, text);
-      if (parts.size > 0 && parts.has(ticket)) {
-        result = parts.get(ticket)!;
-        parts.delete(ticket);
-      }
-      context.complete(ticket, result);
-    },
-  };
-}
+class CommandFlow implements ReplyHandlers {
+  readonly server: ServerTraits = { speaksBinary: undefined, itemBytesMax: undefined };
+  readonly operationOf: Int32Array;
+  readonly onValue: ReplyHandlers['onValue'];
+  readonly #context: TicketedContext;
+  readonly #operations: ServerSessionOptions['operations'];
+  readonly #owns: ServerSessionOptions['owns'];
+  /** The first failure of a pipelined command, by ticket. */
+  readonly #failures = new Map<number, number>();
+  /** The binary form of each operation's commands, if the server needs it. */
+  #binaryCommands: readonly (readonly BinaryCommand[])[] = [];
+  /** Retrieval commands with several keys, in pieces: the start of the line, then each key. */
+  readonly #pieces = new Map<MemcachedCommand, readonly TextRequest[]>();
 
-/** Memory that an item takes beside its key and value, as the server counts it. */
-const itemBytes = 59;
+  constructor({ context, operations, owns }: ServerSessionOptions) {
+    this.#context = context;
+    this.#operations = operations;
+    this.#owns = owns;
+    this.operationOf = new Int32Array(context.workers);
+    this.onValue = context.observe;
+    for (const command of operations.flatMap((operation) => operation?.commands ?? []))
+      if (owns !== undefined && command.keys.length > 1) this.#pieces.set(command, piecesOf(command));
+  }
 
-interface CommandWriterOptions {
-  context: TicketedContext;
-  operations: readonly (Operation | undefined)[];
-  binaryCommands: readonly (readonly BinaryCommand[])[];
-  parts: Map<number, number>;
-  /** By ticket. */
-  serverOf: readonly ServerTraits[];
-}
+  prepareBinary(): void {
+    this.#binaryCommands = this.#operations.map((operation) =>
+      (operation?.commands ?? []).map(({ words }) => binaryCommand(words)),
+    );
+  }
 
-/** Writes the commands of an operation, or fails it when the server would not take them as they are meant. */
-function commandWriter(
-  options: CommandWriterOptions,
-): (connection: MemcachedConnection, ticket: number, operation: number) => void {
-  const { context, operations, binaryCommands, parts, serverOf } = options;
-  const refusalOf = refusalFinder(context);
-  return (connection, ticket, index) => {
-    const operation = operations[index];
+  /** Writes the commands of an operation, or fails it if the server would reject or misread them. */
+  readonly write = (connection: MemcachedConnection, ticket: number, index: number): void => {
+    const operation = this.#operations[index];
     if (operation === undefined) {
-      const { name } = context.operations[index]!;
+      const { name } = this.#context.operations[index]!;
       throw new Error(`driver memcached does not implement operation "${name}"`);
     }
     const { commands, writeText } = operation;
     const { writer } = connection;
-    const server = serverOf[ticket]!;
-    // A connection may have been lost between two replies.
-    if (parts.size > 0) parts.delete(ticket);
-    const bytesMax = (server.itemBytesMax ?? Number.POSITIVE_INFINITY) - itemBytes;
+    // The previous operation may have lost its connection between two replies.
+    if (this.#failures.size > 0) this.#failures.delete(ticket);
+    const bytesMax = (this.server.itemBytesMax ?? Number.POSITIVE_INFINITY) - itemOverheadBytes;
     if (!writer.speaksBinary && writeText?.(writer, ticket, bytesMax) === true) {
       connection.expect(ticket);
       return;
     }
-    const binary = writer.speaksBinary ? binaryCommands[index] : undefined;
+    const binary = writer.speaksBinary ? this.#binaryCommands[index] : undefined;
+    let last = 0;
     for (let at = 0; at < commands.length; at++) {
-      const refusal = refusalOf(commands[at]!, binary?.[at], server, ticket);
-      if (refusal === undefined) continue;
-      connection.fail(ticket, refusal);
-      return;
+      const isOwn = this.#owns?.(ticket, at) !== false;
+      const failure = this.#validate(commands[at]!, binary?.[at], ticket, isOwn);
+      if (failure !== undefined) {
+        connection.fail(ticket, failure);
+        return;
+      }
+      if (isOwn) last = at;
     }
-    const last = commands.length - 1;
     for (let at = 0; at <= last; at++) {
+      if (this.#owns?.(ticket, at) === false) continue;
       if (at < last) expectPart(connection, ticket);
       else connection.expect(ticket);
-      if (binary === undefined) writeRequest(writer, commands[at]!.request, ticket);
-      else writeBinaryCommand(writer, binary[at]!, ticket);
+      if (binary === undefined) this.#writeText(connection, commands[at]!, ticket, at);
+      else this.#writeBinary(connection, binary[at]!, ticket, at);
     }
   };
-}
 
-type RefusalFinder = (
-  command: MemcachedCommand,
-  binary: BinaryCommand | undefined,
-  server: ServerTraits,
-  ticket: number,
-) => number | undefined;
+  onPart(ticket: number, kind: number, text: string): void {
+    const result = this.#resultOf(ticket, kind, text);
+    if (result > ticketMissing && !this.#failures.has(ticket)) this.#failures.set(ticket, result);
+  }
 
-/** Finds the failure of a command that is not sent with what was drawn for it. */
-function refusalFinder(context: TicketedContext): RefusalFinder {
-  return (command, binary, { itemBytesMax = Number.POSITIVE_INFINITY }, ticket) => {
-    if (!hasWords(command, ticket)) {
-      const message = `memcached takes keys of 1 to ${wordBytesMax} bytes without spaces or control characters`;
-      return context.failure('bad_key', true, message);
+  onReply(ticket: number, kind: number, text: string): void {
+    const earlier = this.#failures.size > 0 ? this.#failures.get(ticket) : undefined;
+    this.#context.complete(ticket, earlier ?? this.#resultOf(ticket, kind, text));
+  }
+
+  #resultOf(ticket: number, kind: number, text: string): number {
+    const { commands, results } = this.#operations[this.operationOf[ticket]!]!;
+    const result = results[kind]!;
+    if (result !== unexpected) return result;
+    const [code = 'error'] = text.split(' ', 1);
+    // In a pipeline, the other commands may have taken effect.
+    return this.#context.failure(code, kind === reply.refused && commands.length === 1, text);
+  }
+
+  #writeText({ writer }: MemcachedConnection, command: MemcachedCommand, ticket: number, at: number): void {
+    const pieces = this.#pieces.get(command);
+    if (pieces === undefined) {
+      writeRequest(writer, command.request, ticket);
+      return;
     }
-    if (binary !== undefined && !hasNumbers(binary, ticket))
-      return context.failure(
+    writeRequest(writer, pieces[0]!, ticket);
+    for (let key = 0; key < command.keys.length; key++)
+      if (this.#owns!(ticket, at, key)) writeRequest(writer, pieces[key + 1]!, ticket);
+    writer.raw(lineEnd);
+  }
+
+  /** A command with several keys has one request per key, followed by a no-op. */
+  #writeBinary(
+    { writer }: MemcachedConnection,
+    { requests }: BinaryCommand,
+    ticket: number,
+    at: number,
+  ): void {
+    for (let key = 0; key < requests.length; key++)
+      if (key === requests.length - 1 || this.#owns?.(ticket, at, key) !== false)
+        writeBinaryRequest(writer, requests[key]!, ticket);
+  }
+
+  /** Returns a failure if the command must not be sent with the data generated for `ticket`. */
+  #validate(
+    command: MemcachedCommand,
+    binary: BinaryCommand | undefined,
+    ticket: number,
+    isOwn: boolean,
+  ): number | undefined {
+    if (!hasWords(command, ticket)) {
+      const message = `memcached keys must have 1 to ${wordBytesMax} bytes, without spaces or control characters`;
+      return this.#context.failure('bad_key', true, message);
+    }
+    if (!hasIntegers(command, ticket) || (binary !== undefined && !hasNumbers(binary, ticket)))
+      return this.#context.failure(
         'CLIENT_ERROR',
         true,
-        'what was drawn for a number is none that memcached takes',
+        'the generated value is not a valid memcached number',
       );
-    if (command.item === undefined) return undefined;
+    if (command.item === undefined || !isOwn) return undefined;
+    const { itemBytesMax = Number.POSITIVE_INFINITY } = this.server;
     const valueBytes = bytesOf(command.item.value, ticket);
-    if (itemBytes + bytesOf(command.item.key, ticket) + valueBytes <= itemBytesMax) return undefined;
-    const message = `a value of ${valueBytes} bytes is too large for this server, which takes items of ${itemBytesMax} bytes with their keys; start it with a larger -I`;
-    return context.failure('too_large', true, message);
-  };
+    if (itemOverheadBytes + bytesOf(command.item.key, ticket) + valueBytes <= itemBytesMax) return undefined;
+    const message = `a value of ${valueBytes} bytes is too large for this server, whose item limit is ${itemBytesMax} bytes including the key; start it with a larger -I`;
+    return this.#context.failure('too_large', true, message);
+  }
+}
+
+function piecesOf({ words, keys }: MemcachedCommand): TextRequest[] {
+  const start = new RequestBuilder().word(words[0]!);
+  for (const word of words.slice(1, -keys.length)) start.text(' ').word(word);
+  return [start.build(), ...keys.map((key) => new RequestBuilder().text(' ').word(key).build())];
 }

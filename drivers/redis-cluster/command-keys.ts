@@ -1,7 +1,10 @@
 // Where commands of the user have their keys, and so which slot an operation goes to. The server knows the keys of each of its
 // commands (COMMAND GETKEYS), those of modules too. All keys of an operation must have one slot, at every draw.
+import { keySlot as ticketKey } from '../../bench/commands/command-template.js';
 import type { ByteSlots, TicketedOperation } from '../../bench/driver.js';
+import type { ConnectionUse } from '../resp/connection-commands.js';
 import { ErrorReply, type ReplyValue } from '../resp/reply-value.js';
+import { requestWord, wordHasher } from '../wire/request-builder.js';
 import { keySlot, slotOfText } from './key-slot.js';
 
 /** A word of a command: texts, and numbers of what is drawn. */
@@ -31,6 +34,7 @@ const ofEveryNode = /^(?:SCRIPT (?:LOAD|FLUSH)|CONFIG (?:SET|RESETSTAT))(?: |$)/
 export async function commandRoutes(
   operations: readonly TicketedOperation[],
   ask: Ask,
+  uses: readonly ConnectionUse[] = [],
 ): Promise<(CommandRoute | undefined)[]> {
   const all = operations.flatMap(({ commands = [] }) => commands);
   if (all.length === 0) return operations.map(() => undefined);
@@ -39,42 +43,31 @@ export async function commandRoutes(
     ...all.map(([name = []]) => ['COMMAND', 'INFO', sampleOf(name, 0)]),
   ]);
   let at = 0;
-  return operations.map(({ name, commands }) => {
-    if (commands === undefined) return undefined;
+  const parsed = operations.map(({ commands }) => {
     const from = at;
-    at += commands.length;
-    const keys = commands.flatMap((command, i) => keysOf(command, replies[from + i]));
-    checkSlots(name, keys);
-    const isReadOnly = commands.every((_, i) => hasFlag(replies[all.length + from + i], 'readonly'));
+    at += commands?.length ?? 0;
+    return {
+      keys: commands?.flatMap((command, i) => keysOf(command, replies[from + i])) ?? [[ticketKey]],
+      isReadOnly: commands?.every((_, i) => hasFlag(replies[all.length + from + i], 'readonly')) ?? false,
+    };
+  });
+  return operations.map(({ name, commands }, index) => {
+    const steps = uses[index]?.pinnedSteps ?? [index];
+    if (steps.length > 1) {
+      const keys = steps.flatMap((step) => parsed[step]!.keys);
+      checkSlots(`the step "${name}" shares a MULTI, WATCH or WAIT with other steps, and they have`, keys);
+      return { key: keys[0], isReadOnly: false };
+    }
+    if (commands === undefined) return undefined;
+    const { keys, isReadOnly } = parsed[index]!;
+    checkSlots(`the command "${name}" has`, keys);
     return { key: keys[0], isReadOnly, ...reachOf(commands) };
   });
 }
 
-/** The slot that a word has for each ticket. */
+/** Returns a function that computes the hash slot of a word for a given ticket. */
 export function slotOfWord(word: Word, slots: readonly ByteSlots[]): (ticket: number) => number {
-  const [first] = word;
-  if (word.length === 1 && typeof first === 'number') {
-    const { buffers, start, end } = slots[first]!;
-    return (ticket) => keySlot(buffers[ticket]!, start[ticket]!, end[ticket]!);
-  }
-  if (word.every((part) => typeof part === 'string')) {
-    const slot = slotOfText(word.join(''));
-    return () => slot;
-  }
-  const parts = word.map((part) => (typeof part === 'string' ? { text: Buffer.from(part) } : slots[part]!));
-  let key = Buffer.alloc(256);
-  return (ticket) => {
-    let length = 0;
-    for (const part of parts) {
-      const [source, start, end] =
-        'text' in part
-          ? [part.text, 0, part.text.length]
-          : [part.buffers[ticket]!, part.start[ticket]!, part.end[ticket]!];
-      if (length + end - start > key.length) key = Buffer.concat([key], 2 * (length + end - start));
-      length += source.copy(key, length, start, end);
-    }
-    return keySlot(key, 0, length);
-  };
+  return wordHasher(requestWord(word, slots), keySlot);
 }
 
 function reachOf(commands: Commands): Pick<CommandRoute, 'everyOf'> {
@@ -96,14 +89,14 @@ function keysOf(command: Commands[number], reply: ReplyValue | undefined): Word[
 const trials = [1, 2, 3];
 
 /** Only a common hash tag gives different keys the same slot, whatever is drawn. */
-function checkSlots(operation: string, keys: readonly Word[]): void {
+function checkSlots(subject: string, keys: readonly Word[]): void {
   for (const trial of trials) {
     const [first = 0, ...others] = keys.map((word) => slotOfText(sampleOf(word, trial)));
     const other = others.findIndex((slot) => slot !== first);
     if (other < 0) continue;
     const [a, b] = [keys[0]!, keys[other + 1]!].map(writtenWord);
     throw new Error(
-      `the command "${operation}" has keys in different slots of the cluster, ${a} and ${b}; put the same text in braces into each key, for example {{{key}}:a and {{{key}}:b`,
+      `${subject} keys in different slots of the cluster, ${a} and ${b}; give the keys the same hash tag, for example {{{key}}:a and {{{key}}:b`,
     );
   }
 }

@@ -1,5 +1,6 @@
 // The slot of a key in a Redis Cluster: CRC16 of the key modulo 16384, or of its hash tag, the part between the first `{` and the
 // next `}`, so that keys with the same tag share a slot. See the Redis Cluster specification, "Key distribution model".
+import { bytesOfText } from '../../bench/commands/raw-bytes.js';
 
 export const slotCount = 16_384;
 
@@ -46,6 +47,6 @@ function crc16(bytes: Uint8Array, start: number, end: number): number {
 
 /** The slot of a text. */
 export function slotOfText(key: string): number {
-  const bytes = Buffer.from(key);
+  const bytes = bytesOfText(key);
   return keySlot(bytes, 0, bytes.length);
 }

@@ -22,8 +22,8 @@ import { driverConformance, openDriver } from '../conformance.js';
 import { redisDriver } from '../redis.js';
 
 const servers = [
-  { program: 'redis-server', noDatabase: 'this cluster has database 0 only' },
-  { program: 'valkey-server', noDatabase: 'this server has fewer databases' },
+  { program: 'redis-server', noDatabase: 'this cluster has only database 0' },
+  { program: 'valkey-server', noDatabase: 'use a lower database number' },
 ];
 
 for (const server of servers) {

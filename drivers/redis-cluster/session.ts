@@ -4,19 +4,17 @@
 import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
 import { askServer, type ServerAccess } from '../resp/ask-server.js';
 import { type RespConnection, respConnection } from '../resp/connection.js';
+import { checkConnectionCommands } from '../resp/connection-commands.js';
+import { type CommandError, hadNoEffect, isControlCommand } from '../resp/error-effects.js';
 import { commandOf } from '../resp/handshake.js';
-import {
-  createRespOperations,
-  type Refusal,
-  type RespOperations,
-  type RespOperationsOptions,
-} from '../resp/operations.js';
+import { RespOperations, type RespOperationsOptions } from '../resp/operations.js';
+import { continuesPin, unpinned } from '../resp/requests.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { connectionsPerNode } from '../wire/session.js';
 import { type CommandRoute, commandRoutes, slotOfWord } from './command-keys.js';
 import { keySlot, slotCount } from './key-slot.js';
 import { type ClusterNode, ClusterNodes } from './nodes.js';
-import { type Redirection, redirectionOf } from './redirection.js';
+import { redirectionOf } from './redirection.js';
 import type { NodeEndpoint, Shard } from './slot-map.js';
 
 /** Between two attempts to send what no node takes for now. */
@@ -26,10 +24,8 @@ const redirectionsAtOnceMax = 5;
 const questionTimeoutMs = 5000;
 
 interface ClusterSessionOptions
-  extends Omit<RespOperationsOptions, 'onRefusals' | 'onSuccess' | 'hasVersions'>,
+  extends Omit<RespOperationsOptions, 'onErrors' | 'onSuccess' | 'hasVersions'>,
     ServerAccess {
-  /** Number of the database (default 0). */
-  database: number | undefined;
   /** The map of slots, and the node that gave it. */
   shards: readonly Shard[];
   from: NodeEndpoint;
@@ -40,8 +36,10 @@ interface ClusterSessionOptions
 /** Opens connections to all masters. Rejects with an error of one sentence when one cannot be reached. */
 export async function openClusterSession(options: ClusterSessionOptions): Promise<TicketedSession> {
   const { context, login, secure, from, shards, readsFromReplicas } = options;
-  const routes = await commandRoutes(context.operations, (questions) =>
-    askServer({ ...from, login, secure, questions, timeoutMs: questionTimeoutMs }),
+  const routes = await commandRoutes(
+    context.operations,
+    (questions) => askServer({ ...from, login, secure, questions, timeoutMs: questionTimeoutMs }),
+    checkConnectionCommands(context, options.database),
   );
   const session = new ClusterSession(options, {
     // Commands without a key are spread over the masters.
@@ -101,8 +99,6 @@ class ClusterSession implements TicketedSession {
   readonly #targets = new Map<number, Target[]>();
   /** By operation: goes to replicas. */
   readonly #isForReplicas: readonly boolean[];
-  /** By operation: its commands stand between MULTI and EXEC, so all have an effect or none. */
-  readonly #isTransaction: readonly boolean[];
   /** By ticket: the node that has the operation in flight. */
   readonly #nodeOf: (ClusterNode | undefined)[];
   /** By ticket: when a node was first not there for the operation, or refused it; 0 for most. */
@@ -120,21 +116,23 @@ class ClusterSession implements TicketedSession {
     const { context, login, secure, database, readsFromReplicas } = options;
     const { operations, workers } = context;
     this.#context = context;
-    this.#operations = createRespOperations({
+    this.#operations = new RespOperations({
       ...options,
-      onRefusals: (ticket, refusals) => this.#onRefusals(ticket, refusals),
+      onErrors: (ticket, errors) => {
+        if (this.#resend(ticket, errors)) return 'resent';
+        return everyOf[this.#operations.operationOf[ticket]!] === undefined ? 'failed' : 'indefinite';
+      },
       onSuccess: everyOf.some(Boolean) ? (ticket) => this.#sendToNext(ticket) : undefined,
     });
     this.#slotOf = slotOf;
     this.#everyOf = everyOf;
-    this.#isForReplicas = this.#operations.isRead.map(
-      (isRead, operation) => readsFromReplicas && (isReadOnly[operation] ?? isRead),
+    this.#isForReplicas = this.#operations.requests.map(
+      (request, operation) => readsFromReplicas && (isReadOnly[operation] ?? request?.isRead === true),
     );
-    this.#isTransaction = operations.map(({ commands }) => /^multi$/i.test(String(commands?.[0]?.[0]?.[0])));
     this.#nodeOf = Array.from({ length: workers }, () => undefined);
     this.#refusedMs = new Float64Array(workers);
     this.#redirections = new Uint32Array(workers);
-    const { replies, commandsMax } = this.#operations;
+    const replies = this.#operations;
     this.nodes = new ClusterNodes({
       login,
       secure,
@@ -148,7 +146,7 @@ class ClusterSession implements TicketedSession {
           ...{ host, port, login, secure, database, context, replies },
           greeting: readsFromReplicas ? [commandOf('READONLY')] : [],
           // Each may have an ASKING before it.
-          commandsMax: 2 * commandsMax,
+          commandsMax: 2 * replies.commandsMax,
         }),
     });
   }
@@ -157,9 +155,12 @@ class ClusterSession implements TicketedSession {
     this.#operations.operationOf[ticket] = operation;
     this.#refusedMs[ticket] = 0;
     if (this.#everyOf[operation] !== undefined) this.#targets.set(ticket, this.#targetsOf(operation));
-    const node = this.#route(ticket, operation);
+    const request = this.#operations.requests[operation];
+    // A pinned step never waits or moves: `write` fails it if its socket is gone.
+    const isPinned = request?.pin === continuesPin;
+    const node = isPinned ? this.#nodeOf[ticket] : this.#route(ticket, operation);
     const connection = node && this.nodes.takeConnection(node, ticket);
-    if (connection === undefined || !connection.ready) {
+    if (connection === undefined || (!connection.ready && !isPinned && request !== undefined)) {
       this.#hold(ticket, notConnected(node));
       return;
     }
@@ -180,6 +181,10 @@ class ClusterSession implements TicketedSession {
   #queue(node: ClusterNode, connection: RespConnection): void {
     if (node.unsentCount === 0) this.#unsent[this.#unsentCount++] = node;
     node.unsent[node.unsentCount++] = connection;
+  }
+
+  abandon(ticket: number): void {
+    this.#operations.release(ticket);
   }
 
   expire(ticket: number): void {
@@ -237,40 +242,51 @@ class ClusterSession implements TicketedSession {
     return true;
   }
 
-  /** Takes the operation on if its commands were refused without an effect, and another node or a later moment can help. */
-  #onRefusals(ticket: number, refusals: readonly Refusal[]): boolean {
+  /** Resends the commands that failed, if that is safe and another node or a later attempt can help. */
+  #resend(ticket: number, errors: readonly CommandError[]): boolean {
     const node = this.#nodeOf[ticket]!;
     const operation = this.#operations.operationOf[ticket]!;
-    const isTransaction = this.#isTransaction[operation]!;
-    const reasons = refusals.filter(({ text }) => !(isTransaction && text.startsWith('EXECABORT')));
-    const meanings = reasons.map(({ text }) => redirectionOf(text, node.endpoint));
-    const [first] = meanings;
-    if (first === undefined || meanings.includes(undefined)) return false;
-    const count = this.#context.operations[operation]!.commands?.length ?? 1;
-    const isWhole = isTransaction || refusals.length === count;
-    const only = isWhole ? undefined : refusals.map(({ command }) => command);
-    const isReplicas = this.#isForReplicas[operation]! && this.#refusedMs[ticket] === 0;
-    if (this.#refusedMs[ticket] === 0) {
-      this.#refusedMs[ticket] = performance.now();
-      this.#redirections[ticket] = 0;
-    }
-    const { text } = reasons[0]!;
-    const held = { code: /^[A-Z]+/.exec(text)![0], text, only };
-    // A transaction whose keys are partly at the old node can run at neither.
-    const isSplit = isTransaction && first.kind === 'ask' && reasons.length < count - 2;
-    if (first.kind === 'later' && isReplicas) {
+    const { commands, pin } = this.#operations.requests[operation]!;
+    const reasons = errors.filter(({ code }) => code !== 'EXECABORT');
+    const redirections = reasons.map(({ text, isDefinite }) =>
+      isDefinite ? redirectionOf(text, node.endpoint) : undefined,
+    );
+    const [first] = redirections;
+    // Even if this operation fails, the next one must find the slot.
+    for (const one of redirections) if (one?.kind === 'moved') this.nodes.move(one.slot, one.to);
+    if (first === undefined || redirections.includes(undefined) || pin === continuesPin) return false;
+    const isAtomic = pin !== unpinned || commands.some(({ line }) => isControlCommand(line));
+    const isWhole = isAtomic || errors.length === commands.length;
+    // Resending only some commands must not reorder them. After ASK, the others were for different keys.
+    const keepsOrder = first.kind === 'ask' || errors[0]!.command === commands.length - errors.length;
+    if (isAtomic ? !hadNoEffect(commands, errors) : !keepsOrder) return false;
+    this.#operations.release(ticket);
+    this.#context.resent?.(ticket);
+    const wasOnReplica = this.#isForReplicas[operation]! && this.#refusedMs[ticket] === 0;
+    this.#noteRefused(ticket);
+    const { code, text } = reasons[0]!;
+    const held = { code, text, only: isWhole ? undefined : errors.map(({ command }) => command) };
+    // A transaction cannot run while only some of its keys have migrated.
+    const isSplit =
+      isAtomic &&
+      first.kind === 'ask' &&
+      commands.some(
+        ({ line }, at) => !isControlCommand(line) && !errors.some(({ command }) => command === at),
+      );
+    if (first.kind === 'later' && wasOnReplica) {
       node.isBusy = true;
       this.nodes.refresh();
       this.#sendAgain(ticket, held);
     } else if (first.kind === 'later' || isSplit || ++this.#redirections[ticket]! > redirectionsAtOnceMax)
       this.#hold(ticket, held);
-    else this.#follow(ticket, held, first);
+    else this.#sendAgain(ticket, held, first.kind === 'ask' ? this.nodes.at(first.to) : undefined);
     return true;
   }
 
-  #follow(ticket: number, held: Held, { kind, slot, to }: Exclude<Redirection, { kind: 'later' }>): void {
-    if (kind === 'moved') this.nodes.move(slot, to);
-    this.#sendAgain(ticket, held, kind === 'ask' ? this.nodes.at(to) : undefined);
+  #noteRefused(ticket: number): void {
+    if (this.#refusedMs[ticket] !== 0) return;
+    this.#refusedMs[ticket] = performance.now();
+    this.#redirections[ticket] = 0;
   }
 
   /** Sends the operation to the node that it is to ask, or else to the one that has its slot. */
@@ -294,10 +310,7 @@ class ClusterSession implements TicketedSession {
   }
 
   #hold(ticket: number, held: Held): void {
-    if (this.#refusedMs[ticket] === 0) {
-      this.#refusedMs[ticket] = performance.now();
-      this.#redirections[ticket] = 0;
-    }
+    this.#noteRefused(ticket);
     this.#held.set(ticket, held);
     this.nodes.refresh();
     this.#timer ??= setTimeout(() => this.#retry(), retryPauseMs);
@@ -318,9 +331,12 @@ class ClusterSession implements TicketedSession {
     if (overdue.length === 0) return;
     const context = this.#context;
     context.arrived();
-    // Of several commands, the others have taken effect.
-    for (const [ticket, { code, text, only }] of overdue)
-      context.complete(ticket, context.failure(code, only === undefined, text));
+    for (const [ticket, { code, text, only }] of overdue) {
+      // Other commands of the operation, or the same ones on other nodes, may have succeeded.
+      const isDefinite =
+        only === undefined && this.#everyOf[this.#operations.operationOf[ticket]!] === undefined;
+      context.complete(ticket, context.failure(code, isDefinite, text));
+    }
     context.settled();
   }
 }

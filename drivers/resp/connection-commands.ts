@@ -1,56 +1,121 @@
-// Commands that a load cannot measure. After some, the server no longer sends one reply for each command. Others block or
-// change a connection, so workers that share it would get wrong latencies without any error.
-import type { TicketedContext } from '../../bench/driver.js';
+// Checks how custom commands use their connection. Workers may share a connection, and it may be reopened at any time, so no
+// operation may leave state on it. Within an operation, a transaction or a WATCH may span steps; those steps are then pinned.
+import type { StoreCommand } from '../../bench/commands/command-template.js';
+import type { TicketedContext, TicketedOperation } from '../../bench/driver.js';
 
-type Words = readonly (readonly (string | number)[])[];
+/** How one entry of `TicketedContext.operations` uses its connection. */
+export interface ConnectionUse {
+  /** The steps that must run on one socket, this one included. Usually that is only the operation itself. */
+  readonly pinnedSteps: readonly number[];
+  /** The command that clears the state which this step leaves for the next one. */
+  readonly release: 'DISCARD' | 'UNWATCH' | undefined;
+  /** Set for a command that is valid as a step, but must not be sent as an operation of its own. */
+  readonly problem?: string;
+}
 
-const withoutOneReply = /^([PS]?(UN)?SUBSCRIBE|MONITOR|P?SYNC|QUIT|CLIENT REPLY)( |$)/;
+type Load = Pick<TicketedContext, 'operations' | 'options' | 'workers' | 'observe'>;
+
+const withoutOneReply = /^([PS]?(UN)?SUBSCRIBE|MONITOR|P?SYNC|QUIT|CLIENT REPLY|SCRIPT DEBUG)( |$)/;
 const blocking =
-  /^(B[LR]POP|BRPOPLPUSH|BLMOVE|B[LZ]MPOP|BZPOP(MIN|MAX)|WAIT(AOF)?|XREAD(GROUP)?( .*)? BLOCK)( |$)/;
+  /^(B[LR]POP|BRPOPLPUSH|BLMOVE|B[LZ]MPOP|BZPOP(MIN|MAX)|WAIT(AOF)?|XREAD(GROUP)?( .*)? BLOCK)( |$)/s;
 
-/** Throws an error of one sentence for a command that this load cannot measure. */
-export function checkConnectionCommands({
-  operations,
-  options,
-  workers,
-}: Pick<TicketedContext, 'operations' | 'options' | 'workers'>): void {
-  const all = operations.map(({ commands = [] }) => commands.map(textOf));
-  const endless = all.flat().find((text) => withoutOneReply.test(text));
+/** Commands that change a connection until it closes, and what to do instead. */
+const connectionSettings: readonly (readonly [RegExp, string])[] = [
+  [/^SELECT(?= )/, 'put the database in the URL (redis://host/3), or switch back within the same command'],
+  [/^AUTH(?= )/, 'use --user and --password-file'],
+  [/^READ(ONLY|WRITE)$/, 'add ?readFrom=replicas to the URL'],
+  [
+    /^(HELLO(?= (?!2$))|RESET$|CLIENT (TRACKING|NO-EVICT|NO-TOUCH|CAPA|IMPORT-SOURCE)(?= ))/,
+    'remove it, or start every operation with it',
+  ],
+];
+
+/** Returns the use of each operation. Throws an error for a command that this load cannot measure correctly. */
+export function checkConnectionCommands(load: Load, database = 0): ConnectionUse[] {
+  const { operations } = load;
+  const texts = operations.map(({ commands = [] }) => commands.map(commandLine));
+  const endless = texts.flat().find((text) => withoutOneReply.test(text));
   if (endless !== undefined)
     throw new Error(
-      `${withoutOneReply.exec(endless)![1]} cannot be measured: rkv needs one reply for each command; leave it out`,
+      `${withoutOneReply.exec(endless)![1]} cannot be measured, because rkv needs exactly one reply per command; remove it`,
     );
-  if (all.flat().includes('MULTI') && !all.flat().some(endsTransaction))
-    throw new Error('MULTI has no EXEC, so nothing would run; write MULTI ; COMMAND ; EXEC');
-  if (options.connections === 'per-worker' || workers === 1) return;
-  const [reason] = all.flatMap((texts) => whyNotShared(texts) ?? []);
-  if (reason !== undefined)
-    throw new Error(`${reason}, and the workers share theirs; add --connections per-worker`);
+  checkSettings(
+    texts.filter((_, index) => !hasSteps(operations[index]!)),
+    database,
+  );
+  const uses: ConnectionUse[] = [];
+  for (let first = 0; first < operations.length; first = uses.length) {
+    let last = first;
+    while (operations[last]!.step?.isLast === false) last++;
+    uses.push(...checkOperation(load, first, texts.slice(first, last + 1)));
+  }
+  return uses;
 }
 
-/** Of commands that are sent together. */
-function whyNotShared(texts: readonly string[]): string | undefined {
+/** An operation with steps is never sent itself. It has no commands, and no name that the driver knows. */
+function hasSteps({ name, commands }: TicketedOperation): boolean {
+  return commands === undefined && !/^(get|put|delete|get_own_puts)$/.test(name);
+}
+
+function checkSettings(requests: readonly (readonly string[])[], database: number): void {
+  for (const [pattern, advice] of connectionSettings) {
+    for (const texts of requests) {
+      const last = texts.findLast((text) => pattern.test(text));
+      if (last === undefined || last === `SELECT ${database}`) continue;
+      const [name] = pattern.exec(last)!;
+      // If every request starts by making the setting, none depends on what another one left.
+      if (requests.every((other) => other.length > 1 && other[0]!.startsWith(name))) continue;
+      throw new Error(`${name} changes the connection for the operations that follow it; ${advice}`);
+    }
+  }
+}
+
+/** Follows the state of the connection through the steps of one operation, which start at index `first`. */
+function checkOperation(load: Load, first: number, steps: readonly (readonly string[])[]): ConnectionUse[] {
+  const uses: ConnectionUse[] = [];
   let isInTransaction = false;
   let isWatching = false;
-  for (const text of texts) {
-    if (endsTransaction(text)) isInTransaction = false;
-    if (endsTransaction(text) || text === 'UNWATCH') isWatching = false;
-    if (text === 'MULTI') isInTransaction = true;
-    if (text.startsWith('WATCH ')) isWatching = true;
-    // In a transaction they return at once.
-    if (!isInTransaction && blocking.test(text)) return `${text.split(' ', 1)[0]} blocks its connection`;
+  let pinnedSteps: number[] = [];
+  for (const [at, texts] of steps.entries()) {
+    // WAIT refers to the earlier writes of its connection.
+    if (!isInTransaction && !isWatching && !/^WAIT(AOF)? /.test(texts[0] ?? '')) pinnedSteps = [];
+    pinnedSteps.push(first + at);
+    if (isInTransaction && texts.length === 0 && load.observe !== undefined)
+      throw new Error(
+        '--verify cannot check a step between MULTI and EXEC, because its reply is only QUEUED',
+      );
+    for (const text of texts) {
+      if (text === 'EXEC' || text === 'DISCARD') [isInTransaction, isWatching] = [false, false];
+      else if (text === 'MULTI') isInTransaction = true;
+      // Inside a transaction, commands are only queued, and blocking ones return at once.
+      else if (isInTransaction) continue;
+      else if (text === 'UNWATCH' || text.startsWith('WATCH ')) isWatching = text !== 'UNWATCH';
+      else if (blocking.test(text))
+        requireOwnConnection(load, `${text.split(' ', 1)[0]} blocks its connection`);
+    }
+    uses.push({ pinnedSteps, release: isInTransaction ? 'DISCARD' : isWatching ? 'UNWATCH' : undefined });
+    if ((isInTransaction || isWatching) && at < steps.length - 1)
+      requireOwnConnection(load, `${isInTransaction ? 'MULTI' : 'WATCH'} stays open between steps`);
   }
-  if (isInTransaction) return 'MULTI takes in all that follows on its connection';
-  return isWatching ? 'WATCH holds for all that follows on its connection' : undefined;
+  if (!isInTransaction && !isWatching) return uses;
+  const problem = isInTransaction
+    ? 'MULTI has no EXEC in the same operation; write MULTI ; COMMAND ; EXEC, or make them steps of one operation'
+    : 'WATCH has no EXEC or UNWATCH in the same operation; add one, or make them steps of one operation';
+  const { name, step } = load.operations[first]!;
+  const isStepDefinition = step === undefined && load.operations.some((one) => one.step && one.name === name);
+  if (!isStepDefinition) throw new Error(problem);
+  return [{ ...uses[0]!, problem }];
 }
 
-function endsTransaction(text: string): boolean {
-  return text === 'EXEC' || text === 'DISCARD';
+function requireOwnConnection({ options, workers }: Load, reason: string): void {
+  if (options.connections !== 'per-worker' && workers > 1)
+    throw new Error(`${reason}, and the workers share their connections; add --connections per-worker`);
 }
 
-function textOf(words: Words): string {
+/** Returns a command in upper case, with `?` for generated parts. */
+export function commandLine(words: StoreCommand): string {
   return words
-    .map((parts) => parts.join(''))
+    .map((parts) => parts.map((part) => (typeof part === 'string' ? part : '?')).join(''))
     .join(' ')
     .toUpperCase();
 }

@@ -32,10 +32,10 @@ export interface ReplyHandlers {
   onReply(ticket: number, reply: number): void;
   /** A bulk string in the reply for `ticket`, before `onReply`; `left` as in `OnValue`. */
   onValue?: ((ticket: number, source: Buffer, start: number, end: number, left: number) => void) | undefined;
-  /** An error reply for `ticket`; its text begins with the error's code. */
-  onErrorReply(ticket: number, text: string): void;
-  /** A reply to a command that others of the operation follow; `error` is the text of an error reply. */
-  onPart?: ((ticket: number, error: string | undefined) => void) | undefined;
+  /** An error reply for `ticket`: replyError or replyNestedError. The text starts with the error code. */
+  onErrorReply(ticket: number, reply: number, text: string): void;
+  /** A reply to a pipelined command that is not the last one of its request. */
+  onPart(ticket: number, reply: number, error: string | undefined): void;
 }
 
 export function respConnection(options: RespOptions): RespConnection {
@@ -48,7 +48,8 @@ export function respConnection(options: RespOptions): RespConnection {
     context,
     writer: new CommandWriter(),
     protocol: (connection) => new RespProtocol(connection, handshake, options.replies),
-    inFlightMax: context.workers * commandsMax + handshake.length,
+    // Each ticket may also await the reply to a DISCARD or UNWATCH.
+    inFlightMax: context.workers * (commandsMax + 1) + handshake.length,
   });
 }
 
@@ -103,11 +104,11 @@ class RespProtocol implements WireProtocol {
   #onReply(reply: number): void {
     const ticket = this.#connection.takeTicket();
     if (ticket >= 0) {
-      if (reply === replyError) this.#replies.onErrorReply(ticket, this.#reader.errorText);
+      if (reply >= replyError) this.#replies.onErrorReply(ticket, reply, this.#reader.errorText);
       else this.#replies.onReply(ticket, reply);
     } else if (ticket <= firstPart) {
-      const error = reply === replyError ? this.#reader.errorText : undefined;
-      this.#replies.onPart?.(firstPart - ticket, error);
+      const error = reply >= replyError ? this.#reader.errorText : undefined;
+      this.#replies.onPart(firstPart - ticket, reply, error);
     } else if (ticket === silentCommand) return;
     else if (reply === replyError && isRefusal(this.#reader.errorText))
       this.#connection.refuse(this.#reader.errorText);

@@ -1,4 +1,5 @@
 // What begins a connection to a RESP server: the login, the choice of a database, and a PING.
+import { bytesOfText } from '../../bench/commands/raw-bytes.js';
 import type { Login } from '../wire/login.js';
 
 /** The commands that begin a connection, encoded. It may be used once the server has replied to all of them. */
@@ -13,24 +14,27 @@ export function handshakeOf(login: Login | undefined, database = 0): readonly Bu
 
 /** A command of these words, encoded. */
 export function commandOf(...words: readonly string[]): Buffer {
-  const parts = words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`);
-  return Buffer.from(`*${words.length}\r\n${parts.join('')}`);
+  const parts = words.map((word) => `$${bytesOfText(word).length}\r\n${word}\r\n`);
+  return bytesOfText(`*${words.length}\r\n${parts.join('')}`);
 }
 
-/** Whether an error reply to the handshake means that the server takes no commands. A user may have no right to PING. */
+/**
+ * Whether an error reply to the handshake means that the server is unusable. It is still usable if PING is forbidden or
+ * renamed, and after a failed snapshot (MISCONF), when it rejects PING and writes but serves reads.
+ */
 export function isRefusal(error: string): boolean {
-  return !/^NOPERM .*'ping'/i.test(error);
+  return !/^(NOPERM .*'ping'|ERR unknown command .ping|MISCONF )/i.test(error);
 }
 
-/** What to do about an error reply to the handshake; empty where that is not known. */
+/** Returns advice to append to an error reply to the handshake, or an empty string. */
 export function loginHint(error: string): string {
   if (/DB index is out of range/.test(error))
-    return ': this server has fewer databases, so write a lower number, or none for database 0';
+    return '; use a lower database number, or omit it for database 0';
   if (/SELECT is not allowed in cluster mode/.test(error))
-    return ': this cluster has database 0 only, so leave the number out';
+    return '; this cluster has only database 0, so remove the database number';
   if (/max number of clients/.test(error))
     return '; raise its maxclients, or use fewer --workers or --connections';
-  if (error.startsWith('NOPERM')) return '; allow the user that command with ACL SETUSER';
+  if (error.startsWith('NOPERM')) return '; grant the user that command with ACL SETUSER';
   if (!/^(NOAUTH|WRONGPASS)/.test(error)) return '';
   return ' Set RKV_PASSWORD (driver redis: REDISCLI_AUTH) or --password-file, and --user unless it is the default user.';
 }

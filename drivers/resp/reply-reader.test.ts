@@ -4,7 +4,9 @@ import { pushInChunks } from '../wire/testing/push-in-chunks.js';
 import {
   ReplyProtocolError,
   ReplyReader,
+  replyEmpty,
   replyError,
+  replyNestedError,
   replyNull,
   replyValue,
   replyZero,
@@ -14,7 +16,9 @@ import {
 function read(text: string, cuts: readonly number[] = []): string[] {
   const seen: string[] = [];
   const reader = new ReplyReader((reply) => {
-    seen.push(reply === replyError ? `error ${reader.errorText}` : reply === replyNull ? 'null' : 'value');
+    if (reply >= replyError)
+      seen.push(`${reply === replyNestedError ? 'nested' : 'error'} ${reader.errorText}`);
+    else seen.push(reply === replyNull ? 'null' : reply === replyEmpty ? 'empty' : 'value');
   });
   pushInChunks(reader, Buffer.from(text, 'latin1'), { cuts, rest: Buffer.from('+OK\r\n') });
   return seen;
@@ -27,9 +31,10 @@ const reply = fc.oneof(
     { bytes: '$-1\r\n', seen: 'null' },
     { bytes: '_\r\n', seen: 'null' },
     { bytes: '*-1\r\n', seen: 'null' },
-    { bytes: '*0\r\n', seen: 'null' },
-    { bytes: '*1\r\n*0\r\n', seen: 'null' },
-    { bytes: '*2\r\n$-1\r\n$-1\r\n', seen: 'null' },
+    { bytes: '*0\r\n', seen: 'empty' },
+    { bytes: '*1\r\n*0\r\n', seen: 'empty' },
+    { bytes: '*2\r\n$-1\r\n$-1\r\n', seen: 'empty' },
+    { bytes: '*3\r\n:1\r\n-ERR first\r\n-ERR second\r\n', seen: 'nested ERR first' },
     { bytes: '*3\r\n$-1\r\n$0\r\n\r\n$-1\r\n', seen: 'value' },
     { bytes: '*2\r\n$1\r\na\r\n*1\r\n:5\r\n', seen: 'value' },
     { bytes: '%1\r\n+k\r\n$-1\r\n', seen: 'value' },

@@ -4,12 +4,16 @@
 // last element.
 
 export const replyValue = 0;
-/** A null, or an array, set or map that is empty or has only nulls, as of MGET: no key exists. */
+/** A null string or a null array. */
 export const replyNull = 1;
-/** An error; its text is in `errorText`. */
-export const replyError = 2;
-/** The integer 0, with which many commands say that they found nothing to do. */
-export const replyZero = 3;
+/** The integer 0, which many commands return when they find nothing to do. */
+export const replyZero = 2;
+/** An array, set or map that is empty or contains only nulls, such as an MGET that found no key. */
+export const replyEmpty = 3;
+/** An error. Its text is in `errorText`. */
+export const replyError = 4;
+/** An array that contains an error, such as the result of a transaction. The first error is in `errorText`. */
+export const replyNestedError = 5;
 
 /** A header line longer than this is not RESP. */
 const lineBytesMax = 64 * 1024;
@@ -143,7 +147,7 @@ export class ReplyReader {
         this.#element(replyNull);
         return;
       case 0x2d: // - error
-        this.errorText = buffer.toString('latin1', start + 1, end);
+        if (!this.#hasErrorInside) this.errorText = buffer.toString('utf8', start + 1, end);
         this.#element(replyError);
         return;
       case 0x24: // $ bulk string
@@ -167,7 +171,7 @@ export class ReplyReader {
   }
 
   #openArray(elements: number): void {
-    if (elements <= 0) this.#element(replyNull);
+    if (elements <= 0) this.#element(elements === 0 ? replyEmpty : replyNull);
     else if (this.#depth >= depthMax) throw new ReplyProtocolError('a reply is nested too deeply');
     else this.#open[this.#depth++] = elements;
   }
@@ -177,10 +181,10 @@ export class ReplyReader {
     let result = reply;
     while (this.#depth > 0) {
       if (reply === replyError) this.#hasErrorInside = true;
-      else if (reply !== replyNull) this.#hasValueInside = true;
+      else if (reply !== replyNull && reply !== replyEmpty) this.#hasValueInside = true;
       if (--this.#open[this.#depth - 1]! > 0) return;
       this.#depth--;
-      result = this.#hasErrorInside ? replyError : this.#hasValueInside ? replyValue : replyNull;
+      result = this.#hasErrorInside ? replyNestedError : this.#hasValueInside ? replyValue : replyEmpty;
     }
     this.#hasErrorInside = false;
     this.#hasValueInside = false;

@@ -1,5 +1,6 @@
 // Reads RESP replies as values, for the few questions that a driver asks about its server. Replies to the load go through
 // reply-reader.ts, which makes no values.
+import { textOfBytes } from '../../bench/commands/raw-bytes.js';
 import { ReplyProtocolError } from './reply-reader.js';
 
 /** A map is a list of keys and values in turn. */
@@ -72,7 +73,9 @@ export class ReplyValueReader {
     if (bytes < 0) return null;
     const start = this.#at;
     this.#at += bytes + 2;
-    return this.#at > this.#bytes.length ? incomplete : this.#bytes.toString('utf8', start, start + bytes);
+    return this.#at > this.#bytes.length
+      ? incomplete
+      : textOfBytes(this.#bytes.subarray(start, start + bytes));
   }
 
   #list(length: number, depth: number): ReplyValue | typeof incomplete {

@@ -24,7 +24,7 @@ test('an operation without a command fails by its name, and is never sent as a G
     secure: undefined,
     endpoints: [{ host: '127.0.0.1', port }],
     route: () => 0,
-    isIndefinite: () => false,
+    isDefinite: () => true,
   });
   expect(() => session.submit(0, 0)).toThrow('driver redis does not implement operation "incr"');
   session.flush();

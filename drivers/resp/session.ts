@@ -1,42 +1,36 @@
-// The workers of a load thread on RESP servers, each operation on the connection that the driver chooses.
-import type { Login, SecureOptions } from '../wire/login.js';
+// Runs the workers of a load thread on RESP servers. The driver chooses the connection for each operation.
 import { openWireSession, type WireSession } from '../wire/session.js';
+import type { ServerAccess } from './ask-server.js';
 import type { CommandWriter } from './command-writer.js';
 import { type RespConnection, respConnection } from './connection.js';
-import { createRespOperations, operationNames, type RespOperationsOptions } from './operations.js';
+import { RespOperations, type RespOperationsOptions } from './operations.js';
+
+export { operationNames as respOperations } from './requests.js';
 
 interface Endpoint {
   readonly host: string;
   readonly port: number;
 }
 
-interface RespSessionOptions extends Omit<RespOperationsOptions, 'onRefusals'> {
-  /** Connections 0..n-1, each to an endpoint; several may go to the same one. */
+interface RespSessionOptions extends Omit<RespOperationsOptions, 'onErrors'>, ServerAccess {
+  /** The endpoint of each connection. An endpoint may appear several times. */
   endpoints: readonly Endpoint[];
-  /** Undefined: the connections do not authenticate. */
-  login: Login | undefined;
-  /** Undefined: the connections are not encrypted. */
-  secure: SecureOptions | undefined;
-  /** Number of the server's database (default 0). */
-  database?: number | undefined;
-  /** The index of the connection that the operation of `ticket` goes to. */
+  /** Returns the index of the connection for the operation of `ticket`. */
   route(ticket: number, connections: readonly RespConnection[]): number;
-  /** Opens when one server can be reached, and connects to the others later; by default all must be reached. */
+  /** Opens as soon as one server is reachable, and connects to the others later. By default all must be reachable. */
   opensWithSome?: boolean;
 }
 
 interface RespSession extends Omit<WireSession<CommandWriter>, 'add'> {
-  /** Adds connections behind the present ones; each is `ready` once its server has replied. */
+  /** Appends connections. Each becomes `ready` once its server has replied. */
   add(endpoints: readonly Endpoint[]): void;
 }
 
-/** The operations of the drivers that speak RESP. */
-export const respOperations: readonly string[] = operationNames;
-
-/** Opens all connections. Rejects with an error of one sentence when one of them fails, and leaves none open then. */
+/** Opens all connections. If one fails, closes the others and rejects with a message for the user. */
 export async function openRespSession(options: RespSessionOptions): Promise<RespSession> {
   const { context, login, secure, database, route, opensWithSome } = options;
-  const { commandsMax, replies, operationOf, write } = createRespOperations(options);
+  const replies = new RespOperations(options);
+  const { commandsMax, operationOf, write, release } = replies;
   const connectionTo = ({ host, port }: Endpoint): RespConnection =>
     respConnection({ host, port, login, secure, database, context, replies, commandsMax });
   const session = await openWireSession({
@@ -47,5 +41,5 @@ export async function openRespSession(options: RespSessionOptions): Promise<Resp
     write,
     opensWithSome,
   });
-  return { ...session, add: (endpoints) => session.add(endpoints.map(connectionTo)) };
+  return { ...session, abandon: release, add: (endpoints) => session.add(endpoints.map(connectionTo)) };
 }

@@ -99,6 +99,10 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     this.#inFlight = new Int32Array(capacity);
   }
 
+  get address(): SocketAddress {
+    return this.#options;
+  }
+
   /** Whether requests can be written. If not, pass the ticket to `wait`. */
   get ready(): boolean {
     return this.#state === 'ready';

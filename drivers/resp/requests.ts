@@ -1,0 +1,83 @@
+// The RESP request of each operation: GET, SET or DEL for a built-in one, or the user's own commands.
+import { writtenWords } from '../../bench/commands/written-words.js';
+import type { TicketedContext } from '../../bench/driver.js';
+import type { TextHead, TextRequest } from '../wire/byte-writer.js';
+import { headOfCommand } from './command-writer.js';
+import { type ConnectionUse, checkConnectionCommands, commandLine } from './connection-commands.js';
+import type { PipelinedCommand } from './error-effects.js';
+import { writtenCommand } from './written-command.js';
+
+interface BuiltInCommand {
+  readonly name: string;
+  readonly head: TextHead;
+  /** The value follows the key. */
+  readonly hasValue: boolean;
+  /** An encoded argument that follows the key. */
+  readonly option: Buffer | undefined;
+  /** A null reply counts as `missing`. */
+  readonly isRead: boolean;
+}
+
+export interface RespRequest extends BuiltInCommand {
+  /** The templates of custom commands, which replace the built-in one. */
+  readonly written: readonly TextRequest[] | undefined;
+  readonly commands: readonly PipelinedCommand[];
+  /** The position among steps that must share a socket. It is 0 for most requests. */
+  readonly pin: typeof unpinned | typeof startsPin | typeof continuesPin;
+  readonly use: ConnectionUse;
+}
+
+export const unpinned = 0;
+export const startsPin = 1;
+export const continuesPin = 2;
+
+function builtIn(name: string, { hasValue = false, isVersioned = false } = {}): BuiltInCommand {
+  const option = isVersioned ? Buffer.from('$7\r\nVERSION\r\n') : undefined;
+  const head = headOfCommand(name, hasValue || isVersioned ? 3 : 2);
+  return { name, head, hasValue, option, isRead: name.endsWith('GET') };
+}
+
+const get = builtIn('GET');
+const plain = new Map([
+  ['get', get],
+  ['put', builtIn('SET', { hasValue: true })],
+  ['delete', builtIn('DEL')],
+  ['get_own_puts', get],
+]);
+
+const versionedGet = builtIn('RKV.GET', { isVersioned: true });
+/** These commands reply with [value, version]. */
+const versioned = new Map([
+  ...plain,
+  ['get', versionedGet],
+  ['delete', builtIn('RKV.DEL', { isVersioned: true })],
+  ['get_own_puts', versionedGet],
+]);
+
+/** The built-in operations of the RESP drivers. */
+export const operationNames: readonly string[] = [...plain.keys()];
+
+/** Returns the request of each operation, or undefined for one that must not be sent itself. */
+export function respRequests(
+  context: TicketedContext,
+  { hasVersions, database }: { hasVersions: boolean; database: number | undefined },
+): { requests: (RespRequest | undefined)[]; uses: readonly ConnectionUse[] } {
+  const uses = checkConnectionCommands(context, database);
+  const requests = context.operations.map(({ name, commands }, index): RespRequest | undefined => {
+    const use = uses[index]!;
+    const command = commands === undefined ? (hasVersions ? versioned : plain).get(name) : get;
+    if (command === undefined || use.problem !== undefined) return undefined;
+    const { pinnedSteps } = use;
+    return {
+      ...command,
+      written: commands?.map((words) => writtenCommand(words, context.slots!)),
+      commands: commands?.map((words) => ({
+        line: commandLine(words),
+        isReadOnly: writtenWords(words)?.length === 0,
+      })) ?? [{ line: command.name, isReadOnly: command.isRead }],
+      pin: pinnedSteps.length === 1 ? unpinned : pinnedSteps[0] === index ? startsPin : continuesPin,
+      use,
+    };
+  });
+  return { requests, uses };
+}
