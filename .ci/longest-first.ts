@@ -1,8 +1,8 @@
-// The order in which test files begin. One that takes two minutes and begins last keeps everybody waiting for it alone, so
-// the long ones come first, those that compute between those that wait; then the other end-to-end tests; then the rest.
+// Starts the slowest test files first, so that the run does not end with one worker busy and the others idle.
+// CPU-bound files alternate with files that mostly wait.
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Half a minute or more. */
+/** Each of these takes half a minute or more. */
 const longest = [
   'server/e2e/chaos.e2e',
   'server/testing/simulation/register-run',

@@ -1,5 +1,5 @@
-// House rules that a compiler does not know: the order of the folders, no circle of imports, and a core that touches
-// no clock, chance, network or disk. A failure names the file, the rule, and what to do instead.
+// Architecture rules that the compiler cannot check: the layer order, no circular imports, and a pure core
+// that uses no clock, randomness, network or disk. A failure names the file and says what to do instead.
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,8 +8,8 @@ import { expect, test } from 'vitest';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /**
- * Folders, and single files, from top to bottom: each imports only from itself and from those below it. A file belongs
- * to the longest entry that its path begins with.
+ * The layers, from top to bottom. Each may import only from itself and from lower layers. A file belongs to
+ * the longest entry that is a prefix of its path.
  */
 const order = [
   'bin',
@@ -100,7 +100,7 @@ const order = [
   'platform',
 ];
 
-/** Folders whose code decides: what happens in them depends on their arguments alone. */
+/** The behavior of code in these folders depends only on its arguments. */
 const pure = [
   'server/node',
   'server/commands',
@@ -125,13 +125,13 @@ const pure = [
   'bench/random',
   'bench/trace',
 ];
-/** What touches the machine inside of a pure folder, where it is one idea with the rest. */
+/** Exceptions: I/O code that lives in a pure folder because it belongs to the same feature. */
 const impure = ['server/storage/lmdb/', 'server/storage/conformance.ts', 'bench/faults/fault-runner.ts'];
 const pureModules = ['node:assert/strict', 'node:crypto', 'hdr-histogram-js', 'zod'];
-const machineWords: readonly (readonly [RegExp, string])[] = [
+const impureGlobals: readonly (readonly [RegExp, string])[] = [
   [/\bDate\b(?!\.UTC)/, 'take the wall clock as an argument'],
   [/\bperformance\b/, 'take a monotonic clock as an argument'],
-  [/\bMath\.random\b/, 'take chance as an argument'],
+  [/\bMath\.random\b/, 'take a random generator as an argument'],
   [/\b(setTimeout|setInterval|setImmediate|queueMicrotask)\b/, 'let the owner call a tick'],
   [/\bprocess\./, 'take settings as arguments'],
   [/\bconsole\./, 'log through the environment'],
@@ -140,7 +140,7 @@ const machineWords: readonly (readonly [RegExp, string])[] = [
 interface SourceFile {
   readonly path: string;
   readonly text: string;
-  /** Files of the project that it imports, types included. */
+  /** The project files that it imports, including type imports. */
   readonly imports: readonly string[];
 }
 
@@ -153,22 +153,24 @@ const files = ['server', 'bench', 'drivers', 'charts', 'results', 'bin', 'platfo
 test('a folder imports only from itself and from those below it', () => {
   const upward = files.flatMap(({ path, imports }) =>
     imports
-      .filter((imported) => placeOf(imported) < placeOf(path))
-      .map((imported) => `${path} imports ${imported}, which stands above it: take it as an argument`),
+      .filter((imported) => layerOf(imported) < layerOf(path))
+      .map(
+        (imported) => `${path} imports ${imported}, which is in a higher layer: pass it in as an argument`,
+      ),
   );
   expect(upward).toEqual([]);
 });
 
-test('no files import each other in a circle', () => {
-  expect(circles(files)).toEqual([]);
+test('there are no circular imports', () => {
+  expect(importCycles(files)).toEqual([]);
 });
 
-test('the pure core touches no clock, chance, network or disk', () => {
+test('the pure core uses no clock, randomness, network or disk', () => {
   const core = files.filter(
     ({ path }) =>
       pure.some((folder) => path.startsWith(`${folder}/`)) && !impure.some((edge) => path.startsWith(edge)),
   );
-  const mistakes = core.flatMap(({ path, text }) => {
+  const violations = core.flatMap(({ path, text }) => {
     const modules = [...text.matchAll(/^(?:import|export)\b[^;]*?\bfrom '([^'.][^']*)'/gm)].map(
       ([, name]) => name!,
     );
@@ -176,14 +178,14 @@ test('the pure core touches no clock, chance, network or disk', () => {
     return [
       ...modules
         .filter((name) => !pureModules.includes(name))
-        .map((name) => `${path} imports ${name}: take what it gives as an argument`),
-      ...machineWords
+        .map((name) => `${path} imports ${name}: pass its functions in as arguments`),
+      ...impureGlobals
         .filter(([word]) => word.test(code))
         .map(([word, instead]) => `${path} uses ${word}: ${instead}`),
     ];
   });
   expect(core.length).toBeGreaterThan(100);
-  expect(mistakes).toEqual([]);
+  expect(violations).toEqual([]);
 });
 
 function readSource(path: string): SourceFile {
@@ -197,18 +199,18 @@ function readSource(path: string): SourceFile {
   return { path, text, imports };
 }
 
-function placeOf(path: string): number {
+function layerOf(path: string): number {
   let best = -1;
   for (const [place, entry] of order.entries())
     if ((path === entry || path.startsWith(`${entry}/`)) && (best < 0 || entry.length > order[best]!.length))
       best = place;
   if (best < 0)
-    throw new Error(`${path} has no place in the order of folders: add its folder to .ci/tidy.test.ts`);
+    throw new Error(`${path} belongs to no layer: add its folder to the order in .ci/tidy.test.ts`);
   return best;
 }
 
-/** Each circle once, as `a -> b -> a`. */
-function circles(all: readonly SourceFile[]): string[] {
+/** Returns each import cycle once, as `a -> b -> a`. */
+function importCycles(all: readonly SourceFile[]): string[] {
   const byPath = new Map(all.map((file) => [file.path, file]));
   const done = new Set<string>();
   const found: string[] = [];

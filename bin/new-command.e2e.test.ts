@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
 
-test('a new driver and a new configuration run as they are', async () => {
+test('a new driver and a new configuration run unchanged', async () => {
   await withFolder(async (folder) => {
     expect((await runRkv(['new', 'driver', 'mine'], folder)).code).toBe(0);
     expect((await runRkv(['new', 'bench', 'load'], folder)).code).toBe(0);
@@ -15,7 +15,7 @@ test('a new driver and a new configuration run as they are', async () => {
     expect(config.driver).toBe('mine');
     expect(total.ok).toBeGreaterThan(0);
     const again = await runRkv(['new', 'driver', 'mine'], folder);
-    expect(again).toMatchObject({ code: 3, stderr: expect.stringContaining('exists already') });
+    expect(again).toMatchObject({ code: 3, stderr: expect.stringContaining('already exists') });
     expect((await runRkv(['new', 'driver', '../x y'], folder)).code).toBe(3);
   });
 });
@@ -30,9 +30,9 @@ test('a new storage, new commands and a new app pass their tests, and a server r
     ] as const)
       expect(await runRkv(['new', kind, name], folder)).toMatchObject({ code: 0, stderr: '' });
     const { code, stdout } = await runRkv(['test', '.'], folder);
-    expect(stdout).toMatch(/what one node has taken, every node has/);
+    expect(stdout).toMatch(/a write to one node can be read from the others/);
     expect({ code, failed: /fail (\d+)/.exec(stdout)?.[1] }).toEqual({ code: 0, failed: '0' });
-    // Timers of a module keep neither a check nor a start that fails from ending.
+    // A module's timers must not keep the process alive after a check or a failed start.
     for (const file of ['kv.ts', 'counter.ts'])
       await appendFile(join(folder, file), 'setInterval(() => {}, 1000);\n');
     const flags = ['--storage', 'kv.ts', '--vnode', 'counter.ts', '--check-config'];
@@ -51,6 +51,6 @@ test('a new storage, new commands and a new app pass their tests, and a server r
         /^rkv: \S+kv\.ts:\d+ threw in a timer, .*: late\. Catch the error there\.\n$/,
       ),
     });
-    expect((await runRkv(['new', 'app', 'shop'], folder)).stderr).toContain('"shop" exists already');
+    expect((await runRkv(['new', 'app', 'shop'], folder)).stderr).toContain('"shop" already exists');
   });
 });

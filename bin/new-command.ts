@@ -1,10 +1,11 @@
-// `rkv new KIND NAME`: files to start from, which run as they are. Each is a template that the project itself tests; its
-// imports become those of a user's project.
+// `rkv new KIND NAME` creates starter files that run unchanged. They are copies of tested templates, with the
+// imports rewritten for a user's project.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CommandModule } from 'yargs';
 import { ConfigurationError } from '../bench/configuration-error.js';
+import { reasonOf } from '../platform/rkv-error.js';
 
 const kinds = ['driver', 'bench', 'storage', 'vnode', 'app'] as const;
 type Kind = (typeof kinds)[number];
@@ -14,7 +15,7 @@ interface NewArguments {
   name: string;
 }
 
-/** In the package beside `dist`. */
+/** The package root, which contains the templates. */
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 const templateBench = `import type { BenchConfigInput } from 'rkv';
@@ -37,22 +38,22 @@ export default {
 export const newCommand: CommandModule<object, NewArguments> = {
   command: 'new <kind> <name>',
   describe:
-    'Write files to start from: a driver or a configuration of the load generator, a storage engine or commands (vnode) of the server, or a folder with both (app)',
+    'Create starter files: a driver, a benchmark configuration (bench), a storage engine, server commands (vnode), or a project with the last two (app)',
   builder: (yargs) =>
     yargs.positional('kind', { type: 'string', choices: kinds, demandOption: true }).positional('name', {
       type: 'string',
       demandOption: true,
-      describe: 'File name without its ending, or the folder of an app',
+      describe: 'File name without the extension, or the folder name of an app',
     }) as never,
   handler: ({ kind, name }) => {
     if (!/^[A-Za-z0-9][A-Za-z0-9_-]*$/.test(basename(name)))
       refuse(`"${name}" is not a valid file name; use letters, digits, - and _`);
-    if (!existsSync(dirname(name))) refuse(`there is no folder "${dirname(name)}"; create it first`);
+    if (!existsSync(dirname(name))) refuse(`the folder "${dirname(name)}" does not exist; create it first`);
     const { files, next } = creations[kind](name);
     const present = [...(kind === 'app' ? [name] : []), ...Object.keys(files)].find((file) =>
       existsSync(file),
     );
-    if (present !== undefined) refuse(`"${present}" exists already; choose another name`);
+    if (present !== undefined) refuse(`"${present}" already exists; choose another name`);
     if (kind === 'app') attempt(name, () => mkdirSync(name));
     for (const [file, text] of Object.entries(files))
       attempt(file, () => writeFileSync(file, text, { flag: 'wx' }));
@@ -61,9 +62,9 @@ export const newCommand: CommandModule<object, NewArguments> = {
 };
 
 interface Creation {
-  /** By path. */
+  /** File contents by path. */
   readonly files: Readonly<Record<string, string>>;
-  /** What to do with them. */
+  /** The next steps to print for the user. */
   readonly next: string;
 }
 
@@ -128,7 +129,7 @@ function attempt(file: string, write: () => void): void {
   try {
     write();
   } catch (error) {
-    refuse(`"${file}" cannot be written: ${(error as Error).message}`);
+    refuse(`"${file}" cannot be written: ${reasonOf(error)}`);
   }
 }
 

@@ -1,4 +1,4 @@
-// What users install: the files of the npm package, and the command in a project of theirs.
+// Checks the contents of the npm package, and the `rkv` command when it is installed in another project.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
@@ -21,7 +21,7 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'rkv-package-'));
   const pack = ['pack', '--ignore-scripts', '--json', '--pack-destination', folder];
   const printed = JSON.parse(execFileSync('npm', pack, { cwd: root, encoding: 'utf8' }));
-  // npm 11 prints an object by package name where earlier versions print a list.
+  // npm 11 prints an object keyed by package name, and earlier versions print an array.
   const [packed] = Object.values(printed) as { filename: string; files: { path: string }[] }[];
   files = new Set(packed!.files.map(({ path }) => path));
   const installed = join(folder, 'project', 'node_modules', 'rkv');
@@ -32,7 +32,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the npm package', () => {
-  test('holds the product, and neither tests nor what only tests use', () => {
+  test('contains the product, but no tests or test helpers', () => {
     const unwanted = /\.test\.|\/testing\/.*(?<!\.md)$|\/golden\/|\/secrets\/|node_modules/;
     expect([...files].filter((file) => unwanted.test(file))).toEqual([]);
     expect([...files]).toEqual(
@@ -47,7 +47,7 @@ describe('the npm package', () => {
     );
   });
 
-  test('holds every file and folder that its documents link to', () => {
+  test('contains every file and folder that its documents link to', () => {
     const documents = [...files].filter((file) => file.endsWith('.md'));
     expect(documents).toEqual(expect.arrayContaining(['README.md', 'docs/performance.md']));
     const dead = documents.flatMap((document) =>
@@ -59,8 +59,8 @@ describe('the npm package', () => {
     expect(dead).toEqual([]);
   });
 
-  test('holds every module that its modules import, or installs it', () => {
-    // The conformance suites run in the test runner of whoever writes a driver or a storage engine.
+  test('contains or depends on every module that it imports', () => {
+    // The conformance suites run in the user's own test runner.
     const own = ['rkv', 'vitest', 'fast-check'];
     const installed = [...own, ...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })];
     const modules = [...files].filter((file) => /^dist\/.*\.(js|d\.ts)$/.test(file));
@@ -78,7 +78,7 @@ describe('the npm package', () => {
     expect(missing).toEqual([]);
   });
 
-  test('holds the source of each of its source maps', () => {
+  test('contains the source file of every source map', () => {
     const maps = [...files].filter((file) => file.endsWith('.js.map'));
     const missing = maps.flatMap((map) =>
       (JSON.parse(textOf(map)) as { sources: string[] }).sources
@@ -93,7 +93,7 @@ describe('the npm package', () => {
 test('rkv --version prints the version of rkv in a project of another version', () => {
   const project = join(folder, 'project');
   writeFileSync(join(project, 'package.json'), '{ "name": "project", "version": "9.9.9" }');
-  // The packages that are installed here stand in for those that npm would install.
+  // This checkout's node_modules replaces the dependencies that npm would install.
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   mkdirSync(join(project, 'node_modules', '.bin'));
   symlinkSync('../rkv/bin/rkv.js', join(project, 'node_modules', '.bin', 'rkv'));

@@ -6,7 +6,7 @@ import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
 const timer = 'setInterval(() => {}, 1000);';
 const head = `import { after, describe, test } from 'node:test'; ${timer}`;
 
-test('rkv test runs all files and ends, though they leave timers open', async () => {
+test('rkv test runs all files and exits, even if they leave timers running', async () => {
   await withFolder(async (folder) => {
     await writeFile(
       join(folder, 'a.test.mjs'),
@@ -23,7 +23,7 @@ test('rkv test runs all files and ends, though they leave timers open', async ()
   });
 });
 
-test('rkv test ends after a file that opens a timer and cannot be loaded', async () => {
+test('rkv test exits after a file that starts a timer and then fails to load', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'a.test.mjs'), `${timer} throw new Error('broken');`);
     expect((await runRkv(['test'], folder)).code).toBe(3);

@@ -1,11 +1,12 @@
-// `rkv test`: runs the tests of a user's modules with the test runner of Node.js, which needs no installation and, with the
-// loader of rkv, takes TypeScript.
+// `rkv test` runs a user's tests with Node's built-in test runner. It needs no installation, and rkv's loader
+// adds TypeScript support.
 import { spawnSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CommandModule } from 'yargs';
-import { ConfigurationError } from '../bench/configuration-error.js';
+import { ExitCode } from '../platform/exit-codes.js';
+import { RkvError } from '../platform/rkv-error.js';
 
 interface TestArguments {
   paths: string[];
@@ -16,35 +17,32 @@ const reporters = ['spec', new URL('./test-runner/end-of-tests.js', import.meta.
 
 export const testCommand: CommandModule<object, TestArguments> = {
   command: 'test [paths..]',
-  describe: 'Run tests of your storage engines, commands and drivers, written with node:test',
+  describe: 'Run the node:test tests of your drivers, storage engines and commands',
   builder: (yargs) =>
     yargs
       .positional('paths', {
         type: 'string',
         array: true,
         default: ['.'],
-        describe: 'Test files, or folders with files that end in .test.ts or .test.js',
+        describe: 'Test files, or folders to search for .test.ts and .test.js files',
       })
-      .example('$0 test kv.test.ts', 'the tests that rkv new storage kv has written') as never,
+      .example('$0 test kv.test.ts', 'run the tests created by rkv new storage kv') as never,
   handler: ({ paths }) => {
     const files = paths.flatMap(testFiles);
-    if (files.length === 0)
-      throw new ConfigurationError(
-        `there are no files that end in .test.ts or .test.js in ${paths.join(', ')}`,
-      );
+    if (files.length === 0) throw new RkvError(`no .test.ts or .test.js files found in ${paths.join(', ')}`);
     const flags = reporters.flatMap((one) => [
       `--test-reporter=${one}`,
       '--test-reporter-destination=stdout',
     ]);
     const words = [...flags, runner, ...files];
     const { status } = spawnSync(process.execPath, words, { stdio: 'inherit' });
-    process.exitCode = status ?? 2;
+    process.exitCode = status ?? ExitCode.incomplete;
   },
 };
 
 function testFiles(path: string): string[] {
   const found = statSync(path, { throwIfNoEntry: false });
-  if (found === undefined) throw new ConfigurationError(`there is no file or folder "${path}"`);
+  if (found === undefined) throw new RkvError(`"${path}" does not exist`);
   if (found.isFile()) return [path];
   return readdirSync(path, { withFileTypes: true })
     .filter(({ name }) => name !== 'node_modules' && !name.startsWith('.'))

@@ -8,7 +8,7 @@ Options:
       --key-generator  For example uniform_int:100000; not --duraton
       --duration       Of the measured phase`;
 
-test('an unknown flag is named as the user wrote it, with the flag of the most similar name', () => {
+test('an unknown flag is quoted as typed, with the closest known flag', () => {
   const written = ['bench', 'run', '--key-genrator=uniform_int:5', '--xyzzy', '1', 'extra'];
   expect(
     describeUnknown('Unknown arguments: key-genrator, xyzzy, keyGenrator, extra', written, help).split('\n'),
@@ -19,7 +19,7 @@ test('an unknown flag is named as the user wrote it, with the flag of the most s
   ]);
 });
 
-test('a URL or a configuration without its flag is told the flag, where the command has it', () => {
+test('a bare URL or configuration file gets a hint if the command has the matching flag', () => {
   const ofRun = `${help}\n      --endpoint       The store\n      --config         A file`;
   expect(describeUnknown('Unknown arguments: redis://host, load.yaml', [], ofRun).split('\n')).toEqual([
     'Unknown argument: redis://host; write --endpoint before it',
@@ -32,7 +32,7 @@ test('other messages stay as they are', () => {
   expect(describeUnknown('No command given.', [], help)).toBe('No command given.');
 });
 
-test('flags of other load generators lead to those that do the same here', () => {
+test('flags of other load generators get a hint to their equivalent', () => {
   const ofRun = `${help}\n      --workers        Concurrent workers`;
   const written = ['bench', 'run', '-c', '50', '--concurrency', '50'];
   expect(describeUnknown('Unknown arguments: c, concurrency', written, ofRun).split('\n')).toEqual([
@@ -42,7 +42,7 @@ test('flags of other load generators lead to those that do the same here', () =>
   expect(describeUnknown('Unknown argument: c', ['get', '-c', '5'], help)).toBe('Unknown flag: -c');
 });
 
-test('a command of rkv bench without bench is named whole', () => {
+test('a bench subcommand typed without bench gets the full command as a hint', () => {
   expect(describeUnknown('Unknown command; did you mean put?', ['run', '--workers', '5'], help)).toBe(
     'Unknown command: run; write rkv bench run',
   );

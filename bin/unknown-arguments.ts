@@ -1,10 +1,10 @@
-// Error messages for flags and arguments that a command does not have: each as the user wrote it, with the flag that has
-// the most similar name.
+// Error messages for unknown flags and arguments. They quote the user's own spelling and suggest the closest
+// flag.
 
 import { flagsElsewhere } from '../bench/config/flags-elsewhere.js';
 import { nearestName } from '../platform/nearest-name.js';
 
-/** Verbs of `rkv bench` that people write without it. */
+/** Subcommands of `rkv bench` that users may type without `bench`. */
 const benchVerbs = [
   'run',
   'from',
@@ -20,8 +20,8 @@ const benchVerbs = [
 ];
 
 /**
- * Rewrites `Unknown arguments: keyGenrator, extra`, which has the parser's names instead of the user's. Any other message
- * is returned as it is. `written` are the arguments of the command line, `help` is the command's help text.
+ * Rewrites yargs' `Unknown arguments: keyGenrator, extra`, which uses camel-case names, and returns other
+ * messages unchanged. `written` is the command line, and `help` is the command's help text.
  */
 export function describeUnknown(message: string, written: readonly string[], help: string): string {
   const [verb = ''] = written;
@@ -34,24 +34,24 @@ export function describeUnknown(message: string, written: readonly string[], hel
     const flag = written.map(flagOf).find((one) => one !== undefined && camelCase(one) === camelCase(name));
     if (flag === undefined) return `Unknown argument: ${name}${flagHint(name, known)}`;
     const given = `Unknown flag: ${flag.length === 1 ? '-' : '--'}${flag}`;
-    // Other load generators call it so; only commands with a load have these flags.
+    // Flags from other load generators get a hint, but only in commands that generate load.
     const elsewhere = known.includes('workers') ? flagsElsewhere[flag] : undefined;
     if (elsewhere !== undefined) return `${given}; write ${elsewhere}`;
     const nearest = nearestName(flag, known);
     return `${given}${nearest === undefined ? '' : `; did you mean --${nearest}?`}`;
   });
-  // The parser reports a flag with a dash under two names, key-generator and keyGenerator.
+  // yargs reports a dashed flag twice, as key-generator and as keyGenerator.
   return [...new Set(lines)].join('\n');
 }
 
-/** Other tools take a URL or a configuration file without a flag. */
+/** Other tools accept a URL or a configuration file as a positional argument. */
 function flagHint(argument: string, known: readonly string[]): string {
   const isFile = /\.(?:[cm]?[jt]s|json|ya?ml|config)$/.test(argument);
   const flag = argument.includes('://') ? 'endpoint' : isFile ? 'config' : '';
   return known.includes(flag) ? `; write --${flag} before it` : '';
 }
 
-/** `key-generator` of `--key-generator=uniform_int:5`, and `c` of `-c`. */
+/** Extracts the flag name: `key-generator` from `--key-generator=uniform_int:5`, and `c` from `-c`. */
 function flagOf(argument: string): string | undefined {
   return /^--(?:no-)?([^=]+)/.exec(argument)?.[1] ?? /^-([a-zA-Z])/.exec(argument)?.[1];
 }

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
+import { Resvg } from '@resvg/resvg-js';
 import { build, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import yargs from 'yargs';
@@ -24,16 +25,22 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+  vi.restoreAllMocks();
   await rm(directory, { recursive: true });
 });
 
-/** The fields of the rows stand in the order of the columns. */
+/** The fields of each row must be in column order. */
 async function writeTable(name: string, columns: readonly string[], rows: readonly object[]): Promise<void> {
   const lines = [columns.join(', '), ...rows.map((row) => Object.values(row).join(', '))];
   await writeFile(join(directory, name), `${lines.join('\n')}\n`);
 }
 
-async function pictures(): Promise<string[]> {
+/** Skips rasterizing, in tests that only check which files are written. */
+function skipPixels(): void {
+  vi.spyOn(Resvg.prototype, 'render').mockReturnValue({ asPng: () => Buffer.alloc(0) } as never);
+}
+
+async function chartFiles(): Promise<string[]> {
   return (await readdir(directory)).filter((name) => !/\.(csv|json)$/.test(name)).sort();
 }
 
@@ -51,7 +58,8 @@ function sizeOf(png: Buffer): { widthPx: number; heightPx: number } {
 }
 
 describe('drawRun', () => {
-  it('draws the busiest dozen of many operations, and all on request', async () => {
+  it('draws the 12 busiest operations by default, and all of them on request', async () => {
+    skipPixels();
     const rows = sampleRun().operations[0]!.rows;
     const results = sampleResults();
     for (let i = 10; i < 21; i++) {
@@ -64,7 +72,7 @@ describe('drawRun', () => {
       results.config.operations.push({ name: `op${i}`, weight: 1 });
     }
     await writeFile(join(directory, 'results.json'), JSON.stringify(results));
-    // The first operations tell which were chosen; to draw the others would take a third of a minute.
+    // The first few charts show which operations were selected, so the test aborts after them.
     const begunUntil = async (last: string, all: boolean) => {
       const begun: string[] = [];
       const onChart = (name: string) => {
@@ -82,10 +90,10 @@ describe('drawRun', () => {
     ]);
   });
 
-  it('leaves every chart in the folder and nothing else, each time with the same bytes', async () => {
+  it('writes every chart and no other file, with the same bytes each time', async () => {
     const announced: string[] = [];
     const paths = await drawRun(directory, { onChart: (name) => announced.push(name) });
-    expect(await pictures()).toEqual(names);
+    expect(await chartFiles()).toEqual(names);
     expect(announced.toSorted()).toEqual(names);
     expect(paths).toEqual(announced.map((name) => join(directory, name)));
     expect(sizeOf(await readFile(join(directory, 'latency_get.png')))).toEqual({
@@ -100,7 +108,8 @@ describe('drawRun', () => {
     expect(await digests(), 'drawn again, the bytes are the same').toEqual(first);
   });
 
-  it('draws a heat map of each operation that has histograms, and what the README lists', async () => {
+  it('draws a heat map for each operation with histograms, and only charts that are documented', async () => {
+    skipPixels();
     const histogram = build();
     histogram.recordValue(250);
     const line = `Tag=get_own_puts,0.000,1.000,0.250,${encodeIntoCompressedBase64(histogram)}\n`;
@@ -109,7 +118,7 @@ describe('drawRun', () => {
     const readme = await readFile(new URL('./README.md', import.meta.url), 'utf8');
     const listed = [...readme.matchAll(/^\| `(\S+\.(?:png|html))` \|/gm)].map(([, name]) => name);
     expect(listed).toEqual(expect.arrayContaining(drawn));
-    expect((await pictures()).filter((name) => name.startsWith('heatmap'))).toEqual([
+    expect((await chartFiles()).filter((name) => name.startsWith('heatmap'))).toEqual([
       'heatmap_get-own-puts.png',
     ]);
     expect(await readFile(join(directory, 'report.html'), 'utf8')).toContain('heatmap of get_own_puts');
@@ -133,32 +142,35 @@ describe('drawRun', () => {
   });
 
   it('draws folders of basho_bench, which have no results.json', async () => {
+    skipPixels();
     await rm(join(directory, 'results.json'));
     await drawRun(directory);
-    expect(await pictures()).toEqual(names);
+    expect(await chartFiles()).toEqual(names);
   });
 
-  it('draws a run of which only the headers were written', async () => {
+  it('draws a run whose tables have only headers', async () => {
     await writeTable('summary.csv', summaryColumns, []);
     for (const label of ['get', 'get-own-puts'])
       await writeTable(`${label}_latencies.csv`, latencyColumns, []);
     await drawRun(directory);
-    expect(await pictures()).toEqual(names);
+    expect(await chartFiles()).toEqual(names);
   });
 
-  it('writes all pictures when the report cannot be made', async () => {
+  it('writes all charts even if the report fails', async () => {
+    skipPixels();
     await mkdir(join(directory, 'measurements.csv'));
     await expect(drawRun(directory)).rejects.toThrow();
-    expect(await pictures()).toEqual(names.filter((name) => name !== 'report.html'));
+    expect(await chartFiles()).toEqual(names.filter((name) => name !== 'report.html'));
   });
 
-  it('says what is in the way of a picture, and leaves nothing half written', async () => {
+  it('explains why a chart cannot be written, and leaves no partial file', async () => {
+    skipPixels();
     await mkdir(join(directory, 'latency_get.png'));
     await expect(drawRun(directory)).rejects.toMatchObject({
       exitCode: 3,
       message: expect.stringContaining('latency_get.png cannot be written'),
     });
-    expect(await pictures()).toEqual(['latency_get.png', 'summary.png']);
+    expect(await chartFiles()).toEqual(['latency_get.png', 'summary.png']);
   });
 });
 
@@ -172,7 +184,7 @@ describe('drawLatency and drawThroughput', () => {
     }
   });
 
-  it('say that a file is not there', async () => {
+  it('report a missing file', async () => {
     const csvPath = join(directory, 'put_latencies.csv');
     await expect(drawLatency(csvPath, join(directory, 'x.png'), 'put')).rejects.toThrow(
       `${csvPath}: no such file`,
@@ -189,20 +201,22 @@ describe('rkv charts', () => {
   }
 
   it('draws the folders that it is given, and prints what it wrote', async () => {
+    skipPixels();
     const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     await rkv('charts', directory);
     const printed = written.mock.calls.map(([line]) => String(line).trimEnd());
     written.mockRestore();
-    expect(await pictures()).toEqual(names);
+    expect(await chartFiles()).toEqual(names);
     expect(printed.toSorted()).toEqual(names.map((name) => join(directory, name)));
   });
 
-  it('draws one chart where it is told to', async () => {
+  it('writes a single chart to the given path', async () => {
+    skipPixels();
     const written = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     await rkv('charts', 'summary', '-i', directory, '-o', join(directory, 'five.png'));
     await rkv('charts', 'latency', '404', join(directory, 'get_latencies.csv'), join(directory, 'l.png'));
     written.mockRestore();
-    expect(await pictures()).toEqual(['five.png', 'l.png']);
+    expect(await chartFiles()).toEqual(['five.png', 'l.png']);
   });
 
   it('fails with exit code 3 for a folder that holds no run', async () => {

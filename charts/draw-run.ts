@@ -1,5 +1,5 @@
-// Draws the folders that rkv leaves: reads their tables, and writes PNGs and the report. The list of all charts of a run is
-// here; what they look like is in their own files. No other file of charts touches a user's files.
+// Reads the tables in a results folder and writes its PNGs and report. This file lists which charts a run
+// gets. Each chart's appearance is defined in its own file.
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import type { TopLevelSpec } from 'vega-lite';
@@ -34,13 +34,16 @@ import { runsChart } from './runs-chart.js';
 import { searchChart } from './search-chart.js';
 import { summaryChart } from './summary-chart.js';
 
-/** All that is known of one operation. Runs without histograms or percentiles lack these. */
+/** The data of one operation. `windows` and `percentiles` are missing if the run has no such files. */
 interface DrawnOperation extends OperationSubject {
   windows?: readonly HistogramWindow[] | undefined;
   percentiles?: readonly PercentileRow[] | undefined;
 }
 
-/** The charts of each operation, by the first word of their file names: `latency_<label>.png`. Undefined: not drawn. */
+/**
+ * The charts per operation, keyed by file name prefix (`latency_<label>.png`). A chart that returns undefined
+ * is skipped.
+ */
 const operationCharts: Readonly<Record<string, (subject: DrawnOperation) => TopLevelSpec | undefined>> = {
   latency: latencyChart,
   heatmap: ({ windows, ...subject }) => windows && heatChart({ ...subject, windows }),
@@ -48,29 +51,29 @@ const operationCharts: Readonly<Record<string, (subject: DrawnOperation) => TopL
   percentiles: ({ percentiles, ...subject }) => percentiles && percentileChart({ ...subject, percentiles }),
 };
 
-/** The charts of all operations together, by their file names: `summary.png`. */
+/** The charts that cover all operations, keyed by file name (`summary.png`). */
 const runCharts: Readonly<Record<string, (run: RunTables) => TopLevelSpec | undefined>> = {
   summary: summaryChart,
 };
 
 const reportName = 'report.html';
 
-/** More operations would take minutes, and nobody looks at hundreds of pictures. */
+/** By default only this many operations get charts, because hundreds of charts would take minutes. */
 const operationsMax = 12;
 
-/** Charts that the main thread lays out before it waits for the painter. */
+/** Maximum number of charts that are laid out but not yet rasterized. */
 const chartsAhead = 4;
 
 export interface DrawRunOptions {
-  /** Draw every operation, not only the busiest dozen. */
+  /** Draws every operation instead of only the 12 busiest. */
   all?: boolean;
   /** Called with the file name of each chart before it is written. */
   onChart?(name: string): void;
 }
 
 /**
- * Draws a run, a search or a comparison into its folder, and gives the paths of the files that it wrote. Throws
- * RunFileError or ChartError.
+ * Draws the charts of a run, search or comparison into its folder and returns the paths of the new files.
+ * Throws RunFileError or ChartError.
  */
 export async function drawFolder(directory: string, options: DrawRunOptions = {}): Promise<string[]> {
   const inFolder = (name: string): string => join(directory, name);
@@ -85,7 +88,7 @@ export async function drawFolder(directory: string, options: DrawRunOptions = {}
   return drawRun(directory, options);
 }
 
-/** Draws every chart of a run into its folder, and report.html, which holds them all. Gives their paths. */
+/** Writes every chart of a run and report.html into the run's folder, and returns their paths. */
 export async function drawRun(directory: string, options: DrawRunOptions = {}): Promise<string[]> {
   const painter = startPainter();
   try {
@@ -112,11 +115,11 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
     const svg = await toSvg(spec);
     figures.push({ title, operation, svg });
     const png = painter.paint(svg);
-    // Awaited when it is written; a failure in the meantime must not count as unhandled.
+    // The promise is awaited later. Until then, a failure must not be an unhandled rejection.
     png.catch(() => {});
     if (unwritten.push({ name, png }) > chartsAhead) await writeNext();
   }
-  // Made while the last charts are painted; they are written even if it fails.
+  // The report is built while the last charts are rasterized. They are written even if the report fails.
   const report = reportOf(directory, run, windows, figures);
   report.catch(() => {});
   while (unwritten.length > 0) await writeNext();
@@ -145,7 +148,10 @@ async function reportOf(
   });
 }
 
-/** The names of the operations with the most successes and errors in all runs together. */
+/**
+ * Returns the names of the operations to draw, sorted by their total count of successes and errors in all
+ * runs.
+ */
 export function drawnOperations(runs: readonly RunTables[], { all }: Pick<DrawRunOptions, 'all'>): string[] {
   const counts = new Map<string, number>();
   for (const { name, rows } of runs.flatMap(({ operations }) => operations))
@@ -159,17 +165,17 @@ function withOperations(run: RunTables, names: readonly string[]): RunTables {
 }
 
 interface NamedChart {
-  /** Of its file. */
+  /** The file name. */
   name: string;
   title: string;
-  /** Undefined: all operations. */
+  /** Undefined for a chart of all operations. */
   operation: string | undefined;
   spec: TopLevelSpec;
 }
 
 /**
- * Gives one chart at a time, because the specs of a long run are large. The summary takes longest to paint, so it comes first,
- * and nobody waits for it at the end.
+ * Yields one chart at a time, because the specs of a long run are large. The summary is the slowest to
+ * rasterize, so it comes first and overlaps with the layout of the others.
  */
 function* chartsOf(
   run: RunTables,
@@ -211,7 +217,7 @@ function subjectOf(
   };
 }
 
-/** Draws `summary.png` of the run folder at `pngPath`. */
+/** Writes the summary chart of a run to `pngPath`. */
 export async function drawSummary(
   directory: string,
   pngPath: string,
@@ -221,12 +227,18 @@ export async function drawSummary(
   return draw(summaryChart(withOperations(run, drawnOperations([run], options))), pngPath);
 }
 
-/** Draws the latency of one operation from its `_latencies.csv`, with results.json beside it where there is one. */
+/**
+ * Draws one operation's latency from its `_latencies.csv`. Uses the results.json in the same folder if there
+ * is one.
+ */
 export async function drawLatency(csvPath: string, pngPath: string, operation: string): Promise<string> {
   return draw(latencyChart(await readSubject(csvPath, operation)), pngPath);
 }
 
-/** Draws the throughput of one operation from its `_latencies.csv`, with results.json beside it where there is one. */
+/**
+ * Draws one operation's throughput from its `_latencies.csv`. Uses the results.json in the same folder if
+ * there is one.
+ */
 export async function drawThroughput(csvPath: string, pngPath: string, operation: string): Promise<string> {
   return draw(throughputChart(await readSubject(csvPath, operation)), pngPath);
 }
@@ -238,7 +250,7 @@ async function readSubject(csvPath: string, operation: string): Promise<Operatio
   return { ...subjectOf(tables, { ...tables, name: named?.name ?? operation }), operation };
 }
 
-/** Draws runs over each other at `pngPath`. */
+/** Overlays several runs in one chart and writes it to `pngPath`. */
 export async function drawCompared(
   runs: readonly { directory: string; label: string }[],
   pngPath: string,
@@ -269,25 +281,28 @@ interface ComparedRun {
   run: RunTables;
 }
 
-/** What the user wrote; for a mere folder the run's name, with the time before it where several have that name, or none. */
+/**
+ * Returns the user's label. If the label is just the folder, it uses the run's name instead, prefixed with
+ * the start time when several runs share that name.
+ */
 function legendLabel({ directory, label, run }: ComparedRun, all: readonly ComparedRun[]): string {
   const own = run.results?.run;
   if (own === undefined || !label.endsWith(basename(resolve(directory)))) return label;
   const isAlone = all.filter((one) => one.run.results?.run.name === own.name).length === 1;
   if (own.name !== undefined && isAlone) return own.name;
-  // `05-01 10:00`: the year is the same, and the place is short.
+  // The legend is narrow, so the year is left out: `05-01 10:00`.
   const time = own.startedAt.slice(5, 16).replace('T', ' ');
   return own.name === undefined ? label : `${time} ${own.name}`;
 }
 
-/** Draws a comparison at `pngPath`; `comparison` is the content of its comparison.json. */
+/** Writes the chart of a comparison to `pngPath`. `comparison` is the content of a comparison.json. */
 export async function drawComparison(comparison: unknown, pngPath: string): Promise<string> {
-  // By way of JSON, which has no infinity.
+  // The JSON round trip turns infinite values into null, as in the stored file.
   const parsed = comparisonReportSchema.parse(JSON.parse(JSON.stringify(comparison)));
   return draw(comparisonChart(parsed), pngPath);
 }
 
-/** Draws a metric over the runs of a name at `pngPath`. */
+/** Writes a chart of one metric across all runs with the same name to `pngPath`. */
 export async function drawHistory(history: ChartedHistory, pngPath: string): Promise<string> {
   return draw(historyChart(history), pngPath);
 }

@@ -1,11 +1,10 @@
-// The one typeface of the charts, bundled so that a machine without fonts draws the same picture: its files, the width of a
-// text in it, and texts from outside made fit for their place.
+// The chart font, and text measuring and truncation with it. The font comes from an npm package, so charts
+// look the same on a machine without fonts.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const require = createRequire(import.meta.url);
 
-/** Regular and bold; the charts use no other face. */
 export const fontFiles = {
   regular: require.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf'),
   bold: require.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf'),
@@ -18,12 +17,12 @@ interface TextStyle {
   face?: FontFace;
 }
 
-/** Control characters and halves of surrogate pairs, which XML does not allow, become `\uFFFD`. */
+/** Replaces control characters and lone surrogates, which XML does not allow, with `\uFFFD`. */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cs}\ufffe\uffff]/gu, '\ufffd');
 }
 
-/** The text, or as much of its beginning as fits before an ellipsis. */
+/** Truncates the text with an ellipsis if it is wider than `widthPx`. */
 export function fitText(text: string, widthPx: number, style: TextStyle): string {
   const clean = printable(text);
   if (widthOf(clean, style) <= widthPx) return clean;
@@ -32,7 +31,7 @@ export function fitText(text: string, widthPx: number, style: TextStyle): string
   return `${characters.join('').trimEnd()}…`;
 }
 
-/** The text in at most `linesMax` lines, broken between words; what does not fit ends in an ellipsis. */
+/** Wraps the text at spaces into at most `linesMax` lines. Any overflow is truncated with an ellipsis. */
 export function wrapText(text: string, widthPx: number, linesMax: number, style: TextStyle): string[] {
   const lines: string[] = [];
   let rest = printable(text).split(' ');
@@ -50,10 +49,10 @@ function widthOf(text: string, style: TextStyle): number {
   return textWidth(text, style.sizePx, style.face);
 }
 
-/** Read once per process, at the first chart. */
+/** Each face is read once, on first use. */
 const widths = new Map<FontFace, FontWidths>();
 
-/** Width in pixels of `text` at `sizePx`. */
+/** Returns the width of `text` in pixels. */
 export function textWidth(text: string, sizePx: number, face: FontFace = 'regular'): number {
   let known = widths.get(face);
   if (known === undefined) {
@@ -64,21 +63,20 @@ export function textWidth(text: string, sizePx: number, face: FontFace = 'regula
 }
 
 interface FontWidths {
-  /** Width of `text` in pixels when the font is `sizePx` high. */
   measure(text: string, sizePx: number): number;
 }
 
 /**
- * Reads a TrueType font: character to glyph by its table `cmap`, glyph to width by `hmtx`, as the OpenType specification has
- * them. Of cmap only formats 4 and 12 are read, one of which every font with Latin letters has. There is no kerning and no
- * ligature, which in charts move a text by less than a pixel. Throws when `bytes` is no such font.
+ * Reads glyph widths from the `cmap` and `hmtx` tables of a TrueType font. It supports cmap formats 4 and 12,
+ * and every Latin font has one of them. Kerning and ligatures are ignored, because they move chart text by
+ * less than a pixel. Throws if `bytes` is not such a font.
  */
 export function readFontWidths(bytes: Buffer): FontWidths {
   const tables = readTableOffsets(bytes);
   const unitsPerEm = bytes.readUInt16BE(tableOffset(tables, 'head') + 18);
   const advances = readAdvances(bytes, tables);
   const glyphOf = readCharacterMap(bytes, tableOffset(tables, 'cmap'));
-  // The maps are searched from their beginning, and texts repeat the same few characters.
+  // Lookups are linear searches and chart text repeats a few characters, so the results are cached.
   const known = new Map<number, number>();
   function advanceOf(codePoint: number): number {
     let units = known.get(codePoint);
@@ -122,7 +120,7 @@ function readAdvances(bytes: Buffer, tables: TableOffsets): Uint16Array {
   return Uint16Array.from({ length: count }, (_, i) => bytes.readUInt16BE(start + i * 4));
 }
 
-/** Glyph 0 stands for every character that the font does not have. */
+/** Returns a lookup from code point to glyph. Characters that the font lacks map to glyph 0. */
 function readCharacterMap(bytes: Buffer, cmap: number): (codePoint: number) => number {
   const subtableCount = bytes.readUInt16BE(cmap + 2);
   const starts = Array.from(

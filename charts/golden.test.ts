@@ -1,5 +1,5 @@
-// The SVG of each chart of the sample run, compared with the text kept in golden/. `UPDATE=1` rewrites them;
-// look at the pictures before you commit them.
+// Compares the SVG of each sample chart with its file in golden/. `UPDATE=1` rewrites those files. Look at
+// the charts before you commit them.
 import { readFile, writeFile } from 'node:fs/promises';
 import type { TopLevelSpec } from 'vega-lite';
 import { describe, expect, it } from 'vitest';
@@ -27,7 +27,10 @@ import {
 const subject = { operation: 'get', rows: operationTable('get', 1).rows, results: sampleResults() };
 const verdict = { kind: 'UNSTABLE', reasons: ['throughput fell by a third'] } as const;
 
-/** Response times stand still with the store; service times do not, since what waits has not been sent. */
+/**
+ * A stall shows in response times but not in service times, because the waiting operations have not been sent
+ * yet.
+ */
 const service = subject.rows.map((row) => ({ ...row, p99Us: Math.min(row.p99Us, 1_200) }));
 
 const spectra = sampleSpectrum('get', 'response', { fromUs: 200, samples: 40_000 });
@@ -79,11 +82,11 @@ const charts: Record<string, TopLevelSpec> = {
   }),
 };
 
-describe('the golden pictures', () => {
+describe('the golden charts', () => {
   for (const [name, spec] of Object.entries(charts)) {
     it(`draws ${name} as before`, async () => {
       const path = new URL(`./golden/${name}.svg`, import.meta.url);
-      // One element a line, so that a difference can be read.
+      // One element per line keeps diffs readable.
       const svg = `${(await toSvg(spec)).replaceAll('><', '>\n<')}\n`;
       if (process.env.UPDATE === '1') await writeFile(path, svg);
       expect(svg).toBe(await readFile(path, 'utf8'));

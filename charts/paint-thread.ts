@@ -1,8 +1,8 @@
-// The entry point of the thread that paints charts (painter.ts): answers each SVG with its PNG. An error ends the thread.
+// The worker thread of painter.ts. It replies to each SVG with its PNG, and exits on the first error.
 import { on } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 import { svgToPng } from './paint.js';
 
-// Loaded while the main thread lays out the first chart.
+// Importing resvg now overlaps with the layout of the first chart on the main thread.
 await import('@resvg/resvg-js');
 for await (const [svg] of on(parentPort!, 'message')) parentPort!.postMessage(await svgToPng(svg));

@@ -1,4 +1,4 @@
-// The thread exists only in a build, so these tests take the painter from there.
+// The worker thread only runs from compiled code, so these tests import the painter from dist/.
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { svgToPng } from './paint.js';
@@ -15,22 +15,22 @@ function startPainter() {
 
 const golden = (name: string) => readFile(new URL(`./golden/${name}.svg`, import.meta.url), 'utf8');
 
-describe('the thread that paints', () => {
-  it('gives each picture the bytes that the main thread would', async () => {
+describe('the painter thread', () => {
+  it('produces the same bytes as the main thread', async () => {
     const painter = startPainter();
     const svgs = await Promise.all(['summary', 'latency', 'no-samples', 'heatmap'].map(golden));
     const painted = await Promise.all(svgs.map((svg) => painter.paint(svg)));
     for (const [i, svg] of svgs.entries()) expect((await svgToPng(svg)).equals(painted[i]!)).toBe(true);
   });
 
-  it('fails with the reason of a broken picture, and leaves no later one waiting', async () => {
+  it('rejects an invalid SVG with the reason, and rejects all later calls', async () => {
     const painter = startPainter();
     const svg = await golden('no-samples');
     const painted = await Promise.allSettled([svg, '<svg width="9"', svg].map((one) => painter.paint(one)));
     expect(painted).toMatchObject([
       { status: 'fulfilled' },
       { reason: { message: expect.stringContaining('SVG data parsing failed') } },
-      { reason: { message: 'the thread that paints charts has ended' } },
+      { reason: { message: 'the chart rendering thread has exited' } },
     ]);
   });
 });

@@ -1,30 +1,31 @@
-// Paints the charts of a run on a thread of its own, while the main thread lays out the next ones. A chart has 7 MB of pixels
-// or more. Copying them, and the garbage collections that they cause, would take a sixth of the main thread's time.
+// Rasterizes charts on a worker thread while the main thread lays out the next ones. Rasterizing and encoding
+// a chart takes about as long as its layout, and allocates at least 7 MB of pixels.
 import { on } from 'node:events';
 import { existsSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { svgToPng } from './paint.js';
 
 export interface Painter {
-  /** The bytes of a PNG file. Pictures are painted in the order of the calls; after a failure, all later ones fail too. */
+  /** Converts an SVG to PNG. Calls are processed in order, and after one failure all later calls fail too. */
   paint(svg: string): Promise<Uint8Array>;
-  /** Pictures that are not painted yet never will be. */
+  /** Stops the thread and abandons any pending calls. */
   close(): Promise<void>;
 }
 
 const entry = new URL('./paint-thread.js', import.meta.url);
 
 export function startPainter(): Painter {
-  // A thread needs compiled code, which the sources and other programs' bundles do not have beside them.
+  // A worker needs the compiled entry file, which is missing when rkv runs from its sources or from another
+  // program's bundle.
   if (!existsSync(entry)) return { paint: svgToPng, close: async () => {} };
-  // Flags of the process, such as --input-type, may not suit a thread.
+  // Some process flags, such as --input-type, are not valid for a worker.
   const thread = new Worker(entry, { execArgv: [] });
   const replies = on(thread, 'message');
   return {
     paint: async (svg) => {
       thread.postMessage(svg);
       const { done, value } = await replies.next();
-      if (done) throw new Error('the thread that paints charts has ended');
+      if (done) throw new Error('the chart rendering thread has exited');
       return value[0];
     },
     close: async () => void (await thread.terminate()),

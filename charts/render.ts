@@ -1,6 +1,6 @@
-// From a chart as Vega-Lite describes it to SVG (by vega), PNG (paint.ts) and a file. The same spec gives the same bytes on
-// every machine: nothing here reads a clock, a screen or a system font.
-// Vega is loaded with the first chart. It takes a third of a second, which no command that draws nothing should pay.
+// Renders a Vega-Lite spec to SVG and PNG. The same spec gives the same bytes on every machine, because
+// nothing here depends on the clock, the screen or system fonts. Vega is slow to load, so it is imported with
+// the first chart.
 
 import { setImmediate } from 'node:timers/promises';
 import type { TopLevelSpec } from 'vega-lite';
@@ -9,11 +9,11 @@ import { writeWholeFile } from '../results/write-whole-file.js';
 import { type FontFace, textWidth } from './font.js';
 import { svgToPng } from './paint.js';
 
-/** The text of an SVG file. */
+/** Renders a chart to SVG. */
 export async function toSvg(spec: TopLevelSpec): Promise<string> {
   const { vega, vegaLite } = await loadVega();
-  // Vega releases what a view held only in later turns of the event loop, so charts drawn back to back would
-  // pile up to hundreds of megabytes.
+  // Vega frees a view's memory only in later turns of the event loop. Without this pause, consecutive charts
+  // would accumulate hundreds of megabytes.
   await setImmediate();
   const view = new vega.View(vega.parse(vegaLite.compile(spec).spec), { renderer: 'none' });
   try {
@@ -23,7 +23,7 @@ export async function toSvg(spec: TopLevelSpec): Promise<string> {
   }
 }
 
-/** The bytes of a PNG file. */
+/** Renders a chart to the bytes of a PNG file. */
 export async function toPng(spec: TopLevelSpec): Promise<Buffer> {
   return svgToPng(await toSvg(spec));
 }
@@ -33,7 +33,7 @@ interface VegaModules {
   vegaLite: typeof import('vega-lite');
 }
 
-/** The part of vega's text measuring that is public but missing from its typings. */
+/** Vega's public text measuring hook, which is missing from its type declarations. */
 interface TextMetrics {
   width(item: TextItem, text: unknown): number;
 }
@@ -53,7 +53,8 @@ function loadVega(): Promise<VegaModules> {
 async function load(): Promise<VegaModules> {
   const [vega, vegaLite] = await Promise.all([import('vega'), import('vega-lite')]);
   const { textMetrics } = vega as unknown as { textMetrics: TextMetrics };
-  // Without a canvas vega guesses 0.8 em a character, 40 % too wide; with one it would depend on the machine.
+  // Without a canvas, Vega estimates 0.8 em per character, which is 40% too wide. With a canvas, widths would
+  // depend on the machine.
   textMetrics.width = (item, text) => textWidth(String(text ?? ''), item.fontSize ?? 11, faceOf(item));
   return { vega, vegaLite };
 }
@@ -62,7 +63,7 @@ function faceOf(item: TextItem): FontFace {
   return item.fontWeight === 'bold' || Number(item.fontWeight) >= 600 ? 'bold' : 'regular';
 }
 
-/** Replaces the file at once; throws ChartError with the reason where that fails. */
+/** Replaces the file atomically. Throws a ChartError that gives the reason if it cannot be written. */
 export async function writeChart(path: string, png: Uint8Array): Promise<void> {
   await writeWholeFile(path, png).catch((cause: NodeJS.ErrnoException) => {
     const reason = reasons[cause.code ?? ''] ?? cause.message;
@@ -72,14 +73,14 @@ export async function writeChart(path: string, png: Uint8Array): Promise<void> {
 
 const reasons: Readonly<Record<string, string>> = {
   ENOENT: 'its folder does not exist',
-  ENOTDIR: 'its folder is a file',
+  ENOTDIR: 'part of its path is not a folder',
   EISDIR: 'it is a folder',
-  EACCES: 'this user may not write there',
-  EROFS: 'this user may not write there',
+  EACCES: 'permission denied',
+  EROFS: 'the file system is read-only',
   ENOSPC: 'the disk is full',
 };
 
-/** A wrong request for charts, in one sentence; with the exit code of every wrong configuration. */
+/** An invalid chart request, or a chart file that cannot be written. */
 export class ChartError extends RkvError {
   override readonly name = 'ChartError';
 }

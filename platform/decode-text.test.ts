@@ -21,14 +21,14 @@ describe('text', () => {
     );
   });
 
-  test('is known as UTF-16 by its zero bytes where a tool wrote no mark', () => {
+  test('is detected as UTF-16 by its zero bytes if it has no BOM', () => {
     const text = '{ "driver": "null" }\r\n';
     expect(decodeText(Buffer.from(text, 'utf16le'))).toBe(text);
     expect(decodeText(bigEndian(text))).toBe(text);
     expect(decodeText(Buffer.from('one zero byte\0 is no UTF-16.'))).toBe('one zero byte\0 is no UTF-16.');
   });
 
-  test('in another code page is refused with its line and byte, and none of it is shown', () => {
+  test('in another code page is rejected with its line and byte, without quoting it', () => {
     const refuse = () => decodeText(Buffer.from('port: 1\nuser: M\xfcller\n', 'latin1'));
     expect(refuse).toThrow(TextEncodingError);
     expect(refuse).toThrow(
@@ -37,14 +37,14 @@ describe('text', () => {
     expect(refuse).not.toThrow(/ller/);
   });
 
-  test('that is cut off or in UTF-32 is refused', () => {
+  test('is rejected if it is truncated or in UTF-32', () => {
     expect(() => decodeText(Buffer.from([0xff, 0xfe, 0x41]))).toThrow(/UTF-16/);
     expect(() => decodeText(Buffer.from([0xff, 0xfe, 0, 0, 0x41, 0, 0, 0]))).toThrow(/UTF-32/);
     expect(() => decodeText(Buffer.from('a\nb\u20ac').subarray(0, 5))).toThrow(/line 2 has the byte E2/);
   });
 });
 
-test('bytes without a mark stay what they are', () => {
+test('bytes without a BOM are unchanged', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 30 }), (given) => {
       fc.pre(!['ef', 'fe', 'ff', '00'].includes(Buffer.from(given.subarray(0, 1)).toString('hex')));
@@ -54,6 +54,6 @@ test('bytes without a mark stay what they are', () => {
   expect(decodeMarked(savedAs['UTF-16 with a mark']!('é\n'))).toEqual(Buffer.from('é\n'));
 });
 
-test('a secret has no mark and no line ends behind it, but keeps its blanks', () => {
+test('a secret loses its BOM and trailing newlines, but keeps its spaces', () => {
   expect(decodeSecret(Buffer.from('\ufeffmy secret \r\n\r\n'))).toBe('my secret ');
 });

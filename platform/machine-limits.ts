@@ -1,6 +1,6 @@
 /**
- * Connections that fail because of the machine that opens them: it has no file descriptor or no port left. Without these
- * explanations, the message would send people to a server that runs well.
+ * Explains connection errors that are caused by the client machine running out of file descriptors or ports.
+ * Without the explanation, users would look for the problem on a healthy server.
  */
 
 interface MachineLimit {
@@ -12,24 +12,27 @@ interface MachineLimit {
 const limits: readonly MachineLimit[] = [
   {
     code: /\b(?:EMFILE|ENFILE)\b/,
-    reason: 'this machine allows the process no more open files, and each connection is one',
-    remedy: 'raise the limit with ulimit -n 65536 before the start, or open fewer connections',
+    reason: 'the process has reached its limit on open files, and every connection counts as one',
+    remedy: 'raise the limit with ulimit -n 65536 before starting, or use fewer connections',
   },
   {
     code: /\bEADDRNOTAVAIL\b/,
     reason:
-      'this machine has no free port for another connection, and those of closed ones are free after a minute',
-    remedy: 'wait that long, open fewer connections, or connect from several machines',
+      'this machine has no free port left, because closed connections hold theirs for a minute (TIME_WAIT)',
+    remedy: 'wait a minute, use fewer connections, or connect from several machines',
   },
 ];
 
-/** The error message with an explanation behind it, if it tells of a limit of this machine. */
+/** Appends an explanation if the message reports a local resource limit. Other messages are unchanged. */
 export function withMachineLimit(message: string): string {
   const limit = limits.find(({ code }) => code.test(message));
   return limit === undefined ? message : `${message}: ${limit.reason}; ${limit.remedy}`;
 }
 
-/** Why a connection to `place` cannot be opened, if that is a limit of this machine; otherwise undefined. */
+/**
+ * Returns a full error message if a connection to `place` failed on a local resource limit, and undefined
+ * otherwise.
+ */
 export function machineLimitMessage(place: string, message: string): string | undefined {
   const limit = limits.find(({ code }) => code.test(message));
   return limit && `cannot open another connection to ${place} (${message}): ${limit.reason}; ${limit.remedy}`;

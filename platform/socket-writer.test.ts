@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { SocketWriter } from './socket-writer.js';
 
-/** A server on loopback, and a way to make connections to it. */
+/** Starts a loopback server and returns a way to connect to it. */
 async function listening() {
   const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -1,20 +1,24 @@
-/** Writes to a socket with one system call and little else, for the server and for drivers. */
+/** A low-overhead socket write for the hot paths of the server and the drivers. */
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 
 /**
- * `socket.write` makes several objects and schedules a callback each time. This writes to the socket's file descriptor
- * instead. The stream gets what the kernel does not take at once, and everything with TLS or on Windows.
+ * `socket.write` allocates several objects and schedules a callback on every call, so this class writes
+ * directly to the file descriptor. It falls back to the stream for bytes that the kernel does not accept at
+ * once, and always with TLS or on Windows.
  *
- * Such writes do not count in `socket.bytesWritten`, and do not restart `socket.setTimeout`.
+ * Direct writes do not count in `socket.bytesWritten` and do not reset `socket.setTimeout`.
  */
 export class SocketWriter {
   readonly #socket: Socket;
-  /** Negative where there is none to write to. */
+  /** Negative if direct writes are not possible. */
   readonly #descriptor: number;
 
-  /** Make it when the socket is connected: until then its descriptor may change, and the stream is used for good. */
+  /**
+   * Create the writer after the socket has connected. Before that the descriptor may still change, so the
+   * writer would always use the stream.
+   */
   constructor(socket: Socket) {
     this.#socket = socket;
     const { _handle: handle } = socket as { _handle?: { fd?: number } | null };
@@ -22,12 +26,13 @@ export class SocketWriter {
   }
 
   /**
-   * Writes `bytes[0..length)`. False: some of them wait in the stream, so the caller must not change them. A failure is an
-   * `error` event of the socket. Bytes for a socket that has ended are dropped.
+   * Writes `bytes[0..length)`. Returns false if some of them are queued in the stream, in which case the
+   * caller must not modify the buffer. A failure is emitted as the socket's `error` event. Writes to a closed
+   * socket are dropped.
    */
   write(bytes: Buffer, length: number): boolean {
     const socket = this.#socket;
-    // The descriptor of a destroyed socket may belong to another file by now.
+    // The descriptor of a destroyed socket may already have been reused for another file.
     if (socket.destroyed || socket.writableEnded) return true;
     let written = 0;
     if (this.#descriptor >= 0 && socket.writableLength === 0) {

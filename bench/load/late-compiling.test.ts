@@ -1,19 +1,19 @@
-// Whether V8 really optimises later, and as usual afterwards.
+// Checks that V8 really delays optimization, and returns to its default afterwards.
 import { setFlagsFromString } from 'node:v8';
 import { expect, test } from 'vitest';
 import { compileLate, isSlowLoad } from './late-compiling.js';
 import type { LoadPlan } from './load-plan.js';
 
 setFlagsFromString('--allow-natives-syntax');
-// The other optimising compiler of newer V8s comes first, and takes little time.
+// Newer V8 versions run Maglev before TurboFan. It is cheap, and not the subject of this test.
 setFlagsFromString('--no-maglev');
-/** V8's bits for code that is optimised, or waits for it, or is on its way. */
+/** V8's status bits for a function that is optimized, marked for optimization or being optimized. */
 const chosen = (1 << 4) | (1 << 8) | (1 << 9) | (1 << 10);
 const statusOf = new Function('f', 'return %GetOptimizationStatus(f);') as (f: unknown) => number;
 
 const callsMax = 1_000_000;
 
-/** Calls a fresh function until V8 chooses it for its optimising compiler; gives the number of calls. */
+/** Calls a new function until V8 selects it for optimization, and returns the number of calls. */
 function callsUntilChosen(): number {
   const work = new Function('n', 'let sum = 0; for (let i = 0; i < n; i++) sum += i % 7; return sum;') as (
     n: number,
@@ -25,7 +25,7 @@ function callsUntilChosen(): number {
   return callsMax;
 }
 
-test('code is optimised later while a slow load lasts, and as usual after the last one', () => {
+test('optimization is delayed until the last holder releases it', () => {
   const usual = callsUntilChosen();
   const [first, second] = [compileLate(), compileLate()];
   first();
@@ -47,7 +47,7 @@ test.each([
   expect(isSlowLoad({ mode: { kind: 'max', thinkTime: null } })).toBe(false);
 });
 
-test('a rate that swings counts by its peak', () => {
+test('a sine profile is judged by its peak rate', () => {
   const profile = (amplitude: number) => ({
     lead: [],
     spans: [{ kind: 'sine', seconds: 60, meanRate: 1500, amplitude }],

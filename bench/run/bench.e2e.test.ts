@@ -1,4 +1,4 @@
-// The load generator as its users meet it: the compiled command line, real sockets, real files.
+// Tests the load generator through the compiled CLI, with real sockets and files.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
@@ -42,7 +42,7 @@ describe('rkv bench run', () => {
     });
   });
 
-  test('takes a TypeScript configuration and a TypeScript driver as they are, and counts a driver’s mistakes', async () => {
+  test('loads a TypeScript configuration and driver, and counts the driver’s errors', async () => {
     await withFolder(async (folder) => {
       await writeFile(
         join(folder, 'odd.ts'),
@@ -224,7 +224,7 @@ describe('rkv bench run on Redis', () => {
 });
 
 describe('wrong input', () => {
-  // All problems are named at once, so one start shows several.
+  // All problems are reported at once, so one run can check several.
   test.each([
     ['an unknown flag', [['--frobnicate', '', /frobnicate/]]],
     ['a driver of the user that is not there', [['--driver', './nowhere.ts', /no file "\.\/nowhere\.ts"/]]],
@@ -258,7 +258,7 @@ describe('wrong input', () => {
     ],
     ['reads of puts without puts', [['--operations', 'get_own_puts=1', /give put a weight/]]],
   ] satisfies [string, [flag: string, value: string, problem: RegExp][]][])(
-    '%s: each problem is a sentence of its own, and the exit code is 3',
+    '%s: each problem gets its own line, and the exit code is 3',
     async (_, wrong) => {
       await withFolder(async (folder) => {
         const flags = wrong.flatMap(([flag, value]) => (value === '' ? [flag] : [flag, value]));
@@ -280,7 +280,7 @@ describe('wrong input', () => {
     },
   );
 
-  test('an endpoint that refuses is said to, and nothing is left', async () => {
+  test('a refused connection is reported, and no files are left', async () => {
     await withFolder(async (folder) => {
       const endpoint = `127.0.0.1:${await freePort()}`;
       for (const driver of ['redis', 'rkv']) {
@@ -294,7 +294,7 @@ describe('wrong input', () => {
     });
   });
 
-  test('a results folder that cannot be written is said to before anything starts', async () => {
+  test('an unwritable results folder is reported before anything starts', async () => {
     await withFolder(async (folder) => {
       await writeFile(join(folder, 'file'), '');
       const { code, stderr } = await runRkv([
@@ -331,7 +331,7 @@ describe('wrong input', () => {
   });
 });
 
-/** Process ids whose parent is `pid`. */
+/** Returns the ids of the child processes of `pid`. */
 function childrenOf(pid: number): number[] {
   const listing = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
   return listing
@@ -351,7 +351,7 @@ test.skipIf(!existsSync('/proc/thread-self/children'))(
         'a server',
         () => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8') !== '',
       );
-      // A terminal sends it to the whole process group.
+      // A terminal sends SIGINT to the whole process group.
       process.kill(-child.pid!, 'SIGINT');
       const { code, stderr } = await ended;
       expect(stderr).not.toContain('was ended by');

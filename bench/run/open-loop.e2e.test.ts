@@ -1,4 +1,4 @@
-// The open loop as its users meet it: the compiled command line and real drivers.
+// Tests the open loop through the compiled CLI, with real drivers.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -17,7 +17,7 @@ async function bench(
   return { code, results: (await readRunFiles(join(folder, 'out'))).results, stdout };
 }
 
-/** A driver of one operation that takes `ms`, or does what `body` says. */
+/** Writes a driver with one operation. `body` is the source of its open() function. */
 async function writeDriver(folder: string, body: string): Promise<string> {
   const path = join(folder, 'driver.mjs');
   await writeFile(
@@ -45,7 +45,7 @@ describe('an open loop', () => {
     });
   });
 
-  test('with too few workers says so, and exits with 5 where the verdict counts', async () => {
+  test('reports too few workers, and exits with 5 under --strict', async () => {
     await withFolder(async (folder) => {
       const driver = await writeDriver(
         folder,
@@ -54,14 +54,14 @@ describe('an open loop', () => {
       const load = ['--driver', driver, '--workers', '2', '--rate', '1000', '--duration', '2s'];
       const { code, results } = await bench(folder, ...load, '--strict');
       expect(code).toBe(5);
-      // Among others: the run is short, and on a busy machine the generator is late, too.
+      // There may be other reasons too: the run is short, and the generator lags on a busy machine.
       expect(results.verdict.reasons.join('\n')).toMatch(
         /^Add --workers .* of 1,000\/s offered were achieved.* all 2 workers were busy/m,
       );
       const { offered, dropped, backlog } = results.schedule!;
       expect(offered).toBe(2000);
       expect(dropped + backlog + results.total.ok).toBe(2000);
-      // The last that started had waited nearly all the time.
+      // The last operation to start has waited for most of the run.
       expect(results.total.responseTimeMs!.max).toBeGreaterThan(1000);
       const dropping = await bench(folder, ...load, '--at-limit', 'drop');
       expect(dropping.code).toBe(0);
@@ -113,7 +113,7 @@ describe('an open loop', () => {
       expect(results.annotations.map(({ kind }) => kind)).toEqual(['warm-up', 'cool-down']);
       const summary = rows(await readFile(join(folder, 'out', 'current', 'summary.csv'), 'utf8'));
       expect(summary.reduce((sum, row) => sum + row[3]!, 0)).toBe(2000);
-      // CPU time per operation and per second give the time of the whole run, however fast the machine is.
+      // The two CPU metrics together imply the duration of the whole run, whatever the machine's speed.
       const { cpuUsPerOp, cpuCores } = results.generator;
       const seconds = (cpuUsPerOp * 2000) / 1e6 / cpuCores!;
       expect(seconds).toBeGreaterThan(1.9);
@@ -141,7 +141,7 @@ describe('an open loop', () => {
 
   test('judges the load generator by the measured phase, however idle its warm-up was', async () => {
     await withFolder(async (folder) => {
-      // From the 101st operation on, each one keeps its thread busy for longer than the next one takes to be due.
+      // After 100 operations, each one blocks its thread for longer than the interval between operations.
       const driver = await writeDriver(
         folder,
         `let count = 0;
@@ -158,7 +158,7 @@ describe('an open loop', () => {
     });
   });
 
-  test('offers what a profile of stages integrates to, and ends with it', async () => {
+  test('offers the integral of a staged profile, and stops when it ends', async () => {
     await withFolder(async (folder) => {
       const { results } = await bench(
         folder,
@@ -168,7 +168,7 @@ describe('an open loop', () => {
         '500ms@400,1s@..1000,500ms@200',
       );
       expect(results.run.plannedSeconds).toBe(2);
-      // 200 + 700 + 100, one more or less for the edges.
+      // The stages offer 200 + 700 + 100 operations, give or take one at the boundaries.
       expect(Math.abs(results.schedule!.offered - 1000)).toBeLessThanOrEqual(1);
       expect(results.steadyState!.notTested).toMatch(/rate was not constant/);
     });
@@ -176,7 +176,7 @@ describe('an open loop', () => {
 });
 
 describe('limits and retries', () => {
-  test('end a run after so many operations, in a closed and in an open loop', async () => {
+  test('--max-operations stops both closed and open loops', async () => {
     await withFolder(async (folder) => {
       const loads = [
         ['--driver', 'null', '--threads', '2'],
@@ -195,9 +195,9 @@ describe('limits and retries', () => {
   test.each([
     ['a closed', []],
     ['an open', ['--rate', '500']],
-  ])('say how many workers of %s loop had no key', async (_loop, mode) => {
+  ])('report how many workers of %s loop had no key', async (_loop, mode) => {
     await withFolder(async (folder) => {
-      // Fewer keys than workers: the last worker's share has them all.
+      // With fewer keys than workers, the last worker gets all of them.
       const load = [
         '--driver',
         'null',
@@ -213,7 +213,7 @@ describe('limits and retries', () => {
     });
   });
 
-  test('tries again what certainly had no effect, and counts it', async () => {
+  test('definite failures are retried and counted', async () => {
     await withFolder(async (folder) => {
       const body = `let calls = 0;
         return { run: async () => (++calls % 3 === 0 ? { kind: 'ok' } : { kind: 'failed', code: 'busy', definite: true }) };`;
@@ -258,7 +258,7 @@ describe('a driver that throws', () => {
       expect(results.schedule!.offered).toBe(60);
       const text = await readFile(join(folder, 'out', 'current', 'get_latencies.csv'), 'utf8');
       const spans = rows(text);
-      // A window that the thread was held up for is longer; none is missing.
+      // A window is longer if the thread was delayed, but none may be missing.
       expect(spans.reduce((sum, row) => sum + row[1]!, 0)).toBeCloseTo(spans.at(-1)![0]!, 3);
       expect(spans.reduce((sum, row) => sum + row[10]!, 0)).toBe(results.total.failed);
     });
@@ -266,7 +266,7 @@ describe('a driver that throws', () => {
 });
 
 describe('measurements.csv', () => {
-  test('has the generator, the machine and the load thread, and what a server tells', async () => {
+  test('has metrics of the generator, the machine, the load thread and the server', async () => {
     await withFolder(async (folder) => {
       const { createServer } = await import('node:http');
       const server = createServer((_, response) => {

@@ -1,4 +1,5 @@
-// Three servers with the storage and the commands of this folder. Run it with: npx rkv test cluster.test.ts
+// Tests three servers with this folder's storage engine and commands. Run it with: npx rkv test
+// cluster.test.ts
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +7,7 @@ import { RkvClient, startLocalCluster } from '../../server/index.js';
 
 const fileOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 
-test('what one node has taken, every node has', async () => {
+test('a write to one node can be read from the others', async () => {
   const cluster = await startLocalCluster({
     nodes: 3,
     ringSize: 16,

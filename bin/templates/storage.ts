@@ -1,4 +1,4 @@
-// A storage engine of your own: it keeps each partition in a Map.
+// A custom storage engine that keeps each partition in a Map.
 import { defineStorage } from '../../server/index.js';
 
 export default defineStorage<Map<string, Uint8Array>>({

@@ -1,4 +1,4 @@
-// Commands of your own: a counter. The value of its key is all that a command keeps.
+// Custom commands that implement a counter. A command's only state is the value of its key.
 import { defineVnode } from '../../server/index.js';
 
 export default defineVnode({

@@ -1,14 +1,17 @@
-// Ends the process of `rkv test` when its tests are over, also if a module has left a timer or a socket open. It follows
-// the tests as a reporter that prints nothing. --test-force-exit would end the process between two test files.
+// Exits `rkv test` after the last test, even if a module left a timer or socket open. It tracks the tests as
+// a silent reporter. Node's --test-force-exit is not an option, because it would exit between two test files.
 
 interface TestEvent {
   type: string;
   data?: { nesting?: number };
 }
 
-/** How long a process without tests has to end by itself, and how long the report has to be written. */
+/** How long an idle process gets to exit by itself and to flush its report. */
 const graceMs = 500;
-/** The reporter starts a moment after the first test is defined, so its silence counts only after this many ticks. */
+/**
+ * The reporter starts shortly after the first test is defined. The process is assumed to have no tests only
+ * after this many ticks.
+ */
 const startTicks = 10;
 
 let state: 'no-tests' | 'testing' | 'reported' = 'no-tests';
@@ -27,7 +30,7 @@ export default async function* followTests(events: AsyncIterable<TestEvent>): As
   state = 'reported';
 }
 
-/** Call it when all test files are loaded. */
+/** Call this once all test files are loaded. */
 export function endAfterTests(): void {
   let isEnding = false;
   let ticks = 0;

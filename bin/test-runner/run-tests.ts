@@ -1,5 +1,7 @@
-// Loads the test files that are its arguments. Node.js runs the tests that they define, and prints the results.
+// Loads the test files given as arguments. Node.js then runs the tests they define and prints the results.
 import { resolve } from 'node:path';
+import { ExitCode } from '../../platform/exit-codes.js';
+import { reasonOf } from '../../platform/rkv-error.js';
 import { loadUserModule } from '../../platform/user-modules/load-user-module.js';
 import { endAfterTests } from './end-of-tests.js';
 
@@ -7,8 +9,8 @@ for (const file of process.argv.slice(2)) {
   try {
     await loadUserModule(resolve(file));
   } catch (error) {
-    console.error(`rkv: ${(error as Error).message}`);
-    process.exitCode = 3;
+    console.error(`rkv: ${reasonOf(error)}`);
+    process.exitCode = ExitCode.invalidInput;
   }
 }
 endAfterTests();

@@ -1,5 +1,5 @@
-// Finds the style and the script of the report, which the build makes of charts/page/. They lie beside the compiled charts; from the
-// sources, those of the last build are taken.
+// Reads the report's style sheet and script, which the build bundles from charts/page/. When rkv runs from
+// its sources, they come from dist/.
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';

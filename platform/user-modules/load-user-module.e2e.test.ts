@@ -1,4 +1,4 @@
-// What users write in the modules that they give to rkv, loaded by the compiled code in a process of its own.
+// Loads typical user modules with the compiled loader, in a separate process.
 import { execFile } from 'node:child_process';
 import {
   mkdirSync,
@@ -18,7 +18,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 let folder: string;
 
-/** Files that the modules below import, the same in each project. */
+/** Every test project gets these files, which the modules below import. */
 const shared = {
   'store.ts': `export enum Colour { Red = 3 }
 export interface Shape { a: number }
@@ -30,7 +30,7 @@ export default 5;`,
 
 const files: Readonly<Record<string, string>> = {
   'node_modules/old/package.json': '{ "name": "old", "main": "index.js" }',
-  // Node.js does not see the names that such a module exports.
+  // Node.js cannot detect the named exports of such a module.
   'node_modules/old/index.js': `const all = {}; all['hid' + 'den'] = 9; module.exports = all;`,
   'node_modules/old/sub.js': `module.exports = 'sub';`,
   'node_modules/compiled/package.json': '{ "name": "compiled" }',
@@ -49,7 +49,7 @@ const files: Readonly<Record<string, string>> = {
   'old/package.json': '{ "name": "mine" }',
 };
 
-/** By project: the text of a module, and what its default export must be. */
+/** For each project type, the source of a module and its expected default export. */
 const cases: Readonly<Record<string, Readonly<Record<string, readonly [text: string, expected: unknown]>>>> =
   {
     modern: {
@@ -195,7 +195,7 @@ test('a load thread loads TypeScript, too', async () => {
   expect(await load('modern', '--thread', path)).toEqual(['store']);
 });
 
-test.each(['module', 'commonjs'])('rkv is found where it is not installed, by a %s', async (type) => {
+test.each(['module', 'commonjs'])('a %s project can import rkv without installing it', async (type) => {
   const apart = mkdtempSync(join(tmpdir(), 'rkv-apart-'));
   try {
     writeFileSync(join(apart, 'package.json'), JSON.stringify({ type }));
@@ -218,7 +218,7 @@ export default () => { throw new Error(typeof defineBench + typeof Pool); };`,
   }
 });
 
-describe('an error names the line in the file of the user', () => {
+describe('an error points to the line in the user’s file', () => {
   const types = 'interface A {\n  a: string;\n}\nenum E { X }\n';
 
   test.each(['modern', 'old'])('when a function throws, in a project of type "%s"', async (project) => {
@@ -242,7 +242,7 @@ describe('an error names the line in the file of the user', () => {
     expect(message).toMatch(/needs an ES module; .*\.mts.*"type": "module".*waits\.ts:5/);
   });
 
-  test('or the name that is not exported, or the module that is not there', async () => {
+  test('or names the missing export or module', async () => {
     const name = write('modern/name.ts', `import { nope } from './store.js'; export default nope;`);
     const missing = write('modern/missing.ts', `import x from './nowhere.js'; export default x;`);
     const messages = await load('modern', name, missing);
@@ -258,7 +258,10 @@ function write(file: string, text: string): string {
   return path;
 }
 
-/** The default exports of the modules; of a function the stack of what it throws, of a module that fails the message. */
+/**
+ * Returns each module's default export. A function is replaced by the stack it throws, and a failed module by
+ * its error message.
+ */
 async function load(project: string, ...words: string[]): Promise<unknown[]> {
   const program = `import { Worker, isMainThread, parentPort, workerData } from 'node:worker_threads';
 import { loadUserModule } from ${JSON.stringify(join(root, 'dist/platform/user-modules/load-user-module.js'))};
@@ -280,7 +283,7 @@ else parentPort.postMessage(await loadAll(words));
 function print(results) { process.stdout.write(JSON.stringify(results)); process.exit(); }`;
   const main = write('load.mjs', program);
   const cwd = join(folder, project);
-  // RKV_NODE is the path of another version of Node.js: later ones have other hooks.
+  // Set RKV_NODE to test another Node.js version. Newer versions use different module hooks.
   const node = process.env.RKV_NODE ?? process.execPath;
   const { stdout } = await promisify(execFile)(node, [main, ...words], { cwd });
   return JSON.parse(stdout) as unknown[];

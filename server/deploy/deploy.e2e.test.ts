@@ -1,7 +1,7 @@
 /**
- * The servers of docker-compose.yml and kubernetes.yaml as processes, with the flags of those files: each has a loopback
- * address instead of its host name, and a folder instead of its volume and secrets. Docker's and Kubernetes' own part
- * (images, names, volumes, probes over time) is not tested. Runs the compiled output; every wait has a deadline.
+ * Runs the servers of docker-compose.yml and kubernetes.yaml as local processes with the same flags. Loopback
+ * addresses replace the host names, and folders replace volumes and secrets. Images, DNS, volumes and
+ * periodic probes are not tested.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -66,13 +66,13 @@ async function secretsFolder(): Promise<string> {
   const users = JSON.stringify({
     users: [{ name: login.user, password, rights: ['read', 'write', 'admin'] }],
   });
-  // As the secrets of Compose are named, and as the keys of the Secret of Kubernetes are.
+  // Compose and Kubernetes use different names for the users file.
   for (const name of ['users', 'users.json']) writeFileSync(join(folder, name), users);
   writeFileSync(join(folder, 'cluster-secret'), 'sixteen bytes or more\n');
   return folder;
 }
 
-/** Loopback addresses that no other program is likely to use, so that the ports can stay as they are. */
+/** Picks loopback addresses that are unlikely to be in use, so that the configured ports can stay. */
 function loopbackHosts(count: number): string[] {
   const network = `127.${randomInt(1, 255)}.${randomInt(255)}`;
   return Array.from({ length: count }, (_, index) => `${network}.${index + 1}`);
@@ -139,7 +139,7 @@ async function once<T>(host: string, request: (client: RkvClient) => Promise<T>)
   }
 }
 
-/** The arguments of `node` in the image's own check, at another address. */
+/** Returns the `node` arguments of the image's health check, for another host. */
 function healthCheck(host: string): string[] {
   const [, words = '[]'] = /^HEALTHCHECK[^[]*CMD (\[.*\])$/m.exec(deploymentFile('Dockerfile')) ?? [];
   const [program, ...args] = JSON.parse(words) as string[];

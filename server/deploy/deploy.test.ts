@@ -1,6 +1,6 @@
 /**
- * The files of this folder use flags that exist, are consistent, and have the structure that Docker and Kubernetes expect.
- * deploy.e2e.test.ts starts the servers that they describe.
+ * Checks that the deployment files use existing flags, agree with each other, and have the structure that
+ * Docker and Kubernetes expect. deploy.e2e.test.ts starts the servers they describe.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ const deployments = [
 ];
 
 describe.each(deployments)('the servers of $file', ({ servers }) => {
-  it('have flags that rkv server has', async () => {
+  it('use only flags that rkv server accepts', async () => {
     const { builder } = serverCommand;
     if (typeof builder !== 'function') throw new Error('the flags of rkv server are no function');
     const help = await (await builder(yargs([]))).getHelp();
@@ -40,7 +40,7 @@ describe.each(deployments)('the servers of $file', ({ servers }) => {
     expect(given.filter((flag) => !known.has(flag))).toEqual([]);
   });
 
-  it('are three, of one cluster, each with a name of its own and all as members', () => {
+  it('are three uniquely named members of one cluster', () => {
     expect(servers).toHaveLength(3);
     const names = servers.map(({ args }) => valuesOf(args, 'name')[0]!);
     for (const { host, args } of servers) {
@@ -59,7 +59,7 @@ describe.each(deployments)('the servers of $file', ({ servers }) => {
     }
   });
 
-  it('keep strangers out, and their data on a volume', () => {
+  it('require authentication and keep their data on a volume', () => {
     for (const { args } of servers) {
       expect(valuesOf(args, 'host')).toEqual(['0.0.0.0']);
       for (const flag of ['users', 'cluster-secret-file', 'data-dir'])
@@ -76,7 +76,7 @@ describe('docker-compose.yml', () => {
       expect(Number.parseInt(stop_grace_period, 10) * 1000).toBeGreaterThan(2 * drainTimeoutMs);
   });
 
-  it('gives each a volume of its own where its data are, and the secrets that its flags name', () => {
+  it('gives each server its own data volume and the secrets that its flags name', () => {
     const used = Object.values(services).map((service) => service.volumes);
     expect(used).toEqual(Object.keys(volumes).map((volume) => [`${volume}:/data`]));
     for (const service of Object.values(services)) {
@@ -90,7 +90,7 @@ describe('docker-compose.yml', () => {
     }
   });
 
-  it('publishes each port of this machine once', () => {
+  it('publishes each host port only once', () => {
     const published = Object.values(services).flatMap(({ ports }) => ports.map((port) => port.split(':')[1]));
     expect(new Set(published).size).toBe(published.length);
   });
@@ -100,7 +100,7 @@ describe('docker-compose.yml', () => {
   it.skipIf(missing !== undefined)(`is what docker compose config takes (skipped where ${missing})`, () => {
     const folder = mkdtempSync(join(tmpdir(), 'rkv-compose-'));
     try {
-      // Secrets are looked for beside the file.
+      // Compose looks for secrets next to the file.
       writeFileSync(join(folder, 'docker-compose.yml'), deploymentFile('docker-compose.yml'));
       mkdirSync(join(folder, 'secrets'));
       for (const secret of ['users.json', 'cluster-secret'])
@@ -135,12 +135,12 @@ describe('kubernetes.yaml', () => {
     for (const labels of selectors) expect(template.metadata.labels).toMatchObject(labels);
   });
 
-  it('has a headless service of the name that the set says, with addresses of nodes that are not ready', () => {
+  it('has the headless service that the StatefulSet names, including nodes that are not ready', () => {
     const governing = services.find(({ metadata }) => metadata.name === serviceName);
     expect(governing?.spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true });
   });
 
-  it('leads services and probes to ports that the server has', () => {
+  it('points services and probes at ports that the server listens on', () => {
     const ports = new Map(container.ports.map(({ name, containerPort }) => [name, String(containerPort)]));
     const [port, linkPort, metricsPort] = ['port', 'link-port', 'metrics-port'].map(
       (flag) => valuesOf(container.args, flag)[0],
@@ -168,7 +168,7 @@ describe('kubernetes.yaml', () => {
     }
   });
 
-  it('lets one node be away at a time', () => {
+  it('allows only one node to be unavailable', () => {
     expect(disruptionBudget.spec.maxUnavailable).toBe(1);
     expect(replicas).toBe(3);
   });
@@ -180,7 +180,7 @@ describe('kubernetes.yaml', () => {
 });
 
 describe('the Dockerfile', () => {
-  test('runs the Node.js that the package wants, as nobody special, from a second stage', () => {
+  test('uses a supported Node.js, an unprivileged user and a second stage', () => {
     const [build, runtime, ...more] = [...dockerfile.matchAll(/^FROM (\S+)/gm)].map(([, image]) => image!);
     expect([build, more]).toEqual([runtime, []]);
     const { engines } = JSON.parse(deploymentFile('../../package.json')) as { engines: { node: string } };
@@ -190,7 +190,7 @@ describe('the Dockerfile', () => {
     expect(dockerfile).toMatch(/^STOPSIGNAL SIGTERM$/m);
   });
 
-  test('copies what there is', () => {
+  test('copies only files that exist', () => {
     const copied = [...dockerfile.matchAll(/^COPY --from=build (.*)$/gm)].flatMap(([, words]) =>
       words!.split(' ').slice(0, -1),
     );

@@ -9,7 +9,7 @@ x-node: &node
   # Forwards signals, also while the server is starting.
   init: true
   restart: unless-stopped
-  # Longer than the 6 s for finishing open requests, and the flush after them.
+  # Allows for the 6 s drain of in-flight requests and the final flush.
   stop_grace_period: 20s
   secrets: [users, cluster-secret]
 

@@ -1,7 +1,7 @@
 # A cluster of three nodes. README.md explains how to run it, and how to create the Secret `rkv`.
 ---
-# The host names of the nodes, rkv-0.rkv and so on. They must resolve before a node is ready, because it is ready only
-# when it has been linked to the others.
+# Gives the nodes their host names, rkv-0.rkv and so on. These must resolve before a node is ready, because a node
+# becomes ready only after it has connected to the others.
 apiVersion: v1
 kind: Service
 metadata:
@@ -16,8 +16,8 @@ spec:
     - { name: links, port: 8001, targetPort: links }
     - { name: metrics, port: 9101, targetPort: metrics }
 ---
-# One address for clients, for all nodes that are ready. A node that shuts down says so first, and serves for two more
-# seconds, in which Kubernetes sends its clients elsewhere.
+# One client address for all ready nodes. On shutdown, a node reports that it is not ready and serves for two more
+# seconds, while Kubernetes routes new clients elsewhere.
 apiVersion: v1
 kind: Service
 metadata:
@@ -46,7 +46,7 @@ metadata:
   labels: { app.kubernetes.io/name: rkv }
 spec:
   serviceName: rkv
-  # The number of --member flags below. README.md explains how to add nodes.
+  # This must match the number of --member flags below. README.md explains how to add nodes.
   replicas: 3
   # Starts all nodes at once, since each waits for the others. Updates still go one by one.
   podManagementPolicy: Parallel
@@ -57,7 +57,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: rkv, app.kubernetes.io/instance: rkv }
     spec:
-      # Longer than the 6 s for finishing open requests, and the flush after them.
+      # Allows for the 6 s drain of in-flight requests and the final flush.
       terminationGracePeriodSeconds: 30
       # The server does not use the Kubernetes API.
       automountServiceAccountToken: false
