@@ -4,7 +4,10 @@ import { basePlan } from '../testing/run-loops.js';
 import { AgentWatch } from './agent-watch.js';
 import type { AgentCard } from './protocol.js';
 
-/** Of a machine that was so busy in each second: two of warm-up, two measured, one of cool-down. */
+/**
+ * Reports on a machine with the given CPU usage per second: two seconds of warm-up, two measured and one of
+ * cool-down.
+ */
 function machineShareOf(shares: readonly number[]): number | null {
   const watch = new AgentWatch({ host: 'h', cpus: 2 } as AgentCard, 'one');
   watch.opened({ ...basePlan, warmUpMs: 2000, durationMs: 2000, coolDownMs: 1000 });
@@ -19,11 +22,11 @@ function machineShareOf(shares: readonly number[]): number | null {
   return watch.report(undefined).machineCpuShare;
 }
 
-test("an agent's machine is as busy as it was in the measured phase", () => {
+test("reports an agent's CPU usage for the measured phase only", () => {
   expect(machineShareOf([0, 0, 1, 0.75, 0])).toBe(0.875);
   expect(machineShareOf([1, 1, 0.25, 0.25, 1])).toBe(0.25);
 });
 
-test('nothing is said of a machine that tells nothing', () => {
+test('reports no CPU usage for a machine that sends none', () => {
   expect(machineShareOf([])).toBeNull();
 });

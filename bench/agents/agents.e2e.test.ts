@@ -1,5 +1,5 @@
-// Runs whose load comes from three agents, with a real NATS server and a real Redis, all on loopback: as whole as those
-// of one machine, and honest when an agent or the network fails.
+// Distributed runs with three agents, a real NATS server and a real Redis on loopback. Results must be as
+// complete as on one machine, and must say so when an agent or the network fails.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ import {
 const missing = missingProgram('nats-server', '--version') ?? redisMissing;
 if (missing !== undefined) console.warn(`load from several machines is not tested: ${missing}`);
 
-/** Agents and a run are four programs to start, on a machine that may have much else to do. */
+/** Three agents and a run are four processes to start, possibly on a busy machine. */
 const startMsMax = 120_000;
 
 describe.skipIf(missing !== undefined)('load from several machines', () => {
@@ -28,7 +28,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
   const agents = new Map<string, StartedRun>();
 
   let natsFolder: string;
-  /** It takes smaller messages than by default: the results of a window are larger. */
+  /** The server's payload limit is lowered below the size of a window's results. */
   const startNats = async (port: number): Promise<TestStore> => {
     const config = join(natsFolder, 'nats.conf');
     await writeFile(config, 'max_payload: 2048\n');
@@ -44,10 +44,10 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
     ...['bench', 'run', '--nats', url(), '--driver', 'redis', '--endpoint', `127.0.0.1:${redis.port}`],
     ...['--results', folder, '--no-charts', '--json', ...more],
   ];
-  /** Until it is ended; gentle, so that there is time for what is looked at. */
+  /** A light load that runs until it is stopped. */
   const endless = ['--workers', '3', '--think-time', '5ms', '--duration', '10m'];
   const resultsOf = ({ stdout }: { stdout: string }): Results => JSON.parse(stdout) as Results;
-  /** The only run of this folder is going on: rows are being written. */
+  /** Waits until the run in this folder is writing rows. */
   const underWay = async (folder: string): Promise<void> => {
     let rows = 0;
     await until(
@@ -78,7 +78,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
     await rm(natsFolder, { recursive: true, force: true });
   });
 
-  test('is the schedule of one machine, is checked like it, and survives a restart of the NATS server', async () => {
+  test('follows the same schedule as one machine, can be verified, and survives a restart of the NATS server', async () => {
     await withFolder(async (folder) => {
       const load = ['--agents', '3', '--rate', '500', '--workers', '7', '--threads', '2', '--duration', '4s'];
       const looks = ['--record', '--verify', 'linearizable', '--report-interval', '500ms'];
@@ -99,7 +99,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
     });
   });
 
-  test('ends with what was measured when an agent is killed, and says which; the others go on serving', async () => {
+  test('keeps its results and names the agent when one is killed; the others stay available', async () => {
     await withFolder(async (folder) => {
       const run = startRkv(runArgs(folder, '--agents', '3', ...endless));
       await underWay(folder);
@@ -108,14 +108,14 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
       const { run: facts, verdict, total } = resultsOf(ended);
       expect(ended.code).toBe(2);
       expect([facts.end, verdict.kind]).toEqual(['agent-lost', 'INVALID']);
-      expect(verdict.reasons[0]).toMatch(/^agent two was lost after \d+\.\d s: no sign of life for 5 s$/);
+      expect(verdict.reasons[0]).toMatch(/^agent two was lost after \d+\.\d s: no heartbeat for 5 s$/);
       expect(total.ok).toBeGreaterThan(0);
       const again = await runRkv(runArgs(folder, '--agents', '2', '--max-operations', '1000'));
       expect([again.code, resultsOf(again).total.ok]).toEqual([0, 1000]);
     });
   });
 
-  test('ends cleanly by Ctrl-C on either side', async () => {
+  test('stops cleanly on Ctrl-C on either side', async () => {
     await withFolder(async (folder) => {
       const run = startRkv(runArgs(folder, '--agents', '2', ...endless));
       await underWay(folder);
@@ -129,13 +129,11 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
       const [left, cut] = await Promise.all([agents.get('one')!.ended, next.ended]);
       expect(left).toMatchObject({ code: 0, stderr: '' });
       expect(cut.code).toBe(2);
-      expect(resultsOf(cut).verdict.reasons[0]).toMatch(
-        /^agent one was lost after .* s: it was stopped there$/,
-      );
+      expect(resultsOf(cut).verdict.reasons[0]).toMatch(/^agent one was lost after .* s: it was shut down$/);
     });
   });
 
-  test('comes from modules that lie with the agents, and only from the same ones', async () => {
+  test('uses the agents’ copies of modules, and only if they are identical', async () => {
     await withFolder(async (folder) => {
       await runRkv(['new', 'driver', 'mine'], folder);
       const args = ['bench', 'run', '--nats', url(), '--agents', '1', '--driver', './mine.ts'];
@@ -145,7 +143,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
     });
   });
 
-  test('needs a NATS server, and keeps its login to itself', async () => {
+  test('needs a NATS server, and redacts its credentials', async () => {
     const args = [
       'bench',
       'run',

@@ -46,7 +46,7 @@ export class Channel<Outgoing, Incoming> {
           connection.publish(outgoing, frame);
         } catch (error) {
           // After a reconnect, the new server may have a smaller payload limit.
-          this.#lose(`NATS does not take its messages (${(error as Error).message})`);
+          this.#lose(`NATS rejects its messages (${(error as Error).message})`);
         }
       },
       onMessage: (message) => {
@@ -104,7 +104,7 @@ export class Channel<Outgoing, Incoming> {
 
   #beat(): void {
     this.#link.beat();
-    if (++this.#silentBeats > silentBeatsMax) this.#lose(`no sign of life for ${silenceMsMax / 1000} s`);
+    if (++this.#silentBeats > silentBeatsMax) this.#lose(`no heartbeat for ${silenceMsMax / 1000} s`);
     else if (this.#link.keptBytes > keptBytesMax)
       this.#lose(`the network is too slow: ${keptBytesMax / 1024 / 1024} MiB were waiting to be sent`);
   }

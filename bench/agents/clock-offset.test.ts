@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type ClockExchange, ClockOffset } from './remote-agent.js';
 
-test('the true offset lies within the uncertainty, however long each way took', () => {
+test('the true offset lies within the uncertainty, however asymmetric the round trip', () => {
   const ways = fc.array(fc.tuple(fc.nat(50_000), fc.nat(50_000)), { minLength: 1, maxLength: 50 });
   fc.assert(
     fc.property(fc.integer({ min: -1e12, max: 1e12 }), ways, (offsetUs, delays) => {
@@ -23,7 +23,7 @@ test('the true offset lies within the uncertainty, however long each way took', 
   );
 });
 
-test('a quick exchange counts more than a slow one, until it is old', () => {
+test('a fast exchange is preferred to a slow one until it is too old', () => {
   const clock = new ClockOffset();
   expect(clock.at(0)).toBeUndefined();
   clock.add({ sentUs: 0, remoteUs: 50, receivedUs: 100 });

@@ -1,7 +1,7 @@
-// The URL of the NATS server of agents: its login is used, and never shown.
+// Credentials in the NATS URL are used, but never printed.
 import { expect, onTestFinished, test } from 'vitest';
 import { missingProgram, startNats } from '../testing/stores.js';
-import { connectNats, withoutLogin } from './connect-nats.js';
+import { connectNats, redactUrl } from './connect-nats.js';
 
 const connect = (url: string) => connectNats({ url, name: 'test', note: () => {} });
 
@@ -12,7 +12,7 @@ test.each([
   ['u:secret@a:1', 'a:1'],
   ['nats://token@a:1,tls://u:secret@b:2,nats://c', 'nats://a:1,tls://b:2,nats://c'],
 ])('%s is shown as %s', (url, shown) => {
-  expect(withoutLogin(url)).toBe(shown);
+  expect(redactUrl(url)).toBe(shown);
 });
 
 test.each(['se/cret', '12/cret', 'se,cret', 'se%cret', 'se#cret'])(
@@ -31,7 +31,7 @@ test.skipIf(missingProgram('nats-server', '--version'))(
     onTestFinished(() => server.stop());
     const place = `127.0.0.1:${server.port}`;
     for (const url of [`u:p%40ss@${place}`, `nats://u:p@ss@${place}`]) await (await connect(url)).close();
-    await expect(connect(place)).rejects.toThrow(/Authorization Violation; check the login/);
+    await expect(connect(place)).rejects.toThrow(/Authorization Violation; check the credentials/);
     await expect(connect(`tls://${place}`)).rejects.toThrow(/write nats:.. for tls:/);
   },
 );

@@ -17,11 +17,6 @@ interface ConnectNatsOptions {
   note(line: string): void;
 }
 
-/** The NATS server or the agents cannot be reached. */
-export class NatsError extends RkvError {
-  override readonly name = 'NatsError';
-}
-
 const connectMsMax = 5_000;
 
 const reconnectMs = 250;
@@ -33,9 +28,9 @@ export function natsUrl(given: string | undefined): string {
   return given ?? process.env.NATS_URL ?? 'nats://127.0.0.1:4222';
 }
 
-/** Rejects with NatsError. If the connection is lost later, the client keeps reconnecting indefinitely. */
+/** If the connection is lost later, the client keeps reconnecting indefinitely. */
 export async function connectNats({ url, name, note }: ConnectNatsOptions): Promise<NatsConnection> {
-  const shown = withoutLogin(url);
+  const shown = redactUrl(url);
   let connection: NatsConnection;
   try {
     const urls = url.split(',').map(serverUrlOf);
@@ -45,11 +40,11 @@ export async function connectNats({ url, name, note }: ConnectNatsOptions): Prom
       timeout: connectMsMax,
       reconnectTimeWait: reconnectMs,
       maxReconnectAttempts: -1,
-      ...loginOf(urls),
+      ...credentialsOf(urls),
       secure: urls.some(({ protocol }) => protocol === 'tls:') ? {} : undefined,
     });
   } catch (error) {
-    throw new NatsError(`cannot connect to NATS at ${shown}: ${withAdvice((error as Error).message)}`);
+    throw new RkvError(`cannot connect to NATS at ${shown}: ${withAdvice((error as Error).message)}`);
   }
   const reported = new Set<string>();
   void (async () => {
@@ -75,22 +70,22 @@ function serverUrlOf(written: string): URL {
     // The error is thrown below.
   }
   throw new Error(
-    'that is not a URL such as nats://USER:PASSWORD@HOST:4222; in a password, % , / ? # are written as %25 %2C %2F %3F %23',
+    'the URL is invalid; use nats://USER:PASSWORD@HOST:4222, and in a password, escape % , / ? # as %25 %2C %2F %3F %23',
   );
 }
 
 function withAdvice(reason: string): string {
   if (/authorization violation/i.test(reason))
-    return `${reason}; check the login: USER:PASSWORD@ in the URL, NATS_USER and NATS_PASSWORD, NATS_CREDS or NATS_NKEY`;
+    return `${reason}; check the credentials: USER:PASSWORD@ in the URL, NATS_USER and NATS_PASSWORD, NATS_CREDS or NATS_NKEY`;
   if (/self.signed|unable to (verify|get)/i.test(reason))
-    return `${reason}; name the authority of its certificate with NATS_CA=FILE`;
+    return `${reason}; set NATS_CA=FILE to the certificate authority that signed it`;
   if (/does not support 'tls'/.test(reason))
-    return `${reason}; write nats:// for tls://, and unset NATS_CA and NATS_CERT`;
+    return `${reason}; use nats:// instead of tls://, and unset NATS_CA and NATS_CERT`;
   return withMachineLimit(reason);
 }
 
 /** Credential files take precedence over a user name and password. */
-function loginOf(urls: readonly URL[]): { user?: string | undefined; pass?: string | undefined } {
+function credentialsOf(urls: readonly URL[]): { user?: string | undefined; pass?: string | undefined } {
   const { NATS_CREDS, NATS_NKEY } = process.env;
   if (NATS_CREDS || NATS_NKEY) return {};
   const { username, password } = urls.find((url) => url.username !== '') ?? {};
@@ -102,7 +97,7 @@ function loginOf(urls: readonly URL[]): { user?: string | undefined; pass?: stri
  * Redacts the credentials in a URL. A password may contain any character, so everything before the last @ is
  * removed.
  */
-export function withoutLogin(url: string): string {
+export function redactUrl(url: string): string {
   return url
     .split(/,(?=\s*(?:nats|tls):\/\/)/i)
     .map((one) => one.replace(/^(\s*[a-z]+:\/\/)?.*@/is, '$1'))
@@ -121,7 +116,7 @@ export async function leaveNats(connection: NatsConnection): Promise<void> {
  * Resolves when the connection is closed. Rejects if the server revokes access, for example because the
  * credentials expired.
  */
-export async function untilShutOut(connection: NatsConnection, url: string): Promise<void> {
+export async function untilDisconnected(connection: NatsConnection, url: string): Promise<void> {
   const error = await connection.closed();
-  if (error instanceof Error) throw new NatsError(`NATS at ${withoutLogin(url)}: ${error.message}`);
+  if (error instanceof Error) throw new RkvError(`NATS at ${redactUrl(url)}: ${error.message}`);
 }

@@ -1,4 +1,4 @@
-// Agents that are commanded over a NATS server with a certificate, which wants one of everybody.
+// Agents on a NATS server that requires mutual TLS.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
 import { type Authority, createAuthority, opensslMissing } from '../../server/testing/certificates.js';
@@ -27,7 +27,7 @@ describe.skipIf(missing !== undefined)('agents behind a NATS server with TLS', (
     authority?.remove();
   });
 
-  test('work for a run, and nobody gets in without the right certificates', async () => {
+  test('serve a run, and cannot connect without the right certificates', async () => {
     await withFolder(async (folder) => {
       const url = `tls://127.0.0.1:${nats.port}`;
       const agent = startRkv(['agent', '--nats', url, '--name', 'one'], folder, ours);

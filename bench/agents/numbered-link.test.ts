@@ -2,7 +2,10 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { partBytesMax, ReliableChannel } from './channel.js';
 
-/** Two links whose frames get lost, or come twice, as the next of `fates` says; without one they arrive. */
+/**
+ * Connects two links that lose or duplicate frames according to `fates`. Once those run out, every frame
+ * arrives.
+ */
 function pair(fates: ('arrives' | 'lost' | 'twice')[]) {
   const received: { a: Buffer[]; b: Buffer[] } = { a: [], b: [] };
   const under: (() => void)[] = [];
@@ -26,7 +29,7 @@ function pair(fates: ('arrives' | 'lost' | 'twice')[]) {
   return { a, b, received, settle };
 }
 
-test('every message arrives once and in order, whatever frames are lost or come twice', () => {
+test('every message arrives once and in order, even if frames are lost or duplicated', () => {
   const fate = fc.constantFrom('arrives', 'lost', 'twice');
   const step = fc.constantFrom('a posts', 'b posts', 'beat', 'settle');
   fc.assert(
@@ -43,7 +46,7 @@ test('every message arrives once and in order, whatever frames are lost or come 
         else if (one === 'beat') beat();
         else settle();
       }
-      // Each round uses up what is left of the fates, or everything arrives.
+      // Each round consumes some of the remaining fates, or else delivers everything.
       for (let round = 0; round < 70; round++) {
         beat();
         settle();
@@ -66,7 +69,7 @@ test('a message that is larger than a frame arrives whole', () => {
   expect(received.b[0]!.equals(large)).toBe(true);
 });
 
-test('frames are no larger than the server of NATS takes', () => {
+test('frames respect the payload limit of the NATS server', () => {
   const sizes: number[] = [];
   const link = new ReliableChannel({
     frameBytesMax: 100,
@@ -78,7 +81,7 @@ test('frames are no larger than the server of NATS takes', () => {
   expect(sizes).toHaveLength(13);
 });
 
-test('what cannot be a frame is passed over', () => {
+test('malformed frames are ignored', () => {
   const { b, received } = pair([]);
   b.receive(Buffer.from('hello'));
   expect(received.b).toEqual([]);

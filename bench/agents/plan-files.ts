@@ -41,12 +41,12 @@ export function refusalOf(
   folder: string,
 ): string | undefined {
   if (plan.sequentialIntStateDir !== undefined)
-    return 'agents keep no files, so sequences cannot be resumed; remove sequentialIntStateDir';
+    return 'agents do not store files, so sequences cannot be resumed; remove sequentialIntStateDir';
   for (const { path, isOwn } of filesOfPlan(plan)) {
     const found = resolve(folder, path);
     if (!isBelow(folder, found))
-      return `"${path}" is not below ${folder}, where the agent was started; it uses no other files`;
-    if (!existsSync(found)) return `there is no file "${path}" below ${folder}; copy it there`;
+      return `"${path}" is outside the agent's working directory ${folder}; move it there`;
+    if (!existsSync(found)) return `there is no file "${path}" in ${folder}; copy it there`;
     if (!isOwn && digestOf(found) !== digests[path])
       return `${found} differs from the run's "${path}"; copy it there again`;
   }

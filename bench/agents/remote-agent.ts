@@ -179,7 +179,7 @@ export class RemoteAgent {
         break;
       case 'leaving':
         // Its running threads will still send their measurements.
-        this.#lose('it was stopped there', ['opened']);
+        this.#lose('it was shut down', ['opened']);
         break;
       default:
         message satisfies never;

@@ -1,15 +1,17 @@
 // Finds and reserves the agents of a run and assigns load threads to them round-robin. Workers and schedule
 // are therefore split exactly as they are among the threads of one process.
+
 import { hostname } from 'node:os';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { customAlphabet } from 'nanoid';
+import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { monotonicUs } from '../load/load-loop.js';
 import type { LoadPlan } from '../load/load-plan.js';
 import type { LoadHost, LoadProbe, LoadThread } from '../load/load-threads.js';
 import { type ResourceProbeOptions, type ResourceTotals, versionFacts } from '../load/resource-probe.js';
-import { connectNats, leaveNats, NatsError, natsUrl, withoutLogin } from './connect-nats.js';
+import { connectNats, leaveNats, natsUrl, redactUrl } from './connect-nats.js';
 import { type AgentCard, agentCardSchema, buildDigest, parseJson, subjects } from './protocol.js';
 import { RemoteAgent } from './remote-agent.js';
 
@@ -33,7 +35,7 @@ const attemptsMax = 20;
 const newRunId = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz', 12);
 
 /**
- * Waits until enough agents are free. Returns undefined if aborted, and rejects with NatsError on timeout.
+ * Waits until enough agents are free. Returns undefined if aborted, and rejects on timeout.
  */
 export async function reserveAgents(options: ReserveAgentsOptions): Promise<RemoteAgents | undefined> {
   const { count, driver, signal, note } = options;
@@ -49,8 +51,8 @@ export async function reserveAgents(options: ReserveAgentsOptions): Promise<Remo
   try {
     for (let attempt = 0; !signal.aborted; attempt++) {
       if (attempt === attemptsMax)
-        throw new NatsError(
-          'agents are free, but cannot be reserved; allow this login to publish to rkv.> on NATS',
+        throw new RkvError(
+          'agents are free, but cannot be reserved; allow this user to publish to rkv.> on NATS',
         );
       const cards = await findAgents({ connection, count, url, signal, note });
       if (cards === undefined) break;
@@ -85,7 +87,7 @@ const discoverEveryMs = 250;
 const waitMsMax = 60_000;
 
 /**
- * Waits for `count` free agents with the same build. Returns undefined if aborted. On timeout, the NatsError
+ * Waits for `count` free agents with the same build. Returns undefined if aborted. On timeout, the error
  * lists every agent and its state.
  */
 async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | undefined> {
@@ -110,13 +112,13 @@ async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | und
       // All runs reserve in the same order, so if two want the same agents, one of them fails at the first
       // agent.
       const present = [...cards.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
-      const fit = present.filter((card) => unfitness(card, ours) === undefined);
+      const fit = present.filter((card) => whyUnavailable(card, ours) === undefined);
       if (fit.length >= count) return fit.slice(0, count);
-      const list = present.map((card) => `${card.name} ${unfitness(card, ours) ?? 'is free'}`).sort();
-      const state = `${fit.length} of ${count} agents are free at ${withoutLogin(url)}${list.length > 0 ? ` (${list.join('; ')})` : ''}`;
+      const list = present.map((card) => `${card.name} ${whyUnavailable(card, ours) ?? 'is free'}`).sort();
+      const state = `${fit.length} of ${count} agents are free at ${redactUrl(url)}${list.length > 0 ? ` (${list.join('; ')})` : ''}`;
       if (performance.now() > deadlineMs)
-        throw new NatsError(
-          `only ${state} after ${waitMsMax / 1000} s; start one on each machine with: rkv agent --nats ${withoutLogin(url)}`,
+        throw new RkvError(
+          `only ${state} after ${waitMsMax / 1000} s; start one on each machine with: rkv agent --nats ${redactUrl(url)}`,
         );
       if (state !== reported) note(`Waiting for agents: ${state} ...`);
       reported = state;
@@ -128,12 +130,12 @@ async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | und
 }
 
 /** Returns why the agent cannot serve this run, or undefined if it can. */
-function unfitness(
+function whyUnavailable(
   { version, build, worksFor }: AgentCard,
   ours: { version: string; build: string },
 ): string | undefined {
   if (version !== ours.version) return `has rkv ${version}, not ${ours.version}`;
-  if (build !== ours.build) return `has another build of rkv ${version}`;
+  if (build !== ours.build) return `has a different build of rkv ${version}`;
   return worksFor === null ? undefined : `is serving a run from ${worksFor}`;
 }
 

@@ -1,5 +1,4 @@
-// What several machines do together is what one would have done, and what they count together is what it would have
-// counted.
+// Several machines together must generate and count the same load as one machine.
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -12,7 +11,7 @@ import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 import { idleThread } from '../testing/run-loops.js';
 import { agentOf } from './remote-agents.js';
 
-/** One operation `get` in one window, as a load thread reports it and as it comes over the network. */
+/** Builds a window of `get` operations, as it arrives from a remote load thread. */
 function windowOf(latenciesUs: readonly number[], failures: number): WindowReport {
   const failure = { code: 'timeout', definite: false, example: '' };
   const side = new PhaseCounters({

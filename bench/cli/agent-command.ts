@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { CommandModule } from 'yargs';
-import { Agent, connectNats, leaveNats, natsUrl, untilShutOut, withoutLogin } from '../agents/index.js';
+import { Agent, connectNats, leaveNats, natsUrl, redactUrl, untilDisconnected } from '../agents/index.js';
 import { untilInterrupted } from '../run/interruption.js';
 
 interface AgentArguments {
@@ -29,13 +29,13 @@ export const agentCommand: CommandModule<object, AgentArguments> = {
         defaultDescription: 'host name',
         describe: 'Name of this agent in reports',
       })
-      .example('$0 agent --nats nats://10.0.0.1:4222', 'on each machine that generates load')
+      .example('$0 agent --nats nats://10.0.0.1:4222', 'Run this on each load generator')
       .example(
         '$0 bench run --agents 3 --nats nats://10.0.0.1:4222 --driver redis --endpoint 10.0.0.9:6379',
-        'then, on one of them',
+        'Then start the benchmark from any machine',
       )
       .epilogue(
-        'Everyone who can publish on the NATS server can start load on this machine, with rkv’s drivers and with modules and files below the current folder: protect the server. To log in, set NATS_USER and NATS_PASSWORD, NATS_CREDS or NATS_NKEY; for TLS, set NATS_CA, NATS_CERT and NATS_KEY.',
+        'Secure the NATS server: anyone who can publish to it can generate load from this machine, using the built-in drivers and any module or file under the current folder. To authenticate, set NATS_USER and NATS_PASSWORD, NATS_CREDS or NATS_NKEY. For TLS, set NATS_CA, NATS_CERT and NATS_KEY.',
       ),
   handler: serve,
 };
@@ -45,9 +45,9 @@ async function serve({ nats, name }: AgentArguments): Promise<void> {
   const note = (line: string): void => console.log(line);
   const connection = await connectNats({ url, name: `rkv agent ${name}`, note });
   const agent = new Agent({ connection, name, folder: process.cwd(), note });
-  note(`Agent ${name} is waiting for runs at ${withoutLogin(url)}; stop it with Ctrl-C.`);
+  note(`Agent ${name} is waiting for runs at ${redactUrl(url)}; stop it with Ctrl-C.`);
   await untilInterrupted(async (signal) => {
-    await Promise.race([once(signal, 'abort'), untilShutOut(connection, url)]);
+    await Promise.race([once(signal, 'abort'), untilDisconnected(connection, url)]);
     await agent.leave();
     await leaveNats(connection);
   });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { faultEffect } from './fault-effect.js';
 import { SliceCounts, SliceTimeline, sliceMs } from './slice-timeline.js';
 
-/** A load of so many successes in each tenth of a second, evenly spread, as `perSlice` says of each slice. */
+/** Builds a timeline in which `perSlice` gives each slice's counts. Successes are spread evenly. */
 function timelineOf(
   slices: number,
   perSlice: (slice: number) => { ok: number; failed?: number; worstUs?: number },
@@ -39,7 +39,7 @@ describe('the effect of a fault', () => {
     });
   });
 
-  test('is not over while an open loop works off its backlog, which is no harm in a closed one', () => {
+  test('lasts while an open loop drains its backlog, but not while a closed loop runs faster', () => {
     const timeline = timelineOf(200, (slice) =>
       slice >= 50 && slice < 70 ? { ok: 0 } : { ok: slice >= 70 && slice < 90 ? 100 : 50 },
     );
@@ -47,14 +47,14 @@ describe('the effect of a fault', () => {
     expect(faultEffect(timeline, span, closed).backSeconds).toBe(2);
   });
 
-  test('has the depth of a standstill, though an open loop makes up for it within the second', () => {
+  test('includes the depth of a stall, even if an open loop catches up within the second', () => {
     const timeline = timelineOf(200, (slice) => ({
       ok: slice >= 50 && slice < 55 ? 0 : slice === 55 ? 120 : 20,
     }));
     expect(faultEffect(timeline, { ...span, fromMs: 5010, toMs: 5510 }, open).depth).toBe(0.5);
   });
 
-  test('was not felt where throughput stayed as it was', () => {
+  test('is zero if throughput did not change', () => {
     const effect = faultEffect(
       timelineOf(200, () => ({ ok: 20 })),
       span,
@@ -63,7 +63,7 @@ describe('the effect of a fault', () => {
     expect(effect).toMatchObject({ depth: 1, errors: 0, firstErrorSeconds: null, backSeconds: 0 });
   });
 
-  test('is over only when it stays over for two seconds', () => {
+  test('ends only when the recovery holds for two seconds', () => {
     const timeline = timelineOf(200, (slice) =>
       (slice >= 50 && slice < 55) || (slice >= 68 && slice < 75) ? { ok: 0 } : { ok: 20 },
     );
@@ -75,20 +75,21 @@ describe('the effect of a fault', () => {
     expect(faultEffect(timeline, span, closed).beforePerSecond).toBe(200);
   });
 
-  test('is not over while its end is still to come, which may disturb once more', () => {
-    // Others take over at once; the server that comes back after two seconds costs another second and a half.
+  test('includes a second dip when the fault is undone', () => {
+    // Other servers take over at once, but the returning server causes another dip of 1.5 s.
     const timeline = timelineOf(200, (slice) => ({
       ok: slice === 50 || (slice >= 78 && slice < 93) ? 1 : 20,
     }));
     expect(faultEffect(timeline, { ...span, toMs: 7500 }, closed).backSeconds).toBeCloseTo(4.1);
   });
 
-  test('holds what began in it or was under way, also when that ends in the next one', () => {
+  test('includes operations in flight during the fault, even if they complete during the next one', () => {
     const counts = new SliceCounts();
     for (let slice = 0; slice < 50; slice++) counts.ok(slice * sliceMs * 1000, 1000);
-    // Begun just before the first fault, at 5 s, and let go when the second one, at 9 s, has begun.
+    // This operation starts just before the first fault at 5 s, and completes after the second fault starts
+    // at 9 s.
     counts.ok(9_050_000, 4_060_000);
-    // Begun in the first one.
+    // This operation starts during the first fault.
     counts.ok(9_060_000, 3_900_000);
     counts.ok(9_300_000, 250_000);
     const timeline = new SliceTimeline();
@@ -99,7 +100,7 @@ describe('the effect of a fault', () => {
     expect(faultEffect(timeline, next, closed).worstLatencyMs).toBe(250);
   });
 
-  test('has no end where none was seen, and counts the errors until then', () => {
+  test('has no recovery time if none was observed, and counts errors until the end', () => {
     const timeline = timelineOf(200, (slice) => ({ ok: slice < 50 ? 20 : 5, failed: slice === 199 ? 2 : 0 }));
     expect(faultEffect(timeline, span, closed)).toMatchObject({ backSeconds: null, depth: 0.25, errors: 2 });
   });
@@ -109,13 +110,13 @@ describe('the effect of a fault', () => {
     expect(faultEffect(timeline, { ...span, limitMs: 10_000 }, closed).errors).toBe(0);
   });
 
-  test('allows for chance where little is served', () => {
-    // Ten a second: three standard deviations of their number are nearly all of it.
+  test('allows for noise at low throughput', () => {
+    // At about ten operations per second, three standard deviations are nearly the whole count.
     const timeline = timelineOf(200, (slice) => ({ ok: slice % 2 === 0 && slice % 14 !== 0 ? 2 : 0 }));
     expect(faultEffect(timeline, span, open).backSeconds).toBe(0);
   });
 
-  test('has nothing to be compared with where no second came before it, or the load was to change', () => {
+  test('has no baseline without a preceding second, or with a varying rate', () => {
     const timeline = timelineOf(200, () => ({ ok: 20 }));
     const early = faultEffect(timeline, { ...span, comparableFromMs: 4500 }, closed);
     expect(early).toMatchObject({ beforePerSecond: null, depth: null, backSeconds: null });
@@ -125,7 +126,7 @@ describe('the effect of a fault', () => {
 });
 
 describe('slices', () => {
-  test('of several threads add up; the first failure and the longest time are those of any', () => {
+  test('are summed across threads, keeping the earliest failure and the worst latency', () => {
     const timeline = new SliceTimeline();
     for (const [firstUs, worstUs] of [
       [150_000, 10],

@@ -33,7 +33,7 @@ test('a fault explains the silences from its beginning until the load has recove
   expect(explained({ ...pause, state: 'not-begun', effect: null })).toEqual([]);
 });
 
-test('a killed server that starts again is down first and then starting', () => {
+test('a killed server that is restarted is shown as down, then as starting', () => {
   const killed: FaultReport = {
     ...{ ...pause, label: 'kill node2 2s', kind: 'kill', target: ['node2'] },
     ...{ fromSeconds: 5, undoneFromSeconds: 7, toSeconds: 10.9, effect: { ...effect, backSeconds: 6.5 } },

@@ -11,7 +11,7 @@ function fault(atMs: number, more: Partial<PlannedFault>): PlannedFault {
   return { atMs, label: `${more.kind} at ${atMs}`, nodes: [], durationMs: null, ...more } as PlannedFault;
 }
 
-/** Begins at once; gives the runner and what was done so far. */
+/** Starts a runner, and returns it with the log of its actions. */
 function begin(faults: PlannedFault[], perform: Perform) {
   const notes: string[] = [];
   const runner = new FaultRunner({ faults, actions: { perform }, note: (line) => notes.push(line) });
@@ -27,8 +27,8 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-describe('the runner of faults', () => {
-  test('does each at its time and undoes it after its duration', async () => {
+describe('the fault runner', () => {
+  test('injects each fault on time and undoes it after its duration', async () => {
     const done: string[] = [];
     const { runner } = begin(
       [fault(1, { kind: 'pause', durationMs: 5 }), fault(2, { kind: 'restart' })],
@@ -50,7 +50,7 @@ describe('the runner of faults', () => {
     }
   });
 
-  test('undoes at the end what is still there, and begins nothing more', async () => {
+  test('undoes active faults at the end, and starts no more', async () => {
     const done: string[] = [];
     const { runner } = begin(
       [fault(1, { kind: 'pause', durationMs: 3_600_000 }), fault(3_600_000, { kind: 'restart' })],
@@ -66,7 +66,7 @@ describe('the runner of faults', () => {
     expect(await runner.end()).toBe(outcomes);
   });
 
-  test('tells of a fault that failed, and goes on with the others', async () => {
+  test('reports a failed fault and continues with the others', async () => {
     const { runner, notes } = begin(
       [fault(1, { kind: 'kill' }), fault(2, { kind: 'restart' })],
       async ({ kind }) => {
@@ -81,7 +81,7 @@ describe('the runner of faults', () => {
     expect(notes).toContain('The fault "kill at 1" failed: no such process');
   });
 
-  test('lets joins and leaves wait for one another, and nothing else', async () => {
+  test('serializes joins and leaves, but no other faults', async () => {
     const order: string[] = [];
     let joined: () => void = () => {};
     const { runner } = begin(
@@ -102,7 +102,7 @@ describe('the runner of faults', () => {
     expect((await runner.end()).map(({ state }) => state)).toEqual(['done', 'done', 'done']);
   });
 
-  test('begins a fault that is added during the run, and says when each changes', async () => {
+  test('injects a fault that is added during the run, and reports each change', async () => {
     const changes: string[] = [];
     const runner = new FaultRunner({
       faults: [],
@@ -120,7 +120,7 @@ describe('the runner of faults', () => {
     expect(await runner.end()).toHaveLength(1);
   });
 
-  test('a kill that nobody takes back lasts to the end', async () => {
+  test('a kill without a duration lasts until the end', async () => {
     const done: string[] = [];
     const { runner } = begin([fault(1, { kind: 'kill' })], async ({ kind }) => {
       done.push(kind);

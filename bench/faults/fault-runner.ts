@@ -1,9 +1,11 @@
 // Injects the planned faults on time, and undoes each after its duration or when the run ends for any reason.
 // Faults may overlap, but membership changes run one at a time. A fault that fails is reported, and the run
 // continues. Command faults run here. Faults on the bundled cluster are in bench/stores/bundled-cluster.ts.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { reasonOf } from '../../platform/rkv-error.js';
 import { commandWithoutSecrets, reasonOfFailure } from '../output/index.js';
 import { type CommandFault, faultOutputFile, type PlannedFault, rulesOf } from './planned-fault.js';
 
@@ -129,7 +131,7 @@ export class FaultRunner {
       outcome.toMs = lasts ? null : this.#nowMs();
     } catch (error) {
       outcome.state = this.#ending.signal.aborted ? 'cut-short' : 'failed';
-      outcome.message = error instanceof Error ? error.message : String(error);
+      outcome.message = reasonOf(error);
       outcome.toMs = this.#nowMs();
       if (outcome.state === 'failed') note(`The fault "${fault.label}" failed: ${outcome.message}`);
     }

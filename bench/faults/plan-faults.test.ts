@@ -13,7 +13,7 @@ function plan(faults: Faults, more: BenchConfigInput = {}, driver: Driver = rkvD
   return resolveBenchPlan(driver, { duration: '60s', faults, ...more });
 }
 
-/** `path: message` of all that is wrong. */
+/** Returns every problem as `path: message`. */
 function problems(faults: unknown[], more: BenchConfigInput = {}, driver: Driver = rkvDriver): string[] {
   try {
     plan(faults as Faults, more, driver);
@@ -47,7 +47,7 @@ describe('faults of a configuration', () => {
     ]);
   });
 
-  test('name every mistake at once, with place, what is right, and the name that was meant', () => {
+  test('report all errors at once, with path, expected value and nearest name', () => {
     const found = problems([
       { at: '5s', kind: 'puase', target: 'node1', duration: '1s' },
       { at: '5s', kind: 'pause', target: 'nod1' },
@@ -75,7 +75,7 @@ describe('faults of a configuration', () => {
       expect.stringMatching(/^faults\.1\.at: 2m is not before the end of the run at 1m/),
       expect.stringMatching(/^faults\.2\.duration: ends at 1m 1s, after the end of the run at 1m/),
       expect.stringMatching(/^faults\.3\.kind: is missing: a fault needs a kind .* or a command/),
-      'faults.4.target: does not belong to join, which has only at, label',
+      'faults.4.target: is not valid for join, which accepts only at, label',
       expect.stringMatching(/^faults\.5\.command: is missing: command needs a command/),
     ]);
   });
@@ -124,7 +124,7 @@ describe('faults of a configuration', () => {
     [
       'all nodes to part from nobody',
       [{ at: '10s', kind: 'partition', target: [1, 2, 3], duration: '1s' }],
-      /^faults\.0\.target: has all nodes/,
+      /^faults\.0\.target: lists all nodes/,
     ],
   ])('refuse %s', (_what, faults, message) => {
     expect(problems(faults)).toEqual([expect.stringMatching(message)]);
@@ -140,7 +140,7 @@ describe('faults of a configuration', () => {
     expect(problems(faults, { cluster: { dataDir: 'data' } })).toEqual([]);
   });
 
-  test('are for the bundled cluster, but for commands', () => {
+  test('need the bundled cluster, except for commands', () => {
     const faults = [
       { at: '10s', kind: 'kill', target: 1 },
       { at: '10s', command: ['true'] },
@@ -155,7 +155,7 @@ describe('faults of a configuration', () => {
     ]);
   });
 
-  test('want a disk where durability is asked for', () => {
+  test('need a data directory if durability is set', () => {
     expect(problems([], { cluster: { durability: 'os' } })).toEqual([
       expect.stringMatching(/^durability: .*name a dataDir/),
     ]);
@@ -186,8 +186,8 @@ describe('--fault', () => {
   test.each([
     ['10s', /is not a fault; write AT KIND TARGET/],
     ['10s kil node1', /has the unknown kind "kil"; did you mean "kill"\?/],
-    ['10s kill node1 2s now', /has "now" too much/],
-    ['10s join node4', /has "node4" too much; write AT join/],
+    ['10s kill node1 2s now', /unexpected argument "now"/],
+    ['10s join node4', /unexpected argument "node4"; write AT join/],
   ])('says what is wrong with "%s"', (text, message) => {
     expect(parseFaultText(text)).toMatch(message);
   });

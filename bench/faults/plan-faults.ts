@@ -78,7 +78,7 @@ function checkKeys(one: FaultConfig, kind: FaultKind, at: string, problems: Conf
       problems.push({ path: `${at}.${key}`, message, found: 'nothing', expected });
     } else if (one[key] !== undefined && !needs.includes(key) && !takes.includes(key)) {
       const known = [...needs, ...takes, 'at', 'label'].join(', ');
-      const message = `does not belong to ${kind}, which has only ${known}`;
+      const message = `is not valid for ${kind}, which accepts only ${known}`;
       problems.push({ path: `${at}.${key}`, message, found: JSON.stringify(one[key]), expected: known });
     }
   }
@@ -181,7 +181,7 @@ class FaultedCluster {
     if (fault.kind === 'partition' && fault.nodes.length >= left)
       return problem(
         `${path}.target`,
-        'has all nodes; leave at least one node on the other side',
+        'lists all nodes; leave at least one node on the other side',
         fault.label,
         `at most ${left - 1} of ${left} nodes`,
       );
@@ -212,7 +212,7 @@ class FaultedCluster {
     const { restarts, leaves } = rulesOf(fault.kind);
     const comesBack = restarts === true && (leaves === undefined || fault.durationMs !== null);
     if (!comesBack || node < this.#started || this.#hasDataDir) return undefined;
-    const message = `${name} has joined with its data in memory, and would not know its cluster after a restart; set a dataDir for the cluster`;
+    const message = `${name} joined the cluster without a data directory, so it could not rejoin after a restart; set a dataDir for the cluster`;
     return problem(target, message, name, `${nodeText(0)} to ${nodeText(this.#started - 1)}`);
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { pageCluster } from './cluster-watch.js';
 
-test('the ring of the page has owners, members that are down, and what has arrived of moving partitions', () => {
+test('the ring of the page has owners, members that are down, and the progress of handoffs', () => {
   const half = String(2n ** 159n);
   const cluster = pageCluster({
     owners: ['node1@h', 'node10@h', 'node2@h', 'node1@h'],

@@ -1,4 +1,4 @@
-// The live page in a real browser, as its reader uses it, on real runs.
+// Drives the live page of real runs in a real browser.
 import { readdir } from 'node:fs/promises';
 import { request } from 'node:http';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 
-/** A run whose page is open; resolves with the run and the page's address. */
+/** Starts a run with `--ui`, and resolves with the run and the page's URL. */
 async function startWithPage(folder: string, words: readonly string[]) {
   const run = startRkv(['bench', 'run', '--ui', '--no-charts', '--results', 'runs', ...words], folder);
   const address = await until(
@@ -52,13 +52,13 @@ describe.skipIf(!hasBrowser)('the live page', () => {
         await page.getByRole('link', { name: 'results.json' }).waitFor();
         expect(errors).toEqual([]);
       });
-      // Nobody looks at the page any more.
+      // rkv exits because the page has been closed.
       expect((await run.ended).code).toBe(130);
       expect((await readdir(join(folder, 'runs'))).filter((name) => name !== 'current')).toHaveLength(2);
     });
   });
 
-  test('fits on a phone, shows names as texts, and says when rkv is gone', async () => {
+  test('fits on a phone, escapes names, and says when rkv is gone', async () => {
     await withFolder(async (folder) => {
       const name = '<img src=x onerror=alert(1)>';
       const words = ['--driver', 'null', '--rate', '100', '--duration', '10m', '--name', name];
@@ -80,7 +80,7 @@ describe.skipIf(!hasBrowser)('the live page', () => {
   });
 });
 
-test('takes commands only from its own page, and answers only under its own name', async () => {
+test('accepts commands only from its own page, and checks the Host header', async () => {
   await withFolder(async (folder) => {
     const { run, address } = await startWithPage(folder, ['--driver', 'null', '--duration', '10m']);
     const { port, hash } = new URL(address);
@@ -118,7 +118,7 @@ test('a run goes on when the port of its page is taken', async () => {
     const second = startRkv(['bench', 'run', '--driver', 'null', '--duration', '1s', '--ui', port], folder);
     const { code, stderr } = await second.ended;
     expect(code).toBe(0);
-    expect(stderr).toContain(`Port ${port} is in use, so the page has another one.`);
+    expect(stderr).toContain(`Port ${port} is in use; using a free port instead.`);
     expect(stderr).toMatch(/Live page: http:/);
     run.child.kill('SIGKILL');
   });

@@ -23,7 +23,7 @@ export class LivePage implements RunWatch {
   #cluster: { end(): void } | undefined;
   #outcomes: readonly FaultOutcome[] = [];
   #stop = new AbortController();
-  #isWantedAgain = false;
+  #isRerunRequested = false;
 
   /** Rejects if the port is in use. */
   static async open(port: number): Promise<LivePage> {
@@ -33,7 +33,7 @@ export class LivePage implements RunWatch {
       control: {
         stop: () => page.#stop.abort(),
         again: () => {
-          page.#isWantedAgain = true;
+          page.#isRerunRequested = true;
           return undefined;
         },
         addFault: (text) => page.#addFault(text),
@@ -114,17 +114,17 @@ export class LivePage implements RunWatch {
   }
 
   /** Resolves with true if the user clicks Run again, and with false if the page is closed or on Ctrl-C. */
-  async isWantedAgain(signal: AbortSignal, onWait: () => void): Promise<boolean> {
+  async isRerunRequested(signal: AbortSignal, onWait: () => void): Promise<boolean> {
     this.#stop = new AbortController();
     let absentMs = 0;
     const stepMs = 100;
-    while (!this.#isWantedAgain && !signal.aborted && absentMs < absentMsMax) {
+    while (!this.#isRerunRequested && !signal.aborted && absentMs < absentMsMax) {
       if (this.#server.readers > 0 && absentMs === 0) onWait();
       absentMs = this.#server.readers > 0 ? 0 : absentMs + stepMs;
       await wait(stepMs);
     }
-    const isWanted = this.#isWantedAgain && !signal.aborted;
-    this.#isWantedAgain = false;
+    const isWanted = this.#isRerunRequested && !signal.aborted;
+    this.#isRerunRequested = false;
     return isWanted;
   }
 

@@ -11,7 +11,7 @@ const run: PageRun = {
   ...{ verdict: null, cluster: null, files: [] },
 };
 
-test('a page that is opened late gets all that was before, and then each window', () => {
+test('a page that is opened late gets the full state, then each window', () => {
   const live = new LiveRun();
   const latencies = new LatencyHistogram();
   for (const us of [100, 200, 4000]) latencies.record(us);
@@ -31,7 +31,7 @@ test('a page that is opened late gets all that was before, and then each window'
   });
 });
 
-test('a fault is shaded as long as it lasts, and a server that starts again apart from that', () => {
+test('a fault is shaded while it lasts, and a restart is shaded separately', () => {
   const live = new LiveRun();
   live.begin(run);
   const fault = { atMs: 0, label: 'kill node2 2s', nodes: [1], durationMs: 2000, kind: 'kill' } as const;
@@ -49,7 +49,7 @@ test('a fault is shaded as long as it lasts, and a server that starts again apar
   expect(live.run!.annotations[1]).toMatchObject({ label: 'back after 5.9 s', toSeconds: 6.9 });
 });
 
-test('says what is done before the run begins, to pages that are opened late as well', () => {
+test('shows progress before the run starts, also on pages that are opened late', () => {
   const live = new LiveRun();
   live.log('Loading 1000 records ...');
   const updates: PageUpdate[] = [];

@@ -132,7 +132,7 @@ class OpenPage implements PageServer {
     const own = pageFiles[pathname];
     if (own !== undefined) return sendFile(response, join(pageFolder, own));
     if (pathname.startsWith('/api/') || pathname.startsWith('/files/') || extname(pathname) !== '')
-      return sendJson(response, 404, { problem: `there is nothing at ${pathname}` });
+      return sendJson(response, 404, { problem: `${pathname} was not found` });
     return sendFile(response, join(pageFolder, 'index.html'));
   }
 
@@ -159,9 +159,9 @@ class OpenPage implements PageServer {
     const isOwn = origin === undefined || origin === `http://${request.headers.host}`;
     if (!isOwn || token !== this.#token)
       return sendJson(response, 403, {
-        problem: 'open the page by the address that rkv printed, with its token',
+        problem: 'the token is missing or wrong; open the full URL that rkv printed',
       });
-    if (control === undefined) return sendJson(response, 404, { problem: 'no run can be changed here' });
+    if (control === undefined) return sendJson(response, 404, { problem: 'there is no live run to control' });
     const text = await readText(request);
     let problem: string | undefined;
     if (path === '/api/stop') control.stop();
@@ -215,7 +215,8 @@ async function readText(request: IncomingMessage): Promise<string> {
   let text = '';
   for await (const chunk of request) {
     text += String(chunk);
-    if (text.length > commandBytesMax) throw new Error(`a command has at most ${commandBytesMax} characters`);
+    if (text.length > commandBytesMax)
+      throw new Error(`the command is longer than ${commandBytesMax} characters`);
   }
   return text;
 }

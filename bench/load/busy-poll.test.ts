@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BusyPoll } from './busy-poll.js';
 
-/** A poll on a clock that moves ten microseconds a turn; `arriveAfterUs` says when the reply to a send comes. */
+/** Polls on a clock that advances 10 µs per turn. Each reply arrives `arriveAfterUs` after its send. */
 function simulate(sends: number, arriveAfterUs: number, inFlight = 1): { turns: number; turnedUs: number } {
   let nowUs = 0;
   let turns = 0;
@@ -30,7 +30,7 @@ function simulate(sends: number, arriveAfterUs: number, inFlight = 1): { turns: 
 }
 
 describe('BusyPoll', () => {
-  test('turns until the reply is there, at every send, while replies are quick', () => {
+  test('spins until each reply arrives while replies are fast', () => {
     const { turns, turnedUs } = simulate(1000, 40);
     expect(turns).toBeGreaterThanOrEqual(3000);
     expect(turnedUs).toBeCloseTo(40_000, -4);

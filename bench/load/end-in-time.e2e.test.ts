@@ -1,4 +1,4 @@
-// Stores and drivers that leave a load thread no turn, as users of the command line meet them.
+// The CLI must exit even if a driver blocks its load thread.
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { resultsSchema } from '../../results/schema.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 
-/** Serves for a while, and never returns from an operation after that. */
+/** This driver works for a while, then blocks forever in an operation. */
 const blocking = `
   import { writeFileSync } from 'node:fs';
   let left = 2000;
@@ -31,11 +31,11 @@ async function resultsIn(folder: string) {
   );
 }
 
-test('a run ends in its time and gives what it measured, though a driver never returns', async () => {
+test('a run ends on time and keeps its results, even if the driver blocks', async () => {
   await withFolder(async (folder) => {
     const { code, stdout } = await (await begin(folder, '--duration', '1s')).ended;
     expect(code).toBe(2);
-    expect(stdout).toContain('ended early (crashed: a load thread did not end, and was stopped)');
+    expect(stdout).toContain('ended early (crashed: a load thread did not stop in time and was terminated)');
     const { run, verdict } = await resultsIn(folder);
     expect([run.end, verdict.kind]).toEqual(['crashed', 'INVALID']);
   });
@@ -57,7 +57,7 @@ test('a run ends, and names the line, when a driver throws outside of an operati
   });
 });
 
-test('rkv ends, though the module of a driver keeps a timer', async () => {
+test('rkv exits even if a driver module leaves a timer running', async () => {
   await withFolder(async (folder) => {
     const driver = join(folder, 'driver.mjs');
     await writeFile(
@@ -73,7 +73,7 @@ test('rkv ends, though the module of a driver keeps a timer', async () => {
   });
 });
 
-test('a run without an end obeys SIGTERM, though a driver never returns', async () => {
+test('an unlimited run stops on SIGTERM, even if the driver blocks', async () => {
   await withFolder(async (folder) => {
     const run = await begin(folder, '--duration', '10m');
     await until('the driver to block', () => existsSync(join(folder, 'blocked')));

@@ -45,7 +45,7 @@ export async function finishInTime(threads: LoadThreads, { plan, signal }: Deadl
     const ends = await Promise.race([threads.finished(), late.promise]);
     if (ends !== undefined) return ends;
     await terminateInTime(threads);
-    const reason = 'a load thread did not end, and was stopped';
+    const reason = 'a load thread did not stop in time and was terminated';
     return Array.from({ length: threads.count }, () => ({
       ...({ kind: 'finished', end: 'crashed', reason, startLateMs: 0 } as const),
     }));
@@ -65,10 +65,10 @@ const terminateMsMax = 2000;
  */
 export async function terminateInTime(threads: LoadThreads): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  const patience = new Promise<void>((resolve) => {
+  const deadline = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, terminateMsMax);
   });
-  await Promise.race([threads.terminate(), patience]).finally(() => clearTimeout(timer));
+  await Promise.race([threads.terminate(), deadline]).finally(() => clearTimeout(timer));
 }
 
 function untilAborted(signal: AbortSignal): { promise: Promise<undefined>; forget(): void } {

@@ -69,11 +69,11 @@ function checked(exported: unknown, whose: string): Driver {
 
 function problemWith(exported: unknown): string | undefined {
   if (typeof exported !== 'object' || exported === null) {
-    return 'has no default export that is a driver; write: export default { name: ..., open(workerId, options) { ... } }';
+    return 'does not export a driver as its default export; write: export default { name: ..., open(workerId, options) { ... } }';
   }
   const candidate = exported as Partial<Record<keyof Driver, unknown>>;
   if (typeof candidate.open !== 'function' && typeof candidate.openTicketed !== 'function') {
-    return 'is a driver without open(workerId, options), which returns a session with run(...)';
+    return 'is a driver without open(workerId, options); add that method, and return a session with run(...) from it';
   }
   if (typeof candidate.name !== 'string') return 'is a driver without a name (a string)';
   if (candidate.operations !== undefined && !Array.isArray(candidate.operations)) {

@@ -16,7 +16,7 @@ function textOf({ buffers, start, end }: ByteSlots, worker: number): string {
   return buffers[worker]!.toString('utf8', start[worker], end[worker]);
 }
 
-/** The first keys of both workers, as the wire has them. */
+/** Returns the first keys of both workers as they would be sent. */
 function drawnKeys(changes: Partial<LoadPlan>, count = 20): string[] {
   const workload = workloadOf(changes);
   return Array.from({ length: 2 * count }, (_, turn) => {
@@ -65,7 +65,7 @@ describe('with a key prefix', () => {
   });
 });
 
-/** What a command has as its words after a draw. */
+/** Returns the words of a command with its placeholders filled in. */
 function wordsOf(command: string | string[], prefix: string | undefined): string[] {
   const operations = [{ name: 'own', weight: 1, command: parseCommand(command) }];
   const workload = workloadOf({ operations, ...(prefix === undefined ? {} : { keyPrefix: prefix }) });

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { LoadClock, monotonicUs } from './load-loop.js';
 
 describe('the clock of a load thread', () => {
-  test('is before every moment of the run until the start is told', () => {
+  test('reads earlier than any time of the run until the start is known', () => {
     const clock = new LoadClock();
     expect(clock.nowUs()).toBe(Number.NEGATIVE_INFINITY);
     clock.startAt({ atUs: monotonicUs() + 60_000_000, atEpochMs: 0 });
     expect(clock.nowUs()).toBeLessThan(0);
   });
 
-  test('counts microseconds from the start, whatever the time of the day is said to be', () => {
+  test('counts microseconds from the start, regardless of the wall clock', () => {
     const clock = new LoadClock();
     clock.startAt({ atUs: monotonicUs() - 2_000_000, atEpochMs: 1234 });
     const beforeUs = monotonicUs();

@@ -1,6 +1,7 @@
 // The part that both load loops share: the clock, timeouts, and the end of each window and of the run. One
 // timer drives all of these, so windows are reported even if the store never replies.
 import { hrtime } from 'node:process';
+import { counted } from '../../results/format.js';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import type { WindowRecorder } from './window-recorder.js';
 
@@ -195,7 +196,7 @@ export class LoadLoop {
     if (waitedUs < Math.max(stuckUsMin, 5 * timeoutMs * 1000)) return;
     this.stop(
       'aborted',
-      `the remaining operations cannot start, because the driver has not returned from ${this.stuck} that timed out ` +
+      `no worker is free: the driver has not returned from ${counted(this.stuck, 'operation')} that timed out ` +
         `${Math.round(waitedUs / 1e6)} s ago; make the driver settle every operation, or use more workers`,
     );
   }

@@ -2,6 +2,7 @@
 // another `LoadHost`.
 
 import { MessageChannel } from 'node:worker_threads';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -71,15 +72,8 @@ interface LoadThreadsOptions {
 
 export type ThreadEnd = Extract<FromLoadThread, { kind: 'finished' }>;
 
-/** The driver could not be opened; nothing was measured. */
-class DriverRefusedError extends RkvError {
-  override readonly name = 'DriverRefusedError';
-}
-
-/** A load thread died during the run. */
-class LoadThreadError extends Error {
-  override readonly name = 'LoadThreadError';
-  readonly exitCode = 2;
+function threadDied(message: string): RkvError {
+  return new RkvError(message, { exitCode: ExitCode.incomplete });
 }
 
 export class LoadThreads {
@@ -94,7 +88,7 @@ export class LoadThreads {
     this.count = plan.threads;
     this.#host = host;
     this.#events = events;
-    this.#threads = shareOut(plan.concurrentWorkers, plan.threads).map((workerIds, thread) =>
+    this.#threads = assignWorkers(plan.concurrentWorkers, plan.threads).map((workerIds, thread) =>
       host.openThread({
         ...loadPlanOf(plan),
         driver,
@@ -149,10 +143,10 @@ export class LoadThreads {
     return new Promise((resolve, reject) => {
       thread.on('message', (message: FromLoadThread) => {
         if (message.kind === 'ready') resolve();
-        if (message.kind === 'refused') reject(new DriverRefusedError(message.message));
+        if (message.kind === 'refused') reject(new RkvError(message.message));
       });
-      thread.once('error', (error) => reject(new DriverRefusedError(error.message)));
-      thread.once('exit', () => reject(new DriverRefusedError('a load thread ended before it was ready')));
+      thread.once('error', (error) => reject(new RkvError(error.message)));
+      thread.once('exit', () => reject(new RkvError('a load thread exited before it was ready')));
     });
   }
 
@@ -168,11 +162,9 @@ export class LoadThreads {
           resolve(message);
         }
       });
-      one.once('error', (error) =>
-        reject(new LoadThreadError(`load thread ${thread + 1}: ${error.message}`)),
-      );
+      one.once('error', (error) => reject(threadDied(`load thread ${thread + 1}: ${error.message}`)));
       one.once('exit', () =>
-        reject(new LoadThreadError(`load thread ${thread + 1} ended before the run did`)),
+        reject(threadDied(`load thread ${thread + 1} exited before the end of the run`)),
       );
     });
   }
@@ -186,7 +178,7 @@ function shareOfKeys(keys: AuditPlan['keys'], thread: number, threads: number): 
 }
 
 /** Assigns worker IDs to threads round-robin. */
-function shareOut(workers: number, threads: number): number[][] {
+function assignWorkers(workers: number, threads: number): number[][] {
   const lists = Array.from({ length: threads }, (): number[] => []);
   for (let id = 1; id <= workers; id++) lists[(id - 1) % threads]!.push(id);
   return lists;

@@ -176,6 +176,6 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     skipTime(60_000, () => store.requests.length === 3);
     const counts = await run({}, store);
     expect(counts).toMatchObject({ end: 'aborted', codes: { timeout: 3 } });
-    expect(counts.reason).toContain('has not returned from 3 that timed out');
+    expect(counts.reason).toContain('has not returned from 3 operations that timed out');
   });
 });

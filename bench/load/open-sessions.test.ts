@@ -14,7 +14,7 @@ const options: DriverOptions = {
   settings: {},
 };
 
-/** A store that refuses worker `refused`; counts what is open and what is being opened. */
+/** A store that rejects worker `refused`, and counts the sessions that are open or opening. */
 function storeOf(refused?: number) {
   const seen = { opening: 0, openingMost: 0, open: 0, asked: 0 };
   const driver: Driver = {
@@ -45,7 +45,7 @@ test('opens a session for each worker, a few at a time, in the order of the work
   expect(seen).toMatchObject({ openingMost: openingMax, open: workerIds.length });
 });
 
-test('closes what was opened when one is refused, and asks no further', async () => {
+test('closes the open sessions and opens no more when one is refused', async () => {
   const { seen, driver } = storeOf(3);
   const opened = openSessions(driver, { plan, options, workload: new Workload(plan) });
   await expect(opened).rejects.toThrow('worker 3 is refused');

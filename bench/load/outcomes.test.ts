@@ -1,4 +1,4 @@
-// What users say a reply counts as, from the configuration to the counts of both load loops.
+// Follows the user's `outcomes` rules from the configuration to the counts of both load loops.
 import { expect, test } from 'vitest';
 import { type BenchPlan, resolveBenchPlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
@@ -88,7 +88,7 @@ test('plain drivers have their replies counted by the rules', async () => {
   expectCounted((await runPromises(load, () => ({ run }))).windows);
 });
 
-test('so have drivers with the fast path', async () => {
+test('ticketed drivers have their replies counted by the rules', async () => {
   const { windows } = await runTickets(load, (context, tickets, operationOf) => {
     context.arrived();
     for (const ticket of tickets) {

@@ -1,16 +1,20 @@
-// The pacer with the timer thread's own code, in virtual time: threads that wake late, and replies in between.
+// Tests the pacer and the real timer thread logic in virtual time, with late wake-ups and interleaved
+// replies.
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { LoadClock, monotonicUs } from './load-loop.js';
 import { Pacer } from './pacer.js';
 import { calls, PreciseTimer, SharedTimer, type TimerLine } from './precise-timer.js';
 
-/** Two threads on one virtual clock. Each event takes place after a delay from `delays`, which repeat. */
+/**
+ * Simulates two threads on one virtual clock. Each event is delayed by the next entry of `delays`,
+ * cyclically.
+ */
 class VirtualThreads {
   nowUs = 0;
   /** When each due time was served. */
   readonly served: { dueUs: number; atUs: number }[] = [];
-  /** How often the timer thread was woken, and the load thread. */
+  /** The number of wake-ups of the timer thread and of the load thread. */
   timerWakes = 0;
   loadWakes = 0;
   readonly pacer: Pacer;
@@ -19,7 +23,7 @@ class VirtualThreads {
   readonly #cells = new Int32Array(2);
   readonly #timer: SharedTimer;
   readonly #delays: readonly number[];
-  /** How often the load thread slept by itself. */
+  /** How often the load thread blocked itself. */
   sleeps = 0;
   #delay = 0;
   #sleep = 0;
@@ -46,7 +50,7 @@ class VirtualThreads {
     this.#timer.open(line);
     this.timer = new PreciseTimer(line, clock);
     const { timer } = this;
-    // A thread that sleeps lets the others run, but they are not to be seen before it wakes.
+    // Other threads run while this one sleeps, but it must not see their events until it wakes.
     timer.sleepUntil = (us) => {
       this.sleeps++;
       timer.set(Infinity, Infinity);
@@ -91,7 +95,7 @@ class VirtualThreads {
     return this.#delays[this.#delay++ % this.#delays.length]!;
   }
 
-  /** A call ends the sleep of the timer thread. */
+  /** A notification wakes the timer thread. */
   #hearCalls(): void {
     if (this.#cells[calls] === this.#called) return;
     this.#called = this.#cells[calls]!;
@@ -112,7 +116,7 @@ class VirtualThreads {
   }
 }
 
-/** Serves `dueUs` one after the other, as an open loop does. */
+/** Serves the times in `dueUs` in order, as an open loop does. */
 function serve(threads: VirtualThreads, dueUs: readonly number[]): void {
   let next = 0;
   const arm = (): void => threads.pacer.arm(dueUs[next] ?? Infinity, dueUs[next + 1] ?? Infinity);
@@ -159,7 +163,7 @@ describe('the pacer', () => {
     fc.assert(
       fc.property(delaysUs, changes, (delays, given) => {
         const threads = new VirtualThreads(delays);
-        // As in a closed loop with think time: workers become free, each due some time later.
+        // As in a closed loop with think time, workers become free and are each due some time later.
         const waiting: number[] = [];
         const arm = (): void => {
           waiting.sort((a, b) => a - b);
@@ -180,7 +184,7 @@ describe('the pacer', () => {
     );
   });
 
-  test('rests between operations that are due close together, beside a store', () => {
+  test('coalesces operations that are due close together if the store is local', () => {
     const dueUs = Array.from({ length: 5000 }, (_, i) => 20 * (i + 1));
     const threads = new VirtualThreads([20], 100);
     serve(threads, dueUs);
@@ -199,13 +203,13 @@ describe('the pacer', () => {
     expect(threads.timerWakes).toBeLessThan(1020);
     expect(threads.loadWakes).toBeLessThan(1020);
     const lateUs = threads.served.slice(500).map((one) => one.atUs - one.dueUs);
-    // Twice the delay, less what the timer is early.
+    // The bound is twice the delay, minus the timer's lead.
     expect(Math.max(...lateUs)).toBeLessThan(30);
-    // Before the first operation only.
+    // This happens only before the first operation.
     expect(threads.pacer.waitedUs).toBeLessThan(500);
   });
 
-  test('sleeps by itself while the thread is idle, and wakes no other for it', () => {
+  test('blocks an idle thread without waking the timer thread', () => {
     const threads = new VirtualThreads([40], 0, () => true);
     const dueUs = Array.from({ length: 1000 }, (_, i) => 2500 * (i + 1));
     serve(threads, dueUs);
@@ -255,12 +259,12 @@ describe('the pacer', () => {
     serve(threads, dueUs);
     threads.runUntil(3_000_000);
     const lateUs = threads.served.map((one) => one.atUs - one.dueUs);
-    // Nothing came before the first one, which has the longest lead.
+    // The first operation has no predecessor, so it gets the longest lead.
     expect(lateUs[1]).toBeGreaterThan(100);
     expect(Math.max(...lateUs.slice(500))).toBeLessThan(15);
   });
 
-  test('leaves the thread to its messages and timers every few milliseconds', () => {
+  test('yields to messages and timers every few milliseconds', () => {
     const threads = new VirtualThreads([40], 0, () => true);
     serve(threads, [1_000_000]);
     let heardMs = 0;

@@ -53,7 +53,7 @@ const leadUsMax = 500;
  * If the store is on the same machine, operations that are due within this interval start together. Meeting
  * each deadline exactly would take a whole core away from the store.
  */
-const restUsBesideStore = 100;
+const restUsWithLocalStore = 100;
 
 /**
  * An idle thread blocks itself instead of using the timer thread, which is faster because only one thread has
@@ -230,7 +230,7 @@ export function createPacer(
   };
   return new Pacer({
     idling: isIdle && { isIdle, onLater },
-    restUs: endpoints.some(({ host }) => ofThisMachine.test(host)) ? restUsBesideStore : 0,
+    restUs: endpoints.some(({ host }) => localHostPattern.test(host)) ? restUsWithLocalStore : 0,
     nowUs: () => clock.nowUs(),
     timer,
     onNextTurn: (callback) => void setImmediate(callback),
@@ -239,4 +239,4 @@ export function createPacer(
 }
 
 /** A store without an address runs in the load thread itself, so it does not compete for a core. */
-const ofThisMachine = /^(?:\/|127\.|::1$|localhost$)/;
+const localHostPattern = /^(?:\/|127\.|::1$|localhost$)/;

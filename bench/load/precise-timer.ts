@@ -72,7 +72,7 @@ export class PreciseTimer implements WakeTimer {
     Atomics.store(cells, next, at);
     Atomics.store(cells, later, this.#cellOf(laterUs));
     // A wake-up message is in flight or was already handled.
-    if (hasCome(cells, at)) return Atomics.load(cells, isCalled) === 1;
+    if (hasFired(cells, at)) return Atomics.load(cells, isCalled) === 1;
     if (((Atomics.load(timer, sleepsUntil) - at) | 0) > 0) {
       Atomics.add(timer, calls, 1);
       Atomics.notify(timer, calls);
@@ -95,7 +95,7 @@ export class PreciseTimer implements WakeTimer {
   }
 }
 
-function hasCome(cells: Int32Array, at: number): boolean {
+function hasFired(cells: Int32Array, at: number): boolean {
   return at === Atomics.load(cells, came) || at === Atomics.load(cells, cameBefore);
 }
 
@@ -158,7 +158,7 @@ class SetTimes {
   #untilUs(cell: number, nowUs: number): number {
     const { cells } = this.#line;
     const at = Atomics.load(cells, cell);
-    if (at === 0 || hasCome(cells, at)) return waitUsMax;
+    if (at === 0 || hasFired(cells, at)) return waitUsMax;
     const untilUs = (at - nowUs) | 0;
     if (untilUs > 0) return untilUs;
     this.#lateUs = -untilUs;

@@ -1,4 +1,4 @@
-// In this thread and in real time; what is asserted holds however slow the machine is.
+// These tests run in real time, but their assertions hold on a machine of any speed.
 import { describe, expect, test } from 'vitest';
 import type { Outcome, Session } from '../driver.js';
 import { LatencyHistogram } from '../statistics/index.js';
@@ -40,7 +40,7 @@ describe('the promise loop', () => {
     expect(latencies.count).toBe(sum(windows, 'ok'));
   });
 
-  test('counts what a driver does wrong, each by its reason, and goes on', async () => {
+  test('counts each kind of driver error and continues', async () => {
     let calls = 0;
     const { windows } = await runPromises({}, () => ({
       run: () => {
@@ -66,7 +66,7 @@ describe('the promise loop', () => {
     expect(error!.example).toMatch(/^no such table \(\S*promise-loop\.test\.ts:\d+:\d+\)$/);
   });
 
-  test('keeps an example of its own for each operation', async () => {
+  test('keeps a separate example error for each operation', async () => {
     const operations = ['get', 'put'].map((name) => ({ name, weight: 1 }));
     const { windows } = await runPromises({ operations, operationsMax: 200 }, () => ({
       run: (operation) => ({ kind: 'failed', code: 'no', message: `no ${operation}` }),
@@ -76,7 +76,7 @@ describe('the promise loop', () => {
     expect(examples).toEqual(new Set(['0 no get', '1 no put']));
   });
 
-  test('counts an operation that never settles as timed out, and ends all the same', async () => {
+  test('counts an operation that never settles as timed out, and still ends', async () => {
     const { end, windows } = await runPromises({ timeoutMs: 60 }, () => ({
       run: () => new Promise(() => {}),
     }));
@@ -93,7 +93,7 @@ describe('the promise loop', () => {
     expect(sum(windows, 'ok')).toBe(15);
   });
 
-  test('records what the driver has timed itself, where it says so', async () => {
+  test('records the latency that the driver reports', async () => {
     const { windows } = await runPromises({}, () => ({
       run: async () => ({ kind: 'ok', elapsedUs: 7_000_000 }),
     }));
@@ -111,11 +111,11 @@ describe('the promise loop', () => {
   test.each([
     ['at once', null],
     ['after a think time', { kind: 'constant' as const, meanMs: 1 }],
-  ])('begins with one worker after the other, each going on %s', async (_, thinkTime) => {
+  ])('ramps up workers that continue %s', async (_, thinkTime) => {
     const firstMs: number[] = [];
     const mode = { kind: 'max' as const, thinkTime, rampUpMs: 90 };
     const beganMs = performance.now();
-    // Until all have begun, however long that takes.
+    // The run lasts until all workers have started, however long that takes.
     const { windows } = await runPromises({ mode, durationMs: 60_000 }, (worker) => ({
       run: async () => {
         firstMs[worker] ??= performance.now() - beganMs;
@@ -129,7 +129,7 @@ describe('the promise loop', () => {
     expect(sum(windows, 'ok')).toBeGreaterThan(2);
   });
 
-  test('ends after as many failures as it was told', async () => {
+  test('stops after the configured number of failures', async () => {
     const changes = { durationMs: 60_000, shutdownOnError: 10, workerIds: [1] };
     const run = async (): Promise<Outcome> => ({ kind: 'failed', code: 'no' });
     const { end, windows } = await runPromises(changes, () => ({ run }));
@@ -149,7 +149,7 @@ describe('the promise loop', () => {
   test.each<[string, Partial<LoadPlan>]>([
     ['a closed loop', {}],
     ['an open loop', { mode: alwaysDue }],
-  ])('%s hears that it is to end though the driver never waits', async (_, changes) => {
+  ])('%s can be stopped even if the driver never yields', async (_, changes) => {
     const run = async (): Promise<Outcome> => ({ kind: 'ok' });
     const open = (): Session => ({ run });
     const { windows } = await runPromises({ durationMs: 20_000, ...changes }, open, (loop) => {

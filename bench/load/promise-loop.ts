@@ -39,7 +39,7 @@ export interface PromiseLoopOptions extends LoadLoopOptions {
 /**
  * Verification records one key and one value per operation, so a driver that asks for more gets this error.
  */
-const onlyOne = 'in a verified run, an operation may draw only one';
+const onlyOne = 'in a verified run, an operation may generate only one';
 
 /** What happens after an attempt: the next operation starts, this one is retried, or the worker stops. */
 type Following = 'next' | 'retry' | 'stop';

@@ -1,4 +1,5 @@
 // Validates what a driver's `run` returned, and passes it to the recorder in a verified run.
+import { reasonOf } from '../../platform/rkv-error.js';
 import { missingFailure, missingReply, type Outcomes } from '../commands/outcomes.js';
 import type { Outcome } from '../driver.js';
 import { thrownAt } from '../thrown-at.js';
@@ -154,7 +155,7 @@ export function driverBug(returned: unknown): Outcome {
 
 /** Returns the failure to count when a driver throws. Its message names the line in the driver. */
 export function crash(error: unknown): Outcome {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = reasonOf(error);
   const place = thrownAt(error);
   const message = place === undefined ? text : `${text} (${place})`;
   return { kind: 'failed', code: 'crash', definite: false, message };

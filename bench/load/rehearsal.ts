@@ -7,7 +7,7 @@ import type { LoadPlan } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 
 /** One no-op driver for each load loop. */
-const storeless = {
+const noOpDrivers = {
   ticketed: nullDriver,
   plain: { name: 'null', open: () => ({ run: async () => ({ kind: 'ok' }) }) } satisfies Driver,
 };
@@ -22,7 +22,7 @@ export async function rehearse(
     openLoad({
       ...parts,
       plan: rehearsalOf(parts.plan),
-      driver: parts.driver.openTicketed === undefined ? storeless.plain : storeless.ticketed,
+      driver: parts.driver.openTicketed === undefined ? noOpDrivers.plain : noOpDrivers.ticketed,
       clock,
       post: () => {},
       onEnd: () => resolve(),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ReplyBatching } from './reply-batching.js';
 
-/** The reads that do not wait, after 64 batches of this size. */
+/** Counts the unbatched reads that follow 64 batches of this size. */
 function unbatchedAfter(batching: ReplyBatching, size: number): number {
   for (let batch = 0; batch < 64; batch++) batching.sent(size);
   let reads = 0;

@@ -18,7 +18,7 @@ test('a sequence’s progress is kept per worker and read again', async () => {
   });
 });
 
-test('what is no progress is none', async () => {
+test('a corrupt progress file counts as no progress', async () => {
   await withFolder(async (folder) => {
     writeFileSync(join(folder, '1'), 'rubbish');
     const progress = new SequenceProgress(folder, [1]);

@@ -1,7 +1,9 @@
 // Runs the load of one load thread: opens the driver, starts and stops when the main thread says so, and
 // reports back. This normally runs in a worker thread (load-thread.ts), but a driver object runs in the main
 // thread.
+
 import type { MessagePort } from 'node:worker_threads';
+import { reasonOf } from '../../platform/rkv-error.js';
 import { loadDriver } from './find-driver.js';
 import { LoadClock } from './load-loop.js';
 import type { FromLoadThread, LoadPlan, LoopEnd, ToLoadThread } from './load-plan.js';
@@ -72,7 +74,7 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     load = await opening;
     post({ kind: 'ready' });
   } catch (error) {
-    post({ kind: 'refused', message: error instanceof Error ? error.message : String(error) });
+    post({ kind: 'refused', message: reasonOf(error) });
     port.close();
   }
 

@@ -1,4 +1,4 @@
-// In this thread and in real time; what is asserted holds however slow the machine is.
+// These tests run in real time, but their assertions hold on a machine of any speed.
 import { describe, expect, test } from 'vitest';
 import { type TicketedContext, ticketMissing, ticketOk } from '../driver.js';
 import { completeAll, errorCodes, expectSeamless, runTickets, sum } from '../testing/run-loops.js';
@@ -63,7 +63,7 @@ describe('the ticketed loop', () => {
     const { windows } = await runTickets({ operations: mix }, (context, tickets) => {
       context.arrived();
       for (const ticket of tickets) {
-        // A key that is put is always a put here or an own put: answer puts with ok, the rest with missing.
+        // No put succeeds with `ok`, so no key is ever remembered as an own put.
         context.complete(ticket, ticketMissing);
       }
       context.settled();
@@ -126,7 +126,7 @@ describe('the ticketed loop', () => {
     expect([sum(windows, 'ok'), sum(windows, 'retried')]).toEqual([5, 5]);
   });
 
-  test('gives up on what takes too long, whatever the session reports', async () => {
+  test('counts a slow operation as a timeout, whatever the session reports', async () => {
     const { windows } = await runTickets(
       { timeoutMs: 60 },
       () => {},

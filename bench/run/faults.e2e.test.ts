@@ -1,5 +1,5 @@
-// Runs with faults as their users meet them, on real processes: what is done, what is told of it, and that nothing of it
-// is left, however the run ends.
+// Runs faults against real processes. Checks what is injected, what is reported, and that everything is
+// undone however the run ends.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { ownNetworkMissing } from '../stores/own-network.js';
 import { isAlive, runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 const quiet = ['--no-charts', '--quiet'];
-/** Gentle: it is not the load that these tests look at, and others run beside them. */
+/** The load is light, because it is not what these tests examine and other tests run in parallel. */
 const load = [
   '--workers',
   '4',
@@ -36,7 +36,7 @@ async function bench(folder: string, args: readonly string[]) {
 
 describe('faults on the bundled cluster', () => {
   test(
-    'stop, kill and start servers again at their times, and are told in every file',
+    'pause, kill and restart servers on time, and are reported in every file',
     async () => {
       await withFolder(async (folder) => {
         const faults = [
@@ -55,12 +55,12 @@ describe('faults on the bundled cluster', () => {
           ['kill', ['node3'], null],
           ['restart', ['node1'], null],
         ]);
-        // On a machine with much else to do the run may end before the last of them are over.
+        // On a busy machine, the run may end before the last faults do.
         for (const { state } of told) expect(['done', 'cut-short']).toContain(state);
         const [pause] = told;
         expect(pause!.toSeconds! - pause!.fromSeconds).toBeGreaterThan(0);
         expect(told.every(({ effect }) => effect !== null)).toBe(true);
-        // They were meant to end.
+        // Servers that a fault killed do not count as lost.
         expect(results.verdict.reasons.join()).not.toContain('servers lost');
         const shaded = results.annotations.filter(({ kind }) => kind === 'fault');
         expect(shaded.map(({ label }) => label)).toEqual([
@@ -94,13 +94,13 @@ describe('faults on the bundled cluster', () => {
 
   const noNetwork = ownNetworkMissing();
   test.skipIf(noNetwork !== undefined)(
-    `part a server from the others ${noNetwork === undefined ? '' : `(skipped: ${noNetwork})`}`,
+    `partition a server from the others ${noNetwork === undefined ? '' : `(skipped: ${noNetwork})`}`,
     async () => {
       await withFolder(async (folder) => {
         const fault = ['--fault', '1s partition node2 3s', '--consistency', 'strict'];
         const { results } = await bench(folder, [...load, ...fault, '--duration', '5s']);
         expect(results.faults).toMatchObject([{ kind: 'partition', message: null }]);
-        // Strict, the side of one can serve nobody.
+        // With strict quorums, the isolated node cannot serve any request.
         expect(results.errors.map(({ code }) => code)).toContain('UNAVAILABLE');
         expect(results.total.ok).toBeGreaterThan(0);
       });
@@ -128,14 +128,14 @@ describe('faults on the bundled cluster', () => {
 
 describe('a command as a fault', () => {
   test(
-    'is run at its time, kept with what it printed, and taken back when the run is interrupted',
+    'runs on time, has its output saved, and is undone when the run is interrupted',
     async () => {
       await withFolder(async (folder) => {
         const faults = [
           {
             at: '100ms',
             command: ['sh', '-c', `echo broken; echo done > ${folder}/done`],
-            undo: ['sh', '-c', `echo mended; echo undone > ${folder}/undone`],
+            undo: ['sh', '-c', `echo repaired; echo undone > ${folder}/undone`],
             duration: '50s',
             label: 'a broken cable',
           },
@@ -158,7 +158,7 @@ describe('a command as a fault', () => {
         expect(results.faults![1]!.message).toContain('there is no program "no-such-program"');
         const kept = await readFile(join(folder, 'out', 'current', results.faults![0]!.output!), 'utf8');
         expect(kept).toMatch(
-          /^\$ sh -c echo broken.*\nbroken\n# ended with exit code 0\n\$ sh -c echo mended/,
+          /^\$ sh -c echo broken.*\nbroken\n# ended with exit code 0\n\$ sh -c echo repaired/,
         );
       });
     },

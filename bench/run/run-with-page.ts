@@ -40,11 +40,11 @@ export async function runWithPage(
       });
       if (outcome !== undefined) await page.finish(outcome.folder);
       let hasSaid = false;
-      const isWantedAgain = await page.isWantedAgain(signal, () => {
+      const isRerunRequested = await page.isRerunRequested(signal, () => {
         if (!hasSaid) note('The page stays open until you close it in the browser, or press Ctrl-C here.');
         hasSaid = true;
       });
-      if (!isWantedAgain) return outcome;
+      if (!isRerunRequested) return outcome;
     }
   } finally {
     page.close();

@@ -27,7 +27,7 @@ const profile: fc.Arbitrary<RateProfile> = fc.record({
   repeats: fc.boolean(),
 });
 
-/** The integral of the rate up to `at` seconds, in small steps: the slow way to see what RateCurve inverts. */
+/** Numerically integrates the rate up to `at` seconds, as an independent oracle for RateCurve. */
 function arrivalsUntil({ lead, spans, repeats }: RateProfile, at: number): number {
   let sum = 0;
   let from = 0;
@@ -105,7 +105,7 @@ describe('RateCurve', () => {
             const at = curve.secondsAt(number);
             expect(at).toBeGreaterThanOrEqual(last - 1e-9);
             last = at;
-            // A moment an hour away in a profile of short spans takes the slow way too long.
+            // Numerical integration is too slow for a time an hour ahead in a profile of short spans.
             if (at < 300) expect(arrivalsUntil(of, at)).toBeCloseTo(number, 0);
           }
         },
@@ -114,14 +114,14 @@ describe('RateCurve', () => {
     );
   });
 
-  test('says that a number is never reached when the rate has become zero for good', () => {
+  test('says that a number is never reached when the rate stays at zero', () => {
     const ramp: RateSpan = { kind: 'ramp', seconds: 10, fromRate: 10, toRate: 0 };
     const curve = new RateCurve({ lead: [], spans: [ramp], repeats: false });
     expect(curve.secondsAt(49)).toBeLessThan(10);
     expect(curve.secondsAt(51)).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test('begins a repeating profile anew after its lead', () => {
+  test('repeats a profile without its lead', () => {
     const spans: RateSpan[] = [
       { kind: 'hold', seconds: 1, rate: 0 },
       { kind: 'hold', seconds: 1, rate: 10 },
@@ -132,7 +132,7 @@ describe('RateCurve', () => {
 });
 
 describe('arrivals', () => {
-  test('at equal distances are exact after a million, for nothing adds up', () => {
+  test('at a constant rate accumulate no error after a million', () => {
     const arrivals = runArrivals(sourceOf());
     for (let i = 0; i < 1_000_000; i++) arrivals.advance();
     expect(arrivals.atUs).toBe(1_000_000_000);
@@ -144,12 +144,12 @@ describe('arrivals', () => {
     });
   });
 
-  test('have exponential distances with the right mean when they are those of a Poisson process', () => {
+  test('of a Poisson process have exponential gaps with the right mean', () => {
     const at = firstUs(sourceOf({ arrival: 'poisson' }), 50_000);
     const distances = at.slice(1).map((atUs, i) => (atUs - at[i]!) / 1000);
     const mean = distances.reduce((a, b) => a + b, 0) / distances.length;
     expect(mean).toBeCloseTo(1, 1);
-    // An exponential variable is above x times its mean with the probability e^-x.
+    // An exponential variable exceeds x times its mean with probability e^-x.
     for (const x of [0.1, 0.5, 1, 2, 4]) {
       const share = distances.filter((distance) => distance > x).length / distances.length;
       expect(share).toBeCloseTo(Math.exp(-x), 1.7);

@@ -11,7 +11,7 @@ interface Dropped {
   intendedUs: number;
 }
 
-/** 1000 operations a second: one every 1000 microseconds. */
+/** This schedule has one operation every 1000 µs. */
 function sourceOf(changes: Partial<OpenSchedule> = {}, workers = 2): ArrivalSource {
   return {
     schedule: {
@@ -44,7 +44,7 @@ function runDispatch(changes: Partial<OpenSchedule> = {}, workers = 2) {
 
 const forever = Number.POSITIVE_INFINITY;
 
-/** All that can start at `nowUs`: the moments at which it was due. */
+/** Starts every operation that can start at `nowUs`, and returns their due times. */
 function startAll(dispatch: Dispatch, nowUs: number, endUs = forever): number[] {
   const due: number[] = [];
   while (dispatch.take(nowUs, endUs) >= 0) due.push(dispatch.intendedUs);
@@ -60,23 +60,23 @@ describe('the dispatch of one schedule for all workers', () => {
     expect(startAll(dispatch, 1000)).toEqual([1000]);
   });
 
-  test('keeps what waits for a worker in the schedule, and counts it from when it was due', () => {
+  test('queues operations while workers are busy, and times them from when they were due', () => {
     const { dispatch } = runDispatch();
     expect(startAll(dispatch, 5000)).toEqual([0, 1000]);
     expect(dispatch.nextUs).toBe(forever);
     dispatch.release(0, 7000);
     expect(startAll(dispatch, 7000)).toEqual([2000]);
     expect(dispatch.eligibleUs).toBe(7000);
-    // Due at 0, 1000 ... 7999 are eight; three have started.
+    // Eight operations are due by 7999 µs, and three of them have started.
     const { offered, started, dropped, limitedUs } = dispatch.counts(8000);
     expect([offered, started, dropped]).toEqual([8, 3, 0]);
     expect(limitedUs).toBe(2000);
   });
 
-  test('takes the generator’s own lateness for lag, and not the wait for a worker', () => {
+  test('counts the generator’s own lateness as lag, but not the wait for a worker', () => {
     const { dispatch } = runDispatch();
     startAll(dispatch, 0);
-    // One worker is free all the time, and the thread comes late.
+    // One worker is always free, but the thread wakes late.
     expect(startAll(dispatch, 1800)).toEqual([1000]);
     expect(dispatch.eligibleUs).toBe(1000);
     // Now both are busy, and the operation due at 2000 can start when one of them is free.
@@ -85,7 +85,7 @@ describe('the dispatch of one schedule for all workers', () => {
     expect([dispatch.intendedUs, dispatch.eligibleUs]).toEqual([2000, 2600]);
   });
 
-  test('drops what is due while all workers are busy, when it is told to', () => {
+  test('with drop, drops operations that are due while all workers are busy', () => {
     const { dispatch, dropped } = runDispatch({ atLimit: 'drop' });
     startAll(dispatch, 1000);
     expect(startAll(dispatch, 4000)).toEqual([]);
@@ -99,7 +99,7 @@ describe('the dispatch of one schedule for all workers', () => {
     expect(dispatch.counts(5001)).toMatchObject({ offered: 6, started: 3, dropped: 3 });
   });
 
-  test('skips what is late, when it is told to, and starts what is not', () => {
+  test('with skip-late, skips only the operations that are late', () => {
     const { dispatch, dropped } = runDispatch({ atLimit: 'skip-late' });
     startAll(dispatch, 1000);
     dispatch.release(0, 7500);
@@ -178,7 +178,7 @@ describe('the dispatch of a schedule for each worker', () => {
     return { dispatch, dropped };
   };
 
-  test('lets a worker start its own operations alone', () => {
+  test('lets each worker start only its own operations', () => {
     const { dispatch } = make();
     expect([dispatch.take(0, forever), dispatch.owner]).toEqual([0, 0]);
     expect([dispatch.take(500, forever), dispatch.owner]).toEqual([1, 1]);
@@ -202,7 +202,7 @@ describe('the dispatch of a schedule for each worker', () => {
     expect(due).toEqual(Array.from({ length: 20 }, (_, i) => i * 1000));
   });
 
-  test('drops what came due while the worker was busy, when it is told to', () => {
+  test('with drop, drops operations that became due while the worker was busy', () => {
     const { dispatch, dropped } = make('drop');
     dispatch.take(0, forever);
     dispatch.release(0, 3500);
@@ -229,7 +229,7 @@ describe('the dispatch with think time', () => {
     expect(dispatch.isExhausted).toBe(true);
   });
 
-  test('waits as long as the operation asks that the worker has just ended', () => {
+  test('uses the think time of the operation that has just completed', () => {
     const ownThinkTime = (worker: number) =>
       worker === 1 ? { kind: 'constant' as const, meanMs: 50 } : undefined;
     const dispatch = new ClosedLoopDispatch({ thinkTime: null, ownThinkTime, streams, operationsMax: 10 });

@@ -1,7 +1,9 @@
 // Isolates a run that has network partitions. rkv re-executes itself in a Linux network namespace that
 // contains only rkv and its servers, and separates the servers there with packet filters. The host's network
 // is never changed, and the kernel removes the namespace when its last process exits.
+
 import { spawn, spawnSync } from 'node:child_process';
+import { ExitCode } from '../../platform/exit-codes.js';
 import type { Undo } from '../faults/fault-runner.js';
 
 /** This environment variable is set in the process inside the namespace. */
@@ -79,7 +81,7 @@ export async function runInOwnNetwork(): Promise<number> {
 /** Makes the process inside the namespace exit when the outer process does. */
 export function endWithOuterProcess(): void {
   if (!isInOwnNetwork() || process.send === undefined) return;
-  process.on('disconnect', () => process.exit(130));
+  process.on('disconnect', () => process.exit(ExitCode.interrupted));
   // The channel must not keep this process running.
   process.channel?.unref();
 }
@@ -99,7 +101,7 @@ export async function cutOff(these: readonly string[], those: readonly string[])
 }
 
 function nft(rules: string): void {
-  if (!isInOwnNetwork()) throw new Error('servers can be partitioned only in a network of their own');
+  if (!isInOwnNetwork()) throw new Error('servers can be partitioned only inside a network namespace');
   const { status, stderr, error } = spawnSync('nft', [rules], { encoding: 'utf8', timeout: 10_000 });
   if (status !== 0) throw new Error(`nft failed: ${error?.message ?? stderr.trim()}`);
 }

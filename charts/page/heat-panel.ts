@@ -8,7 +8,7 @@ import { ink } from './ink.js';
 import type { HeatColumn } from './page-run.js';
 import type { Line } from './time-panel.js';
 
-export class HeatPicture {
+export class HeatMapImage {
   readonly #picture = document.createElement('canvas');
   #spans: readonly EvenSpan[] = [];
   #lowest = 0;

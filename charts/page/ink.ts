@@ -52,7 +52,7 @@ export function formatRate(value: number): string {
 }
 
 /** Formats a duration, for example `42 s`, `3 min 05 s` or `2 h 10 min`. */
-export function formatSpan(seconds: number): string {
+export function formatDuration(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds));
   const two = (value: number): string => String(value).padStart(2, '0');
   if (whole < 60) return `${whole} s`;

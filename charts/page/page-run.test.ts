@@ -23,7 +23,7 @@ function countOf(columns: readonly HeatColumn[]): number {
     .reduce((a, b) => a + b, 0);
 }
 
-test('a run grows by its updates, whatever page it is on', () => {
+test('updates extend a run in the same way on every page', () => {
   const updates = [
     { kind: 'run', run },
     { kind: 'window', window: window(0), heat: column(0) },

@@ -3,7 +3,7 @@
 import { element } from './dom.js';
 import { onInkChange } from './ink.js';
 import { applyUpdate, type PageRun, type PageUpdate, type RunEntry } from './page-run.js';
-import { type RunBehind, RunCharts } from './run-charts.js';
+import { type OverlaidRun, RunCharts } from './run-charts.js';
 import { type Command, RunHeader } from './run-header.js';
 import { RunSide } from './run-side.js';
 import { RunsList } from './runs-list.js';
@@ -16,7 +16,7 @@ class RunPage {
   readonly #charts: RunCharts;
   readonly #side = new RunSide();
 
-  constructor(run: PageRun, behind: readonly RunBehind[], command?: Command) {
+  constructor(run: PageRun, behind: readonly OverlaidRun[], command?: Command) {
     this.header = new RunHeader(command);
     this.#charts = new RunCharts(run, behind);
     const columns = element('div', { className: 'columns' }, this.#charts.element, this.#side.element);
@@ -87,7 +87,7 @@ function showLiveRun(): void {
   };
 }
 
-function behindOf({ last }: PageRun): RunBehind[] {
+function behindOf({ last }: PageRun): OverlaidRun[] {
   return last === undefined ? [] : [{ run: last, isFaint: true }];
 }
 

@@ -3,7 +3,7 @@
 import type uPlot from 'uplot';
 import { latencySeries, offeredColor, outcomeColors, runColors } from '../theme.js';
 import { element } from './dom.js';
-import { HeatPicture } from './heat-panel.js';
+import { HeatMapImage } from './heat-panel.js';
 import { ink } from './ink.js';
 import { type PageOperation, type PageRun, type PageWindow, untilNow } from './page-run.js';
 import { type Line, PanelGroup, type PanelOptions, TimePanel } from './time-panel.js';
@@ -13,7 +13,7 @@ interface OpenPanel {
   lines(): Line[];
 }
 
-export interface RunBehind {
+export interface OverlaidRun {
   readonly run: PageRun;
   readonly isFaint: boolean;
 }
@@ -23,14 +23,14 @@ export class RunCharts {
   readonly #choice = element('div', { className: 'choice', role: 'group', 'aria-label': 'Operation' });
   readonly #charts = element('div', { className: 'charts' });
   readonly #group = new PanelGroup();
-  readonly #heat = new HeatPicture();
-  readonly #behind: readonly RunBehind[];
+  readonly #heat = new HeatMapImage();
+  readonly #behind: readonly OverlaidRun[];
   #panels: OpenPanel[] = [];
   #run: PageRun;
   /** The selected operation, or undefined for all of them. */
   #chosen: number | undefined;
 
-  constructor(run: PageRun, behind: readonly RunBehind[]) {
+  constructor(run: PageRun, behind: readonly OverlaidRun[]) {
     this.#run = run;
     this.#behind = behind;
     // Runs are compared operation by operation.

@@ -2,7 +2,7 @@
 // run.
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
-import { formatRate, formatSpan } from './ink.js';
+import { formatDuration, formatRate } from './ink.js';
 import type { PageRun, PageWindow } from './page-run.js';
 
 /** Sends a command to the run. Resolves with an error message, or undefined on success. */
@@ -160,7 +160,9 @@ function metricsOf(run: PageRun): [string, string][] {
     ];
   const planned = plannedSeconds(run);
   const left: [string, string][] =
-    activity === 'running' && planned !== null ? [['Left', formatSpan(planned - reachedSeconds(run))]] : [];
+    activity === 'running' && planned !== null
+      ? [['Left', formatDuration(planned - reachedSeconds(run))]]
+      : [];
   const latest = windows.at(-1);
   const slowest = Math.max(0, ...(latest?.operations.map(({ p99 }) => p99 ?? 0) ?? []));
   const errors = windows.reduce((sum, window) => sum + countOf(window, 'failed'), 0);

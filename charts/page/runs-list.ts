@@ -126,6 +126,6 @@ export class RunsList {
 
   #showChoice(): void {
     this.#compare.disabled = this.#chosen.size < 2;
-    this.#compare.title = this.#chosen.size < 2 ? 'Choose two runs or more' : '';
+    this.#compare.title = this.#chosen.size < 2 ? 'Select at least two runs' : '';
   }
 }
