@@ -139,7 +139,7 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
       const args = ['bench', 'run', '--nats', url(), '--agents', '1', '--driver', './mine.ts'];
       const refused = await runRkv([...args, '--operations', 'put=1', '--max-operations', '100'], folder);
       expect(refused.code).toBe(3);
-      expect(refused.stderr).toMatch(/agent three: there is no file "mine\.ts" below /);
+      expect(refused.stderr).toMatch(/agent three: there is no file "mine\.ts" in /);
     });
   });
 

@@ -19,19 +19,19 @@ test.each(['se/cret', '12/cret', 'se,cret', 'se%cret', 'se#cret'])(
   'the password %s must be encoded',
   async (password) => {
     await expect(connect(`nats://u:${password}@127.0.0.1:1`)).rejects.toThrow(
-      /^cannot connect to NATS at nats:..127.0.0.1:1: that is not a URL .* are written as %25/,
+      /^cannot connect to NATS at nats:..127.0.0.1:1: the URL is invalid; .* as %25/,
     );
   },
 );
 
 test.skipIf(missingProgram('nats-server', '--version'))(
-  'a login counts without a scheme, and a refusal says what to do',
+  'credentials work without a scheme, and a refusal says what to do',
   async () => {
     const server = await startNats(['--user', 'u', '--pass', 'p@ss']);
     onTestFinished(() => server.stop());
     const place = `127.0.0.1:${server.port}`;
     for (const url of [`u:p%40ss@${place}`, `nats://u:p@ss@${place}`]) await (await connect(url)).close();
     await expect(connect(place)).rejects.toThrow(/Authorization Violation; check the credentials/);
-    await expect(connect(`tls://${place}`)).rejects.toThrow(/write nats:.. for tls:/);
+    await expect(connect(`tls://${place}`)).rejects.toThrow(/use nats:.. instead of tls:/);
   },
 );

@@ -41,10 +41,10 @@ test('the rules of a step override those of its operation, which override those 
 test.each<[BenchConfigInput, RegExp]>([
   [
     { operations: [{ name: 'a', outcomes: { timeout: 'ok' } }] },
-    /operations\.0\.outcomes.*timeout is no reply/,
+    /operations\.0\.outcomes.*timeout is not a reply/,
   ],
-  [{ outcomes: { timeout: 'ok' } }, /timeout is no reply of the store/],
-  [{ outcomes: { ECONNREFUSED: 'missing' } }, /ECONNREFUSED is no reply/],
+  [{ outcomes: { timeout: 'ok' } }, /timeout is not a reply from the store/],
+  [{ outcomes: { ECONNREFUSED: 'missing' } }, /ECONNREFUSED is not a reply/],
   [{ outcomes: { 200: 'failed' } }, /http_200 is a success/],
   [{ outcomes: { missing: 'ok' }, verify: true }, /remove --outcome, or --verify/],
   [{ commands: { get: 'HGETALL {key}' }, record: true }, /cannot keep commands/],
