@@ -62,6 +62,7 @@ interface AdminServiceOptions {
   isUp(name: NodeName): boolean;
   /** Why this node serves no clients; undefined if it does. */
   closedBecause(): string | undefined;
+  isDiskFull(name: NodeName): boolean;
   /** Why the last connection to a member ended, or could not be opened. */
   whyDown(name: NodeName): string | undefined;
   /** Whether this node would still know the state after a crash. */

@@ -27,21 +27,33 @@ interface RingStatusFacts {
   readonly isUp: (name: NodeName) => boolean;
   /** Why the node that is asked serves no clients; undefined if it does. */
   closedBecause(): string | undefined;
+  isDiskFull(name: NodeName): boolean;
 }
 
-export function ringStatus({ state: stateNow, isUp, closedBecause }: RingStatusFacts): AdminResult {
+export function ringStatus({
+  state: stateNow,
+  isUp,
+  closedBecause,
+  isDiskFull,
+}: RingStatusFacts): AdminResult {
   const state = stateNow();
   const { claimant } = state.decision;
   const unreachable = membersData(state).filter(({ name, status }) => status !== 'down' && !isUp(name));
   const because = closedBecause();
   const warning = because === undefined ? '' : `WARNING: This node serves no clients: ${because}.\n\n`;
-  return adminReply(warning + ringStatusText(state, isUp), {
+  const diskFull = [...state.members.keys()].filter(isDiskFull).sort();
+  const diskWarnings = diskFull.map(
+    (name) =>
+      `WARNING: The disk of '${name}' is full, so it rejects new values. Delete keys or free space.\n\n`,
+  );
+  return adminReply(warning + diskWarnings.join('') + ringStatusText(state, isUp), {
     claimant,
     claimantIsUp: isUp(claimant),
     ringReady: ringReadiness(state, isUp).kind,
     transitions: transitionsData(state),
     unreachable: unreachable.map(({ name }) => name),
     closedBecause: because ?? null,
+    diskFull,
   });
 }
 

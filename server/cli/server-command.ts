@@ -11,7 +11,7 @@ import type { Quorum } from '../coordinator/index.js';
 import type { JoinPlace } from '../environment.js';
 import { endOnErrorsOf, loadStorage, vnodeCommandsOf } from '../extensions/load-extension.js';
 import { checkedQuorum } from '../process/local-cluster.js';
-import { logLines } from '../process/log.js';
+import { logLibraryOutput, logLines } from '../process/log.js';
 import type { DataOptions } from '../process/node-storage.js';
 import { readServiceLimits, type SetLimits } from '../process/service-limits.js';
 import { checkPort, portMax } from '../process/sockets.js';
@@ -101,8 +101,10 @@ function exitAfterOutput(): void {
 async function serve(settings: BoundSettings, prepared: PreparedServer): Promise<void> {
   const { name, host, port, linkPort, metricsPort, trustedNetwork } = settings;
   const { data, limits, users, readUsers, clusterSecret, tls } = prepared;
+  const log = logLines(name, { level: settings.logLevel, format: settings.logFormat });
+  logLibraryOutput(log);
   const server = await startServer({
-    log: logLines(name, { level: settings.logLevel, format: settings.logFormat }),
+    log,
     name,
     host,
     clientPort: port,

@@ -1,6 +1,7 @@
 /** What atomic reads and writes have in common: the parts of the node that they use, their start and their reply. */
 import type { ByteRange } from '../byte-range.js';
 import type { HybridClock, RecordView } from '../storage/index.js';
+import type { FullDisks } from './full-disks.js';
 import type { HeldBytes, OpenRequests } from './open-requests.js';
 import type { ReadRepair } from './read-repair.js';
 import type { MemberView, ReplicaGroup, ReplicaMessages, ReplicaVnode } from './replica-round.js';
@@ -10,6 +11,7 @@ export interface AtomicParts extends MemberView {
   readonly open: OpenRequests;
   readonly held: HeldBytes;
   readonly messages: ReplicaMessages;
+  readonly fullDisks: FullDisks;
   readonly clock: HybridClock;
   readonly repair: Pick<ReadRepair, 'note'>;
   readonly nowMs: () => number;

@@ -130,7 +130,13 @@ export class AtomicWrite implements OpenRequest {
     const { received, needed } = round.votes;
     const cause = tooFewReplies(received, needed, 'primaries', withinMs);
     this.#end();
-    this.#start.reply.failed(this.#writes === undefined ? notDone('unavailable', cause) : maybeDone(cause));
+    const failed = round.in('failed').map(({ member }) => member);
+    const { fullDisks } = this.#parts;
+    this.#start.reply.failed(
+      this.#writes === undefined
+        ? notDone('unavailable', cause)
+        : maybeDone(fullDisks.explain(cause, failed)),
+    );
   }
 
   #end(): void {

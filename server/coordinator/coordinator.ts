@@ -30,6 +30,7 @@ import {
 } from '../vnode/index.js';
 import { type AtomicRequests, PlainReplyAdapter } from './atomic-requests.js';
 import type { FallbackRetries } from './fallback-retries.js';
+import type { FullDisks } from './full-disks.js';
 import type { PendingRequests } from './pending-requests.js';
 import { replicasMax } from './quorum.js';
 import type { ReplicaMessages } from './replica-round.js';
@@ -43,6 +44,7 @@ export interface CoordinatorOptions<Client> {
   rings: RingHolder;
   /** 1 for each member that can be reached now; kept up to date by the owner. */
   isUp: Uint8Array;
+  fullDisks: FullDisks;
   /** Only primaries count. */
   isStrict: boolean;
   /** Takes all requests, if the cluster's consistency is atomic. */
@@ -203,9 +205,12 @@ export class Coordinator<Client> {
         messages.sendPut(member, ref, partition, key, this.#written);
         continue;
       }
-      const result = vnodes.at(partition).apply(key.bytes, key.start, key.end, this.#written);
-      if (result === refused) pending.noteFailed(entry);
-      else if (vnodes.gate === undefined) pending.noteStored(slot, entry, result === appliedExisted);
+      const vnode = vnodes.at(partition);
+      const result = vnode.apply(key.bytes, key.start, key.end, this.#written);
+      if (result === refused) {
+        if (vnode.wasFull && vnodes.gate !== undefined) this.#options.fullDisks.add(self);
+        pending.noteFailed(entry);
+      } else if (vnodes.gate === undefined) pending.noteStored(slot, entry, result === appliedExisted);
       else vnodes.gate.holdPutAck(self, ref, partition, result === appliedExisted ? flagExisted : 0);
     }
   }

@@ -7,6 +7,7 @@ import { type ByteRange, emptyRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
 import { PreferenceList } from '../ring/index.js';
 import { emptyRecordView, type RecordView, versionBytes } from '../storage/index.js';
+import { type FullDisks, readsOverlap } from './full-disks.js';
 import { replicasMax } from './quorum.js';
 import type { ReadRepair } from './read-repair.js';
 import type { ReplicaMessages } from './replica-round.js';
@@ -18,6 +19,7 @@ interface FallbackRetriesOptions {
   bytes: RequestBytes;
   rings: RingHolder;
   isUp: Uint8Array;
+  fullDisks: FullDisks;
   messages: ReplicaMessages;
   /** Only primaries count: there are no retries. */
   isStrict: boolean;
@@ -75,6 +77,25 @@ export class FallbackRetries {
   }
 
   /**
+   * Sends a write that can no longer reach its quorum to one more member, in place of a member whose disk is full. Returns
+   * false if that is impossible or unsafe (see full-disks.ts). Adding only one member at a time ensures that the write
+   * still needs the acknowledgement of every remaining primary.
+   */
+  replaceFull(slot: number): boolean {
+    const { table, rings, isUp, isStrict, fullDisks } = this.#options;
+    const failed = table.failedMembers(slot);
+    if (isStrict || !failed.some((member) => fullDisks.has(member)) || !this.#view(slot)) return false;
+    const position = rings.current.placement.position(this.#key.bytes, this.#key.start, this.#key.end);
+    if (!readsOverlap(rings.current, position, table.failedMembers(slot, true).length)) return false;
+    if (this.#isAvailable.length === 0) this.#isAvailable = new Uint8Array(isUp.length);
+    this.#isAvailable.set(isUp);
+    for (const member of failed) this.#isAvailable[member] = 0;
+    const before = this.retried;
+    this.#retry(slot, this.#isAvailable, true, 1);
+    return this.retried > before;
+  }
+
+  /**
    * Sends the request to fallbacks on further members beside vnodes that are slow: once, and a get only when a vnode
    * has replied, since a fallback without a record says nothing about a primary that may have one. From then on the
    * replies of fallbacks to a get count as those of primaries do.
@@ -101,8 +122,8 @@ export class FallbackRetries {
     this.#retry(slot, isAvailable, true);
   }
 
-  /** Sends the request to vnodes of the current preference list that have not got it; a hedge only to new members. */
-  #retry(slot: number, isAvailable: Uint8Array, isHedge: boolean): void {
+  /** Sends the request to vnodes of the current preference list that have not got it. */
+  #retry(slot: number, isAvailable: Uint8Array, onlyNewMembers: boolean, vnodesMax = replicasMax): void {
     const { table, rings, messages } = this.#options;
     if (!this.#view(slot)) return;
     const ref = this.#ref;
@@ -113,11 +134,12 @@ export class FallbackRetries {
     const { bytes, start, end } = this.#key;
     lists.select(placement.position(bytes, start, end), table.copies[slot]!, isAvailable, list);
     const isWrite = table.isWrite[slot] === 1;
-    for (let i = 0; i < list.count; i++) {
+    for (let i = 0, sent = 0; i < list.count && sent < vnodesMax; i++) {
       const [member, partition] = [list.members[i]!, list.partitions[i]!];
-      if (this.#hasEntry(slot, member, isHedge ? -1 : partition)) continue;
+      if (this.#hasEntry(slot, member, onlyNewMembers ? -1 : partition)) continue;
       if (!this.#enter(slot, member, partition, list.isPrimary[i]!)) return;
       this.retried++;
+      sent++;
       if (isWrite) messages.sendPut(member, ref, partition, this.#key, this.#record);
       else messages.sendGet(member, ref, partition, this.#key, 0);
       // This node's own vnode replies at once, and that may have ended the request.

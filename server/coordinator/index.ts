@@ -5,6 +5,7 @@
 
 export { type ConditionalUpdate, type UpdateOutcome, updateOf } from './conditional-update.js';
 export { Coordinator, type CoordinatorOptions } from './coordinator.js';
+export { FullDisks } from './full-disks.js';
 export { readFloat } from './long-double.js';
 export {
   type Consistency,

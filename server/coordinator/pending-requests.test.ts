@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { emptyRecordView, type RecordView } from '../storage/index.js';
+import { FullDisks } from './full-disks.js';
 import { PendingRequests } from './pending-requests.js';
 import { distinctOwners, primarySpans, quorumMistake } from './quorum.js';
 import { RequestReplies } from './request-outcome.js';
@@ -43,12 +44,14 @@ function start({ needed, isWrite, vnodes, capacity = 4 }: Options) {
   const fallbackRetries = {
     repair: (slot: number) => repaired.push(slot),
     replaceLost: () => {},
+    replaceFull: () => false,
     hedge: () => {},
   };
   const pending = new PendingRequests({
     table,
     replies,
     fallbackRetries,
+    fullDisks: new FullDisks(new Uint8Array(8), String),
     nowMs: () => clock.nowMs,
     timeoutMs: 1000,
     lingeringMax: 1,

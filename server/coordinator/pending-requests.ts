@@ -10,7 +10,15 @@
 import type { RequestRef } from '../protocol/index.js';
 import { compareVersions, emptyRecordView, type RecordView, versionBytes } from '../storage/index.js';
 import type { FallbackRetries } from './fallback-retries.js';
-import { allRefused, maybeDone, notRead, primaryUnread, tooFewReplies } from './request-failure.js';
+import type { FullDisks } from './full-disks.js';
+import {
+  maybeDone,
+  notDone,
+  notRead,
+  primaryUnread,
+  type RequestFailure,
+  tooFewReplies,
+} from './request-failure.js';
 import type { RequestOrigin, RequestReplies } from './request-outcome.js';
 import {
   bestMissing,
@@ -25,7 +33,8 @@ import {
 interface PendingRequestsOptions<Client> {
   table: RequestTable<Client>;
   replies: RequestReplies<Client>;
-  fallbackRetries: Pick<FallbackRetries, 'repair' | 'replaceLost' | 'hedge'>;
+  fallbackRetries: Pick<FallbackRetries, 'repair' | 'replaceLost' | 'replaceFull' | 'hedge'>;
+  fullDisks: FullDisks;
   /** A monotonic clock. */
   nowMs: () => number;
   timeoutMs: number;
@@ -142,7 +151,15 @@ export class PendingRequests<Client> {
     if (replied >= needed && table.best[slot] === bestMissing && table.isPrimaryUnread(slot)) {
       if (!table.isPending(slot)) this.#fail(slot);
     } else if (replied >= needed) this.#succeed(slot, best);
-    else if (table.reachable(slot) < needed) this.#fail(slot);
+    else if (table.reachable(slot) < needed) this.#rerouteOrFail(slot);
+  }
+
+  #rerouteOrFail(slot: number): void {
+    const { table, fallbackRetries } = this.#options;
+    const generation = table.generation[slot];
+    if (table.isWrite[slot] === 0 || !fallbackRetries.replaceFull(slot)) this.#fail(slot);
+    // A fallback on this node may have replied at once and ended the request.
+    else if (table.generation[slot] === generation) this.check(slot);
   }
 
   /** A vnode has stored a write or refused it; nothing was changed there, unless `isUncertain`. */
@@ -295,8 +312,18 @@ export class PendingRequests<Client> {
       table.replied[slot]! >= table.needed[slot]!
         ? primaryUnread
         : tooFewReplies(table.replied[slot]!, table.needed[slot]!, 'members', withinMs);
-    const failure = !isWrite ? notRead(cause) : table.allRefused(slot) ? allRefused : maybeDone(cause);
+    const failure = isWrite ? this.#writeFailure(slot, cause) : notRead(cause);
     replies.failed(this.#release(slot), failure);
+  }
+
+  #writeFailure(slot: number, cause: string): RequestFailure {
+    const { table, fullDisks } = this.#options;
+    const failed = table.failedMembers(slot);
+    if (!table.allRefused(slot)) return maybeDone(fullDisks.explain(cause, failed));
+    const advice = failed.some((member) => fullDisks.has(member))
+      ? 'Delete keys or free disk space.'
+      : "Check the members' logs.";
+    return notDone('unavailable', fullDisks.explain('every replica refused the write', failed), advice);
   }
 
   /** Frees the slot, or lets it linger, before the outcome is reported; returns the origin to report it to. */

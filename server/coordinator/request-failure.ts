@@ -60,13 +60,6 @@ export function tooFewReachable(reachable: number, needed: number, voters: strin
   return notDone('unavailable', cause, 'Retry when more members are up.');
 }
 
-/** Vnodes refuse writes that they cannot store. */
-export const allRefused = notDone(
-  'unavailable',
-  'every replica refused the write',
-  'Check the disks and the logs of the members.',
-);
-
 /** A write whose version would have to be above one that this node's clock must not follow. */
 export function clockBehind(): RequestFailure {
   const cause = "the key's version is further ahead of this node's clock than clocks may differ";

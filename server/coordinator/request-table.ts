@@ -210,6 +210,18 @@ export class RequestTable<Client> {
     return true;
   }
 
+  /** The distinct members that rejected the write or were lost, optionally counting only primaries. */
+  failedMembers(slot: number, onlyPrimaries = false): number[] {
+    const members = new Set<number>();
+    const first = slot * replicasMax;
+    for (let entry = first; entry < first + this.entries[slot]!; entry++) {
+      const hasFailed = this.entryState[entry] === entryRefused || this.entryState[entry] === entryFailed;
+      if (hasFailed && (!onlyPrimaries || this.entryIsPrimary[entry] === 1))
+        members.add(this.entryMember[entry]!);
+    }
+    return [...members];
+  }
+
   /** Notes an entry's success; it counts if no other entry of its member has counted. */
   markOk(slot: number, entry: number): void {
     const member = this.entryMember[entry]!;

@@ -4,7 +4,7 @@
  * slots on the wire lie above those of the table.
  */
 import type { ByteRange } from '../byte-range.js';
-import { flagExisted, flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
+import { flagDiskFull, flagExisted, flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
 import type { RecordView } from '../storage/index.js';
 import { recordOf } from '../storage/record.js';
 import { type AtomicOptions, AtomicRequests, QuorumReplyAdapter } from './atomic-requests.js';
@@ -71,7 +71,10 @@ export const requestLimitsDefault: RequestLimits = {
 };
 
 interface RequestsOptions<Client>
-  extends Pick<CoordinatorOptions<Client>, 'self' | 'rings' | 'isUp' | 'vnodes' | 'clock' | 'messages'> {
+  extends Pick<
+    CoordinatorOptions<Client>,
+    'self' | 'rings' | 'isUp' | 'fullDisks' | 'vnodes' | 'clock' | 'messages'
+  > {
   /** Of plain requests. */
   consistency: Consistency;
   limits: RequestLimits;
@@ -149,6 +152,7 @@ export class Requests<Client> {
       nowMs: options.nowMs,
       timeoutMs: limits.requestTimeoutMs,
       fallbackRetries: this.#fallbackRetries,
+      fullDisks: options.fullDisks,
       lingeringMax: Math.min(limits.lingeringMax, limits.requestsMax >> 3),
       lingerMs: limits.lingerMs,
     });
@@ -203,6 +207,7 @@ export class Requests<Client> {
 
   /** A vnode has stored a write or refused it, as the message's flags say. */
   onPutAck(member: number, ref: RequestRef, partition: number, flags: number): void {
+    if ((flags & flagDiskFull) !== 0) this.#options.fullDisks.add(member);
     const isOk = (flags & flagFailed) === 0;
     const existed = (flags & flagExisted) !== 0;
     if (ref.slot >= this.#firstOpenSlot) this.#open.onPutAck(member, ref, partition, isOk, existed);

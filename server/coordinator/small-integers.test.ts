@@ -6,6 +6,7 @@ import { FrameWriter, frameHeaderBytes, LinkMessage } from '../protocol/index.js
 import { KeyPlacement, nodeName, PreferenceLists } from '../ring/index.js';
 import { emptyRecordView } from '../storage/index.js';
 import { isSmallInteger } from '../testing/is-small-integer.js';
+import { FullDisks } from './full-disks.js';
 import { FallbackRetries, RequestBytes } from './fallback-retries.js';
 import type { RingHolder } from './request-ring.js';
 import { RequestTable } from './request-table.js';
@@ -41,6 +42,7 @@ it('keeps the places of a write that is sent to a fallback', () => {
       sendVotePut: () => {},
       sendVoteGet: () => {},
     },
+    fullDisks: new FullDisks(new Uint8Array(4), String),
     isStrict: false,
     hedgeMs: 0,
     receivedMsOf: () => 0,

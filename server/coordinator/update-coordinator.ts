@@ -15,6 +15,7 @@ import { copyOfRecord, type HybridClock, type RecordView } from '../storage/inde
 import { compareRecords, copyOfRange } from '../storage/record.js';
 import type { VnodeCommands } from '../vnode/index.js';
 import { applyUpdate, type ConditionalUpdate, type UpdateOutcome } from './conditional-update.js';
+import { type FullDisks, readsOverlap } from './full-disks.js';
 import type { HeldBytes, OpenRequest, OpenRequests } from './open-requests.js';
 import { replicasMax } from './quorum.js';
 import {
@@ -40,6 +41,7 @@ export interface UpdateCoordinatorOptions extends MemberView {
   readonly open: OpenRequests;
   readonly held: HeldBytes;
   readonly messages: ReplicaMessages;
+  readonly fullDisks: FullDisks;
   readonly clock: HybridClock;
   readonly rings: RingHolder;
   /** Only primaries count. */
@@ -158,6 +160,7 @@ export class UpdateCoordinator {
       ...queued,
       readers: groupOf(quorum.r),
       writers: groupOf(quorum.w),
+      writersWithout: (writers, full) => this.#writersWithout(queued.key, writers, full),
       done: (outcome) => {
         done(outcome);
         onEnd();
@@ -165,9 +168,31 @@ export class UpdateCoordinator {
     });
   }
 
-  /** Fills the list with the key's vnodes, and returns the key's position. */
-  #select(key: ByteRange): number {
+  /**
+   * Replaces the `full` members among the writers with just enough fallbacks, so that every remaining writer is needed.
+   * Returns undefined if that is impossible or unsafe (see full-disks.ts).
+   */
+  #writersWithout(
+    key: ByteRange,
+    { voters, needed }: ReplicaGroup,
+    full: readonly number[],
+  ): ReplicaGroup | undefined {
     const { rings, isUp, isStrict } = this.#options;
+    const isAvailable = isUp.slice();
+    for (const member of full) isAvailable[member] = 0;
+    const position = this.#select(key, isAvailable);
+    if (isStrict || !readsOverlap(rings.current, position, full.length)) return undefined;
+    const remaining = voters.filter(([vnode]) => !full.includes(vnode!.member));
+    const fallbacks = votingGroups([this.#list], () => needed)[0]!.voters.filter(
+      ([vnode]) => !voters.some(([known]) => known!.member === vnode!.member),
+    );
+    const chosen = [...remaining, ...fallbacks].slice(0, needed);
+    return chosen.length === needed ? { voters: chosen, needed } : undefined;
+  }
+
+  /** Fills the list with the key's vnodes, and returns the key's position. */
+  #select(key: ByteRange, isUp = this.#options.isUp): number {
+    const { rings, isStrict } = this.#options;
     const { placement, lists, spans } = rings.current;
     const list = this.#list;
     const position = placement.position(key.bytes, key.start, key.end);
@@ -181,6 +206,7 @@ export class UpdateCoordinator {
 interface UpdateStart extends QueuedUpdate {
   readonly readers: ReplicaGroup;
   readonly writers: ReplicaGroup;
+  writersWithout(writers: ReplicaGroup, full: readonly number[]): ReplicaGroup | undefined;
 }
 
 class RunningUpdate implements OpenRequest {
@@ -199,6 +225,7 @@ class RunningUpdate implements OpenRequest {
   #heldBytes = 0;
   #record: RecordView | undefined;
   #returned: Buffer | undefined;
+  #isRerouted = false;
   #isEnded = false;
 
   constructor(options: UpdateCoordinatorOptions, start: UpdateStart) {
@@ -272,7 +299,7 @@ class RunningUpdate implements OpenRequest {
     if (this.#isEnded) return;
     const round = this.#writes ?? this.#reads;
     if (!round.hasQuorum) {
-      if (!round.canReachQuorum) this.#fail();
+      if (!round.canReachQuorum && !this.#reroute()) this.#fail();
     } else if (this.#writes === undefined) {
       if (!this.#isHedged && this.#reads.restsOnFallbacks) return;
       if (this.#newest === undefined && this.#reads.isPrimaryUnread)
@@ -312,7 +339,23 @@ class RunningUpdate implements OpenRequest {
     clock.next(record.version, 0);
     this.#record = record;
     this.#returned = returned;
-    const writes = new ReplicaRound([this.#start.writers]);
+    this.#beginWrite(this.#start.writers);
+  }
+
+  /** Repeats the write once, under the same version, if only full disks keep it from its quorum. */
+  #reroute(): boolean {
+    if (this.#writes === undefined || this.#isRerouted) return false;
+    const failed = failedMembers(this.#writes);
+    if (!failed.every((member) => this.#options.fullDisks.has(member))) return false;
+    const writers = this.#start.writersWithout(this.#start.writers, failed);
+    if (writers === undefined) return false;
+    this.#isRerouted = true;
+    this.#beginWrite(writers);
+    return true;
+  }
+
+  #beginWrite(writers: ReplicaGroup): void {
+    const writes = new ReplicaRound([writers]);
     this.#writes = writes;
     this.#write(writes, writes.in('failed'));
     this.#check();
@@ -330,7 +373,8 @@ class RunningUpdate implements OpenRequest {
   #fail(withinMs?: number): void {
     const { received, needed } = (this.#writes ?? this.#reads).votes;
     const cause = tooFewReplies(received, needed, 'members', withinMs);
-    this.#end(this.#writes === undefined ? notDone('unavailable', cause) : maybeDone(cause));
+    if (this.#writes === undefined) this.#end(notDone('unavailable', cause));
+    else this.#end(maybeDone(this.#options.fullDisks.explain(cause, failedMembers(this.#writes))));
   }
 
   #end(outcome: UpdateOutcome): void {
@@ -339,4 +383,8 @@ class RunningUpdate implements OpenRequest {
     this.#options.held.give(this.#heldBytes);
     this.#start.done(outcome);
   }
+}
+
+function failedMembers(round: ReplicaRound): number[] {
+  return [...new Set(round.in('failed').map(({ member }) => member))];
 }

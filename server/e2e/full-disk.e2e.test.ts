@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 /** Where a small disk is mounted until the test ends; undefined if none may be. */
-function smallDisk(): string | undefined {
+function smallDisk(sizeBytes: number): string | undefined {
   const path = mkdtempSync(join(tmpdir(), 'rkv-full-disk-'));
   const isMounted =
     spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', path]).status === 0;
@@ -37,9 +37,62 @@ async function start(directory: string, ports: { clientPort?: number; linkPort?:
   return { server, client, stop };
 }
 
+/** Writes until the disk is full, 20 requests at a time. Returns the keys that were acknowledged. */
+async function fill(client: RkvClient, value: string): Promise<string[]> {
+  const stored: string[] = [];
+  const errors = new Set<string>();
+  for (let next = 0; errors.size === 0; )
+    await Promise.all(
+      Array.from({ length: 20 }, () => `key${next++}`).map((key) =>
+        client.put(key, value).then(
+          () => stored.push(key),
+          (error: Error) => errors.add(error.message),
+        ),
+      ),
+    );
+  for (const error of errors) expect(error).toMatch(/disk full on .*nothing was/);
+  return stored;
+}
+
+const accepts = (client: RkvClient, value: string) => () =>
+  client.put('new', value).then(
+    () => true,
+    () => false,
+  );
+
 describe('a server on a full disk', () => {
+  it.for([3000, 200_000])('recovers through deletes after values of %i bytes filled it', async (bytes, context) => {
+    const disk = smallDisk(20 * 2 ** 20);
+    if (disk === undefined) context.skip('mounting a tmpfs is not permitted here');
+    const directory = join(disk!, 'data');
+    const value = 'v'.repeat(bytes);
+    const first = await start(directory);
+    const stored = await fill(first.client, value);
+    expect(stored.length * bytes).toBeGreaterThan(4 * 2 ** 20);
+    await first.stop();
+
+    const { clientPort, linkPort } = first.server;
+    const { client } = await start(directory, { clientPort, linkPort });
+    for (const key of stored) expect((await client.get(key)).value?.length).toBe(bytes);
+    await Promise.all(stored.map((key) => client.delete(key)));
+    await until('space for writes', accepts(client, value));
+  });
+
+  it('accepts deletes after another program has taken the reserve', async (context) => {
+    const disk = smallDisk(sizeBytes);
+    if (disk === undefined) context.skip('mounting a tmpfs is not permitted here');
+    const { client, server } = await start(join(disk!, 'data'));
+    const value = 'v'.repeat(10_000);
+    const stored = await fill(client, value);
+    expect(() => writeFileSync(join(disk!, 'filler'), Buffer.alloc(sizeBytes))).toThrow('ENOSPC');
+    for (const key of stored) await client.delete(key);
+    await until('space for writes', accepts(client, value));
+    const events = server.log.map(({ event }) => event).filter((event) => event.startsWith('disk-'));
+    expect([events[0], events.at(-1)]).toEqual(['disk-full', 'disk-has-space']);
+  });
+
   it('starts and serves what it has, and takes writes as soon as there is room', async (context) => {
-    const disk = smallDisk();
+    const disk = smallDisk(sizeBytes);
     if (disk === undefined) context.skip('no disk in memory may be mounted here');
     const directory = join(disk!, 'data');
     const first = await start(directory);
@@ -61,12 +114,7 @@ describe('a server on a full disk', () => {
     await expect(client.put('new', 'v')).rejects.toThrow(/refused the write/);
 
     rmSync(filler);
-    await until('room for writes', () =>
-      client.put('new', 'v').then(
-        () => true,
-        () => false,
-      ),
-    );
+    await until('space for writes', accepts(client, 'v'));
     expect(await seen()).toEqual(expected);
   });
 });

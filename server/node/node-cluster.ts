@@ -169,6 +169,7 @@ export class NodeCluster {
       random: () => environment.random(),
       apply: (next) => this.apply(next),
       isUp: (name) => this.#isUp(name),
+      isDiskFull: (name) => this.registry.isDiskFull[this.registry.numberOf(name)] === 1,
       closedBecause: () => this.served.closedBecause,
       whyDown: (name) => this.links.peerOf(this.registry.numberOf(name))?.closedBecause,
       isSaved: () => !saver.isBehind,

@@ -41,6 +41,10 @@ export class NodeDisk {
     };
   }
 
+  get isFull(): boolean {
+    return this.#environment.store?.isFull === true;
+  }
+
   /** New versions are above this time. */
   get clockFloorMs(): number {
     return this.#environment.store?.clockFloorMs ?? 0;
@@ -88,6 +92,7 @@ export class NodeDisk {
   counters(): readonly (readonly [string, string | number])[] {
     return [
       ['answers_held', this.#gate?.count ?? 0],
+      ['disk_full', this.isFull ? 1 : 0],
       ['corrupt_reads', this.#readFailures.corrupt],
       ['failed_reads', this.#readFailures.failed],
     ];

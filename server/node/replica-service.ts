@@ -10,6 +10,7 @@ import { selfNumber } from '../peers/member-registry.js';
 import type { ServedRing } from '../peers/served-ring.js';
 import {
   type FrameWriter,
+  flagDiskFull,
   flagExisted,
   flagFailed,
   flagMissing,
@@ -175,8 +176,10 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
       this.skewedPuts++;
       flags = flagFailed;
     } else {
-      const result = vnodes.at(partition).apply(key.bytes, key.start, key.end, record);
-      if (result === refused) flags = flagFailed;
+      const vnode = vnodes.at(partition);
+      const result = vnode.apply(key.bytes, key.start, key.end, record);
+      if (result === refused)
+        flags = flagFailed | (vnode.wasFull && vnodes.gate !== undefined ? flagDiskFull : 0);
       else if (result === appliedExisted) flags = flagExisted;
     }
     const { gate } = vnodes;

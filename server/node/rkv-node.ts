@@ -17,6 +17,7 @@ import { vnodeNames, writeQuorumOutcome } from '../commands/reply-format.js';
 import {
   type Consistency,
   consistencyDefault,
+  FullDisks,
   type Quorum,
   quorumMistake,
   Requests,
@@ -189,6 +190,7 @@ export class RkvNode implements NodeView {
       self: selfNumber,
       rings: served,
       isUp: registry.isUp,
+      fullDisks: new FullDisks(registry.isDiskFull, (member) => registry.nameOf(member)),
       consistency: this.#consistency,
       vnodes: this.#vnodes,
       clock: this.#clock,
@@ -285,6 +287,7 @@ export class RkvNode implements NodeView {
   get unreadyBecause(): string | undefined {
     const because = this.#cluster.unreadyBecause;
     if (because !== undefined) return because;
+    if (this.#disk.isFull) return 'the disk is full';
     const { isSure, isRefilling } = this.#records.handoff;
     if (!isSure) return 'the node may have lost data';
     return isRefilling ? 'the node is being refilled by the other members' : undefined;

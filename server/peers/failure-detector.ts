@@ -10,7 +10,7 @@
  * Connecting, and ending the links of suspected members, is left to peer-links.ts.
  */
 import type { LinkTimes } from '../node-options.js';
-import { type FrameWriter, flagHeard, type LinkMessage } from '../protocol/index.js';
+import { flagHeard, type LinkMessage } from '../protocol/index.js';
 import type { IncomingLink, Peer } from './peer.js';
 
 export class FailureDetector {
@@ -52,10 +52,6 @@ export class FailureDetector {
     if (nowMs < this.#heartbeatAtMs) return false;
     this.#heartbeatAtMs = nowMs + this.#times.heartbeatMs;
     return true;
-  }
-
-  writeHeartbeat(frames: FrameWriter, peer: Peer, nowMs: number): void {
-    frames.heartbeat(nowMs, peer.clockMs);
   }
 
   onHeartbeat(

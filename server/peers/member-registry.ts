@@ -19,6 +19,8 @@ export const selfNumber = 0;
 export class MemberRegistry {
   /** 1 for this node and each member that is up; the links keep it up to date. */
   readonly isUp = new Uint8Array(memberNumbersMax);
+  /** 1 for each member, this node included, whose disk was full when it last reported. */
+  readonly isDiskFull = new Uint8Array(memberNumbersMax);
   readonly #names: NodeName[] = [];
   readonly #numbers = new Map<string, number>();
 

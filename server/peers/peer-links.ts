@@ -18,6 +18,7 @@ import type { LinkTimes } from '../node-options.js';
 import {
   type Checksum,
   FrameWriter,
+  flagDiskFull,
   flagHeard,
   frameBad,
   frameFound,
@@ -175,13 +176,15 @@ export class PeerLinks {
     const detector = this.#detector;
     detector.excusePause([...this.#peers, ...this.#otherLinks], nowMs);
     const isHeartbeatDue = detector.isHeartbeatDue(nowMs);
+    const isDiskFull = this.#options.environment.store?.isFull === true;
+    this.#options.registry.isDiskFull[selfNumber] = isDiskFull ? 1 : 0;
     for (const peer of this.#peers) {
       if (peer.port === undefined && !peer.isConnecting && nowMs >= peer.retryAtMs) {
         peer.isConnecting = true;
         this.#options.environment.connectLink(peer.member, peer.address);
       }
       if (peer.port !== undefined && isHeartbeatDue)
-        detector.writeHeartbeat(this.framesTo(peer.member), peer, nowMs);
+        this.framesTo(peer.member).heartbeat(nowMs, peer.clockMs, isDiskFull);
       const silence = peer.incoming && detector.silence(peer, nowMs);
       if (silence !== undefined) this.#disconnect(peer, silence);
       const lateness = peer.incoming && detector.lateness(peer.incoming, nowMs);
@@ -313,6 +316,7 @@ export class PeerLinks {
     switch (message.kind) {
       case messageKind.heartbeat:
         if (peer === undefined) return undefined;
+        this.#options.registry.isDiskFull[peer.member] = (message.flags & flagDiskFull) === 0 ? 0 : 1;
         if ((message.flags & flagHeard) !== 0) peer.answeredIncarnation = link.incarnation;
         this.#detector.onHeartbeat(message, { link, peer, nowMs: this.#options.environment.nowMs() });
         return undefined;
@@ -464,6 +468,7 @@ export class PeerLinks {
     } else {
       peer.downSinceMs = environment.nowMs();
       peer.ringEpoch = 0;
+      registry.isDiskFull[peer.member] = 0;
       environment.log({ level: 'warn', event: 'link-down', member, reason });
       onDown(peer.member);
     }

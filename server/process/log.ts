@@ -1,4 +1,5 @@
 /** The log: one line per event on standard error, as JSON for programs or as text for people. */
+import { format as formatArguments } from 'node:util';
 import type { LogEvent } from '../environment.js';
 
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const;
@@ -23,6 +24,19 @@ export function logLines(node: string, options: LogOptions = {}): (event: LogEve
     if (logLevels.indexOf(event.level) < logLevels.indexOf(lowest)) return;
     write(`${lineOf(new Date().toISOString(), node, event)}\n`);
   };
+}
+
+/**
+ * Turns what libraries and user modules print with `console`, and Node.js warnings, into log events, so that every line on
+ * standard error has the log's format. This changes global state: call it only in a process that rkv owns.
+ */
+export function logLibraryOutput(log: (event: LogEvent) => void): void {
+  const limited = new RateLimitedLog(log);
+  const write = (...parts: unknown[]) =>
+    limited.log({ level: 'warn', event: 'library-output', text: formatArguments(...parts) });
+  // Node.js prints its own warnings through console.error, too.
+  console.error = write;
+  console.warn = write;
 }
 
 function jsonLine(time: string, node: string, event: LogEvent): string {

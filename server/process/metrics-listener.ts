@@ -154,6 +154,7 @@ export const metricMeanings: Readonly<Record<string, ReturnType<typeof counter>>
   read_repairs_dropped_total: counter('Read repairs dropped because too many were waiting'),
   skewed_puts: counter('Writes refused because their version was too far ahead of the clock of this node'),
   answers_held: gauge('Replies that wait until their data is durable'),
+  disk_full: gauge('1 while this node rejects new values because its disk is full, otherwise 0'),
   corrupt_reads: counter('Reads of a damaged record'),
   failed_reads: counter('Reads that failed in the storage'),
   lww_discarded_total: counter('Writes discarded because the record was already newer'),

@@ -155,6 +155,18 @@ async function openDurable(
         event: 'corrupt-record',
         partition: partitionName(positionOf(partition), ringSizeOf(partition)),
       }),
+    onFullChanged: (isFull) =>
+      log(
+        isFull
+          ? {
+              level: 'warn',
+              event: 'disk-full',
+              directory,
+              reason: 'the disk is full, so new values are rejected',
+              advice: 'delete keys, or free space on the disk',
+            }
+          : { level: 'info', event: 'disk-has-space', directory },
+      ),
     onFailed: (error) => {
       log({ level: 'warn', event: 'storage-failed', reason: error.message });
       reportFailure(serverError(error));

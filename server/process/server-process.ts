@@ -12,11 +12,15 @@ import {
   type ServerMessage,
 } from './child-server.js';
 import { missingMembers } from './local-membership.js';
+import { logLibraryOutput, logLines } from './log.js';
 import { type ClusterOptions, type RunningServer, startServer } from './start-server.js';
 
 async function main(options: ProcessOptions): Promise<void> {
   endOnErrorsOf([options.data?.storage, options.vnode]);
+  const log = logLines(options.name);
+  logLibraryOutput(log);
   const server = await startServer({
+    log,
     ...options,
     clusterSecret: await readClusterSecret(undefined),
     shutdownDelayMs: 0,

@@ -10,6 +10,7 @@ import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
 import { expiryBytes, neverExpires, type RecordView, versionBytes, writeExpiry } from '../storage/index.js';
 import {
+  flagDiskFull,
   flagExpires,
   flagHeard,
   flagTombstone,
@@ -224,9 +225,10 @@ export class FrameWriter {
   }
 
   /** Times in milliseconds: the sender's, and the newest that it has received from the receiver, if any. */
-  heartbeat(nowMs: number, heardMs: number | undefined): void {
+  heartbeat(nowMs: number, heardMs: number | undefined, isDiskFull = false): void {
     const times = { slot: Math.floor(nowMs) >>> 0, generation: heardMs ?? 0 };
-    this.#header(messageKind.heartbeat, heardMs === undefined ? 0 : flagHeard, 0, times, 0);
+    const flags = (heardMs === undefined ? 0 : flagHeard) | (isDiskFull ? flagDiskFull : 0);
+    this.#header(messageKind.heartbeat, flags, 0, times, 0);
   }
 
   /** Begins a message, and a frame if none is open; leaves room for the message's `bytes` more. */

@@ -22,6 +22,7 @@ export {
   flagBusy,
   flagCostly,
   flagCounts,
+  flagDiskFull,
   flagExisted,
   flagExpires,
   flagFailed,

@@ -89,6 +89,12 @@ export const flagUncertain = 16;
 /** In put and getReply: the value has an expiry. */
 export const flagExpires = 32;
 
+/**
+ * In heartbeat: the sender's disk is full. In putAck, with `flagFailed`: that is why the write was rejected. Older nodes
+ * ignore this bit, so it needs no new protocol version.
+ */
+export const flagDiskFull = 64;
+
 /** In heartbeat: the sender has received a time from the receiver. */
 export const flagHeard = 1;
 

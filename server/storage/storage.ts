@@ -104,6 +104,8 @@ export interface NodeStore {
   positions(): number[];
   /** As `Storage.sync`, for all partitions together. What was put is never taken back. */
   sync(done: StoreDone): void;
+  /** Whether the store rejects new values because its disk is full. It still serves reads and accepts deletes. */
+  readonly isFull?: boolean;
   /** No earlier incarnation of the node has issued a version above this time. */
   readonly clockFloorMs: number;
   /** Versions up to this time were reserved before the node started; never below `clockFloorMs`. */

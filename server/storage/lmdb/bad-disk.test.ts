@@ -152,7 +152,7 @@ describe('a disk', () => {
       await expect(store.checkpoint()).rejects.toThrow(refused);
       if (incarnation === 3) await store.close();
       else copy = crashCopy(copy);
-      expect(disk.writes).toBeLessThan(100);
+      expect(disk.writes).toBeLessThan(1000);
     }
     const store = await open({ directory: copy });
     expect(store.clockFloorMs).toBe(20_000);
@@ -166,6 +166,23 @@ describe('a disk', () => {
     expect(read(after.storageOf(1), 'new')).toBe('v');
     expect(after.storageOf(1).delete(Buffer.from('new'), 0, 3)).toBe(true);
     expect(contents(after)).toEqual(expected);
+  });
+
+  it('that stopped a checkpoint still takes deletes, and recovers through them', async () => {
+    const directory = folder();
+    const store = await open({ directory });
+    const storage = store.storageOf(0);
+    for (let i = 0; i < 50; i++) put(storage, `key${i}`, 'value');
+    const disk = tablesWithRoomFor(0);
+    await expect(store.checkpoint()).rejects.toMatchObject({ code: 'storage-full' });
+    expect(store.isFull).toBe(true);
+    expect(() => put(storage, 'new', 'v')).toThrow('The disk is full');
+    for (let i = 1; i < 50; i++) expect(storage.delete(Buffer.from(`key${i}`), 0, `key${i}`.length)).toBe(true);
+    disk.writes = Number.POSITIVE_INFINITY;
+    await store.checkpoint();
+    expect(store.isFull).toBe(false);
+    const after = (await open({ directory: crashCopy(directory) })).storageOf(0);
+    expect([read(after, 'key0'), read(after, 'key1'), after.count]).toEqual(['value', undefined, 1]);
   });
 
   it('that is full at times, whenever that is, keeps every write that it has taken', async () => {

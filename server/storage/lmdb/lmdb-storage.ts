@@ -15,6 +15,7 @@ import assert from 'node:assert/strict';
 import type { HashSeed } from '../key-table.js';
 import { MemoryStorage } from '../memory-storage.js';
 import { emptyRecordView, type RecordView, type Storage, StorageError } from '../storage.js';
+import type { Growth } from './disk-budget.js';
 import { deleteKind, operationHeaderBytes, putKind, writeOperationHeader } from './log-format.js';
 import {
   addStatistics,
@@ -41,8 +42,12 @@ export interface StoreParts {
   readonly log: WriteAheadLog;
   /** The secret seed for the hashes of keys. */
   readonly hashSeed: HashSeed;
-  /** Throws a StorageError if the store cannot accept an operation of this size now. */
-  admit(bytes: number): void;
+  /** Returns true, and charges the operation, if the store clearly has space for it. Otherwise `admit` must decide. */
+  admitsQuickly(bytes: number): boolean;
+  /** Throws a StorageError if the store cannot accept the operation now. */
+  admit(bytes: number, growth: Growth): void;
+  /** Reserves space in the log; see `WriteAheadLog.reserve`. Deletes may use the emergency file's space for it. */
+  reserve(bytes: number, isDelete: boolean): { chunk: Buffer; at: number };
   /** Called with the size of each operation that was appended to the log. */
   appended(bytes: number): void;
   /** Called when a scan finds a corrupt record. Its key is as the damage has left it. */
@@ -111,9 +116,12 @@ export class LmdbStorage implements Storage {
   put(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): void {
     const keyBytes = keyEnd - keyStart;
     const bytes = operationHeaderBytes + tableKeyBytes(keyBytes) + recordBytes(keyBytes, record);
-    this.#admit(bytes);
+    this.#assertNotVisiting();
+    const isAdmitted = this.#store.admitsQuickly(bytes);
+    if (!isAdmitted)
+      this.#store.admit(bytes, record.tombstone ? this.#growthOf(key, keyStart, keyEnd) : 'value');
     // Encoded before any lookup, which may change the memory that `record` is a view of.
-    const { chunk, at } = this.#store.log.reserve(bytes);
+    const { chunk, at } = this.#store.reserve(bytes, record.tombstone);
     const keyAt = at + operationHeaderBytes;
     const recordAt = writeTableKey(chunk, keyAt, this.position, key, keyStart, keyEnd);
     writeOperationHeader(chunk, at, putKind, recordAt - keyAt, at + bytes - recordAt);
@@ -121,12 +129,18 @@ export class LmdbStorage implements Storage {
     this.#append(chunk, keyAt, recordAt, at + bytes);
   }
 
-  delete(key: Buffer, keyStart: number, keyEnd: number): boolean {
+  /** How a tombstone for this key would change the table. */
+  #growthOf(key: Buffer, keyStart: number, keyEnd: number): Growth {
     const tableKey = this.#writeKey(key, keyStart, keyEnd);
-    if (this.#statisticsOf(tableKey, 0, tableKey.length).count === 0) return false;
+    return this.#statisticsOf(tableKey, 0, tableKey.length).count === 0 ? 'tombstone' : 'shrinks';
+  }
+
+  delete(key: Buffer, keyStart: number, keyEnd: number): boolean {
+    if (this.#growthOf(key, keyStart, keyEnd) !== 'shrinks') return false;
     const bytes = operationHeaderBytes + tableKeyBytes(keyEnd - keyStart);
-    this.#admit(bytes);
-    const { chunk, at } = this.#store.log.reserve(bytes);
+    this.#assertNotVisiting();
+    if (!this.#store.admitsQuickly(bytes)) this.#store.admit(bytes, 'shrinks');
+    const { chunk, at } = this.#store.reserve(bytes, true);
     const keyAt = at + operationHeaderBytes;
     const end = writeTableKey(chunk, keyAt, this.position, key, keyStart, keyEnd);
     writeOperationHeader(chunk, at, deleteKind, end - keyAt, 0);
@@ -224,11 +238,18 @@ export class LmdbStorage implements Storage {
     return !this.#isMoved;
   }
 
-  /** For the checkpoint: turns the recent layer into the moving one. The last checkpoint must be complete. */
+  /**
+   * Turns the recent layer into the moving one, at the start of a checkpoint. If the last checkpoint ran out of space, the
+   * two layers are merged, so a value that was deleted in the meantime no longer has to fit into the table.
+   */
   beginMove(): void {
-    assert(this.#isMoved);
     this.#names = undefined;
-    this.#moving = this.#recent;
+    if (this.#isMoved) this.#moving = this.#recent;
+    else
+      this.#recent.reduce(
+        (_, name, record) => this.#moving.put(name, 0, name.length, record),
+        undefined as unknown,
+      );
     this.#recent = new MemoryStorage({ hashSeed: this.#store.hashSeed });
     this.#isMoved = this.#moving.isEmpty();
     // The table will change.
@@ -251,9 +272,8 @@ export class LmdbStorage implements Storage {
     this.#isMoved = isDone;
   }
 
-  #admit(bytes: number): void {
+  #assertNotVisiting(): void {
     if (this.#isVisiting) assert.fail('a visitor must not change the storage');
-    this.#store.admit(bytes);
   }
 
   #append(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {

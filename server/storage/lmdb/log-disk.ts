@@ -223,6 +223,11 @@ export function isDiskFull(error: Error): boolean {
   return code === 'ENOSPC' || code === 'EDQUOT';
 }
 
+/** The error for a write that was rejected for lack of space. */
+export function diskFull(cause?: unknown): StorageError {
+  return new StorageError('storage-full', 'The disk is full.', { definite: true, cause });
+}
+
 /** The end of a sentence about the directory, by the code of the operating system. */
 const reasons: Readonly<Record<string, string>> = {
   EACCES: 'is not readable and writable for this user',

@@ -4,27 +4,15 @@
  */
 import { randomInt } from 'node:crypto';
 import { StorageError, type StoreDone } from '../storage.js';
+import { checkpoint } from './checkpoint.js';
 import { ClockNotes } from './clock-notes.js';
+import { DiskBudget, type Growth } from './disk-budget.js';
 import { LmdbStorage, type StoreParts } from './lmdb-storage.js';
-import { foreignStore, type LogDisk } from './log-disk.js';
-import {
-  addStatistics,
-  noStatistics,
-  type PartitionStatistics,
-  positionsMax,
-  statisticsOf,
-  subtractStatistics,
-} from './record-format.js';
-import { keepBallast, type RecordTable, type TableWrite } from './record-table.js';
+import { diskFull, foreignStore, type LogDisk } from './log-disk.js';
+import { noStatistics, type PartitionStatistics, positionsMax } from './record-format.js';
+import { keepBallast, type RecordTable, removeBallast } from './record-table.js';
 import { type LoggedGroup, visitOperations } from './recovery.js';
-import {
-  clockWrite,
-  identityWrite,
-  placeWrite,
-  readAllStatistics,
-  readClock,
-  statisticsWrite,
-} from './store-metadata.js';
+import { clockWrite, identityWrite, readAllStatistics, readClock } from './store-metadata.js';
 import type {
   Durability,
   DurableStore,
@@ -35,7 +23,10 @@ import type {
 } from './store-options.js';
 import { type LogPlace, WriteAheadLog } from './write-ahead-log.js';
 
-const roomWatchMs = 1000;
+/** How often free space is measured while nothing is written. */
+const spaceWatchMs = 250;
+/** A checkpoint that ran out of space is retried early once this much more is available. */
+const retryGainBytes = 2 ** 20;
 
 interface OpenStoreParts {
   options: DurableStoreOptions;
@@ -67,18 +58,17 @@ export class OpenStore implements DurableStore {
   /** Bytes of all operations that are not in the table, and of those that no checkpoint has taken. */
   #pendingBytes = 0;
   #recentBytes = 0;
-  /** The checkpoint in progress: the log's place that it reaches. A full disk may have stopped it. */
-  #move: { readonly place: LogPlace; readonly bytes: number } | undefined;
   #timer: NodeJS.Timeout | undefined;
   #checkpointing: Promise<void> | undefined;
-  /** The error of the last checkpoint, if the disk had no room for it. */
-  #tableFull: StorageError | undefined;
+  /** Set while the last checkpoint ran out of space, with the space that was available then. */
+  #tableFull: { readonly availableBytes: number } | undefined;
   /**
    * The log belongs to an older incarnation, and has operations that the table has no room for. Until the table has them,
-   * the log must not be overwritten, and `#roomWatch` checks the disk for free space.
+   * the log must not be overwritten.
    */
   #logIsOlder = false;
-  #roomWatch: NodeJS.Timeout | undefined;
+  readonly #budget: DiskBudget;
+  readonly #spaceWatch: NodeJS.Timeout;
   #isClosed = false;
 
   constructor({
@@ -111,7 +101,7 @@ export class OpenStore implements DurableStore {
       durability,
       incarnation: identity.incarnation,
       hashSeed,
-      segmentBytes: limits.segmentBytes,
+      segmentBytes: () => Math.min(limits.segmentBytes, this.#budget.checkpointBytes),
       onWritten: () => this.#scheduleCheckpoint(),
       onFailed: (error) => options.onFailed?.(error),
     });
@@ -119,14 +109,32 @@ export class OpenStore implements DurableStore {
       table,
       log: this.#log,
       hashSeed,
-      admit: (bytes) => this.#admit(bytes),
+      admitsQuickly: (bytes) => this.#admitsQuickly(bytes),
+      admit: (bytes, growth) => this.#admit(bytes, growth),
+      reserve: (bytes, isDelete) => this.#reserve(bytes, isDelete),
       appended: (bytes) => {
         this.#pendingBytes += bytes;
         this.#recentBytes += bytes;
       },
       onCorrupt: (position, key) => options.onCorrupt?.(position, key),
     };
+    this.#budget = new DiskBudget({
+      diskBytes: table.diskBytes,
+      // Whatever the file system reports, nothing more fits while a checkpoint is stuck (for example on a quota).
+      availableBytes: () => (this.#tableFull === undefined ? table.space().availableBytes : 0),
+      pendingBytes: () => this.#pendingBytes,
+      onChange: (isFull) => {
+        options.onFullChanged?.(isFull);
+        if (!isFull) void keepBallast(this.#directory);
+      },
+    });
     if (held !== undefined) this.#hold(held);
+    this.#budget.measure();
+    this.#spaceWatch = setInterval(() => this.#watchSpace(), spaceWatchMs).unref();
+  }
+
+  get isFull(): boolean {
+    return this.#budget.isFull;
   }
 
   get identity(): StoreIdentity {
@@ -195,14 +203,13 @@ export class OpenStore implements DurableStore {
     await new Promise<void>((resolve) => this.#log.drain(resolve));
     // The checkpoint in progress may have begun before the last put.
     while (this.#checkpointing !== undefined) await this.#checkpointing.catch(() => undefined);
-    // A checkpoint that was stopped continues with its own operations.
-    if (this.#move !== undefined) await this.#checkpoint();
     await this.#checkpoint();
   }
 
   async close(clockMs?: number): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    clearInterval(this.#spaceWatch);
     this.#log.end();
     this.#clock.end();
     try {
@@ -213,7 +220,6 @@ export class OpenStore implements DurableStore {
       if (this.failure !== undefined) throw this.failure;
     } finally {
       clearTimeout(this.#timer);
-      clearInterval(this.#roomWatch);
       await new Promise<void>((resolve) => this.#log.drain(resolve));
       await new Promise<void>((resolve) => this.#log.close(resolve));
       await this.#table.close();
@@ -227,22 +233,53 @@ export class OpenStore implements DurableStore {
     await this.#table.commit([identityWrite(identity, { logIsOlder: this.#logIsOlder })]);
   }
 
-  #admit(bytes: number): void {
+  #admitsQuickly(bytes: number): boolean {
+    const isWithinLimit = this.#pendingBytes + bytes <= this.#limits.pendingBytesMax;
+    return isWithinLimit && this.failure === undefined && this.#budget.tryCharge(bytes);
+  }
+
+  #admit(bytes: number, growth: Growth): void {
     const { failure } = this.#log;
     if (failure !== undefined)
       throw new StorageError('storage-failed', failure.message, { definite: true, cause: failure });
-    if (this.#logIsOlder) throw this.#tableFull!;
+    if (this.#logIsOlder) throw diskFull();
     const { pendingBytesMax } = this.#limits;
     if (bytes > pendingBytesMax) {
       throw new StorageError('too-large', `The record has ${bytes} bytes; the limit is ${pendingBytesMax}.`, {
         definite: true,
       });
     }
+    if (!this.#budget.admits(bytes, growth)) throw diskFull();
     if (this.#pendingBytes + bytes <= pendingBytesMax) return;
-    if (this.#tableFull !== undefined) throw this.#tableFull;
+    if (this.#tableFull !== undefined) throw diskFull();
     throw new StorageError('overloaded', 'Too many writes are waiting for the disk. Try again later.', {
       definite: true,
     });
+  }
+
+  /** If another program has used up the reserve, a delete frees the emergency file to get into the log. */
+  #reserve(bytes: number, isDelete: boolean): { chunk: Buffer; at: number } {
+    try {
+      return this.#log.reserve(bytes);
+    } catch (error) {
+      if (!isDelete || !isStorageFull(error)) throw error;
+      removeBallast(this.#directory);
+      return this.#log.reserve(bytes);
+    }
+  }
+
+  /** On a full disk, runs a checkpoint as soon as one could help: deletes only free space once they are in the table. */
+  #watchSpace(): void {
+    if (this.failure !== undefined) return;
+    try {
+      this.#budget.measure();
+      const stuck = this.#tableFull;
+      const hasGained =
+        stuck !== undefined && this.#table.space().availableBytes >= stuck.availableBytes + retryGainBytes;
+      if (hasGained || (this.isFull && this.#recentBytes > 0)) this.#checkpointInBackground();
+    } catch (error) {
+      this.#log.fail(error as Error);
+    }
   }
 
   /** Takes over held groups as if they had just been written, and a checkpoint of them had met the full disk. */
@@ -252,33 +289,21 @@ export class OpenStore implements DurableStore {
       this.#recentBytes += end - keyAt;
     });
     this.#pendingBytes = this.#recentBytes;
-    this.#move = this.#beginMove();
     this.#logIsOlder = true;
-    this.#tableFull = new StorageError('storage-full', 'The disk has no room for the table.', {
-      definite: true,
-    });
-    this.#scheduleCheckpoint();
-    this.#roomWatch = setInterval(() => {
-      if (!this.#table.hasRoomFor(this.#pendingBytes)) return;
-      // Once: if the checkpoint fails again, it is repeated like any other.
-      clearInterval(this.#roomWatch);
-      this.#checkpointInBackground();
-    }, roomWatchMs);
-    this.#roomWatch.unref();
+    this.#tableFull = { availableBytes: 0 };
   }
 
   /** Called when the table has everything of the older log. */
   async #beginLog(): Promise<void> {
     this.#logIsOlder = false;
-    clearInterval(this.#roomWatch);
     await keepBallast(this.#directory);
   }
 
   /** Begins a checkpoint at once if there is enough to write, and otherwise after `checkpointMs`. */
   #scheduleCheckpoint(): void {
     if (this.#checkpointing !== undefined || this.#isClosed || this.failure !== undefined) return;
-    if (this.#recentBytes >= this.#limits.checkpointBytes && this.#tableFull === undefined)
-      this.#checkpointInBackground();
+    const dueBytes = Math.min(this.#limits.checkpointBytes, this.#budget.checkpointBytes);
+    if (this.#recentBytes >= dueBytes && this.#tableFull === undefined) this.#checkpointInBackground();
     else if (this.#timer === undefined) {
       this.#timer = setTimeout(() => this.#checkpointInBackground(), this.#limits.checkpointMs);
       this.#timer.unref();
@@ -303,27 +328,28 @@ export class OpenStore implements DurableStore {
 
   async #runCheckpoint(): Promise<void> {
     try {
-      this.#move ??= this.#beginMove();
-      const { place, bytes } = this.#move;
+      const { place, bytes } = this.#beginMove();
       // The moving layers may have operations that were on their way to the log.
       await succeeded((done) => this.#log.sync(done));
       await succeeded((done) => this.#log.flush(done));
-      await checkpoint(this.#table, [...this.#storages.values()], place);
-      this.#move = undefined;
+      await checkpoint(this.#table, [...this.#storages.values()], place, this.isFull);
       this.#pendingBytes -= bytes;
       this.#log.release(place);
       this.#tableFull = undefined;
       if (this.#logIsOlder) await this.#beginLog();
+      this.#budget.measure();
     } catch (error) {
-      if (error instanceof StorageError && error.code === 'storage-full') this.#tableFull = error;
-      else this.#log.fail(error as Error);
+      if (isStorageFull(error)) {
+        this.#tableFull = { availableBytes: this.#table.space().availableBytes };
+        this.#budget.measure();
+      } else this.#log.fail(error as Error);
       throw error;
     }
   }
 
   /** The moving layers get all operations up to this place of the log, and those that are on their way behind it. */
   #beginMove(): { place: LogPlace; bytes: number } {
-    const bytes = this.#recentBytes;
+    const bytes = this.#pendingBytes;
     this.#recentBytes = 0;
     for (const storage of this.#storages.values()) storage.beginMove();
     return { place: this.#log.place, bytes };
@@ -336,72 +362,9 @@ function succeeded(begin: (done: StoreDone) => void): Promise<void> {
 
 /** A full disk is no error here: the log has everything, and the next start writes it to the table. */
 function ignoreFullDisk(error: unknown): void {
-  if (!(error instanceof StorageError && error.code === 'storage-full')) throw error;
+  if (!isStorageFull(error)) throw error;
 }
 
-/** Records in one transaction: passing them to LMDB blocks the event loop for some 5 ms. */
-const sliceRecords = 1000;
-
-interface Slice {
-  readonly storage: LmdbStorage;
-  readonly writes: readonly TableWrite[];
-  /** Whether it is the last slice of the partition. */
-  readonly isLast: boolean;
-}
-
-/**
- * Writes the moving layers of all partitions to the table, in transactions of a limited size, and at the end the log's
- * place up to which the table is complete. After a crash in between, the log is replayed from the older place, over
- * records that are partly there already. Rejects with a StorageError.
- *
- * The log must have been flushed with all that the layers have, whatever the durability level. Otherwise the table could have an
- * operation that the log has lost, without those before it.
- */
-async function checkpoint(
-  table: RecordTable,
-  storages: readonly LmdbStorage[],
-  place: LogPlace,
-): Promise<void> {
-  for (const { slices, isLast } of transactionsOf(storages)) {
-    const moved = slices.map((slice) => ({ ...slice, inTable: statisticsAfter(table, slice) }));
-    const writes = moved.flatMap(({ storage, writes, inTable }) => [
-      ...writes,
-      statisticsWrite(storage.position, inTable),
-    ]);
-    if (isLast) writes.push(placeWrite(place));
-    await table.commit(writes);
-    for (const { storage, inTable, isLast } of moved) storage.moved(inTable, isLast);
-  }
-}
-
-/** The moving layers, divided into transactions. The last one may be empty. */
-function* transactionsOf(storages: readonly LmdbStorage[]): Generator<{ slices: Slice[]; isLast: boolean }> {
-  let slices: Slice[] = [];
-  let room = sliceRecords;
-  for (const storage of storages) {
-    if (!storage.hasMoving) continue;
-    const writes = storage.moving();
-    for (let at = 0; at < writes.length; ) {
-      const slice = writes.slice(at, at + room);
-      at += slice.length;
-      room -= slice.length;
-      slices.push({ storage, writes: slice, isLast: at === writes.length });
-      if (room > 0) continue;
-      yield { slices, isLast: false };
-      slices = [];
-      room = sliceRecords;
-    }
-  }
-  yield { slices, isLast: true };
-}
-
-/** The statistics of a partition in the table after these writes, each of another key. */
-function statisticsAfter(table: RecordTable, { storage, writes }: Slice): PartitionStatistics {
-  const sum = { ...storage.inTable };
-  for (const { key, record } of writes) {
-    const before = table.get(key);
-    subtractStatistics(sum, statisticsOf(key.length, before, 0, table.lastBytes));
-    addStatistics(sum, statisticsOf(key.length, record, 0, record?.length ?? 0));
-  }
-  return sum;
+function isStorageFull(error: unknown): boolean {
+  return error instanceof StorageError && error.code === 'storage-full';
 }

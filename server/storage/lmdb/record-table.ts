@@ -2,12 +2,12 @@
  * The table: one LMDB environment with the records of all partitions, in the order of their table keys. Every transaction
  * is flushed before it counts, so a power loss never damages the table; it is only behind the log.
  */
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
 import { StorageError } from '../storage.js';
-import { freeBytesOf, isDiskFull } from './log-disk.js';
+import { diskFull, freeBytesOf, isDiskFull } from './log-disk.js';
 import { positionBytes } from './record-format.js';
 
 export interface TableWrite {
@@ -30,11 +30,38 @@ const roomBytesMin = 2 ** 20;
 const roomBytesLow = 16 * roomBytesMin;
 const damageCodes = new Set<unknown>([-30797, -30796, -30793, -30794]);
 
+/** The part of LMDB's statistics that shows how the file is used. */
+interface PageCounts {
+  treeBranchPageCount: number;
+  treeLeafPageCount: number;
+  overflowPages: number;
+}
+
+interface TableStatistics extends PageCounts {
+  pageSize: number;
+  lastPageNumber: number;
+  /** The tree in which LMDB lists its free pages. */
+  free: PageCounts;
+}
+
+const metaPages = 2;
+
+/** A measurement of the space that transactions can use. */
+export interface TableSpace {
+  /** Free space on the disk plus free pages in the file. LMDB reuses those pages, but never shrinks the file. */
+  readonly availableBytes: number;
+  /** Estimates the space that a transaction of `count` writes with a total size of `bytes` needs. */
+  neededBytes(count: number, bytes: number): number;
+}
+
 export class RecordTable {
   readonly #database: RootDatabase<Buffer, Buffer>;
   readonly #path: string;
   /** Resolves when the last transaction has ended. */
   #ended: Promise<unknown> = Promise.resolve();
+
+  /** The last transaction that ran out of space inside LMDB, although the estimate said that it would fit. */
+  #misjudged: { readonly neededBytes: number; readonly availableBytes: number } | undefined;
 
   /** `mapBytesMax` is the address space to reserve, and the largest size of the file. */
   static async open(path: string, mapBytesMax: number): Promise<RecordTable> {
@@ -103,7 +130,8 @@ export class RecordTable {
 
   async #commit(writes: readonly TableWrite[]): Promise<void> {
     // If the disk fills up, LMDB's own thread would print a stack trace; on this thread it throws.
-    if (freeBytesOf(this.#path) < roomBytesLow) {
+    const bytes = writes.reduce((sum, write) => sum + bytesOf(write), 0);
+    if (freeBytesOf(this.#path) < roomBytesLow + this.space().neededBytes(writes.length, bytes)) {
       this.commitSync((put) => writes.forEach(put));
       return;
     }
@@ -120,17 +148,35 @@ export class RecordTable {
     }
   }
 
-  /** As `commit`, on the calling thread; for recovery. */
+  /**
+   * Like `commit`, but on the calling thread. A transaction that is not expected to fit is aborted before LMDB writes it,
+   * because LMDB prints to standard error when it runs out of space.
+   */
   commitSync(run: (put: (write: TableWrite) => void) => void): void {
+    const { availableBytes, neededBytes } = this.space();
+    const misjudged = this.#misjudged;
+    const isUnchanged = misjudged !== undefined && availableBytes <= misjudged.availableBytes;
+    const limitBytes = isUnchanged ? Math.min(availableBytes, misjudged.neededBytes - 1) : availableBytes;
+    let count = 0;
+    let bytes = 0;
     try {
       this.#database.transactionSync(() => {
-        run(({ key, record }) => {
-          if (record === undefined) this.#database.removeSync(key);
-          else this.#database.putSync(key, record);
+        run((write) => {
+          bytes += bytesOf(write);
+          if (neededBytes(++count, bytes) > limitBytes) throw diskFull();
+          if (write.record === undefined) this.#database.removeSync(write.key);
+          else this.#database.putSync(write.key, write.record);
         });
       });
     } catch (cause) {
-      throw cause instanceof StorageError ? cause : this.#writeError(cause);
+      if (cause instanceof StorageError) throw cause;
+      const error = this.#writeError(cause);
+      if (error.code === 'storage-full')
+        this.#misjudged = {
+          neededBytes: neededBytes(count, bytes),
+          availableBytes: this.space().availableBytes,
+        };
+      throw error;
     }
   }
 
@@ -143,21 +189,41 @@ export class RecordTable {
       (cause instanceof Error && isDiskFull(cause)) ||
       // LMDB reports an I/O error when a full disk has cut a write short.
       (code === ioErrorCode && freeBytesOf(this.#path) < roomBytesMin);
-    return new StorageError(
-      isFull ? 'storage-full' : 'storage-failed',
-      isFull ? 'The disk has no room for the table.' : `The table cannot be written: ${text}.`,
-      { definite: isFull, cause },
-    );
+    // LMDB's C code has just printed this error without a line break. End that line, or it corrupts the next log entry.
+    if (text.includes('Attempting to write page')) process.stderr.write('\n');
+    if (isFull) return diskFull(cause);
+    return new StorageError('storage-failed', `Cannot write the table: ${text}.`, { definite: false, cause });
   }
 
-  /** Whether the disk seems to have room for this many bytes of records. */
-  hasRoomFor(bytes: number): boolean {
-    return freeBytesOf(this.#path) >= bytes + roomBytesLow;
+  /** The total size of the file system that holds the table. */
+  get diskBytes(): number {
+    const { blocks, bsize } = statfsSync(this.#path);
+    return blocks * bsize;
+  }
+
+  space(): TableSpace {
+    const statistics = this.#database.getStats() as TableStatistics;
+    const { pageSize, lastPageNumber, treeBranchPageCount, treeLeafPageCount } = statistics;
+    const freePages = lastPageNumber + 1 - metaPages - pagesOf(statistics) - pagesOf(statistics.free);
+    const treeBytes = (treeBranchPageCount + treeLeafPageCount + 1) * pageSize;
+    return {
+      availableBytes: freeBytesOf(this.#path) + freePages * pageSize,
+      // LMDB copies each page that it changes: about two pages per write, and at most the whole tree.
+      neededBytes: (count, bytes) => Math.min(bytes + 2 * count * pageSize, 2 * bytes + treeBytes),
+    };
   }
 
   async close(): Promise<void> {
     await this.#database.close();
   }
+}
+
+export function bytesOf({ key, record }: TableWrite): number {
+  return key.length + (record?.length ?? 0);
+}
+
+function pagesOf({ treeBranchPageCount, treeLeafPageCount, overflowPages }: PageCounts): number {
+  return treeBranchPageCount + treeLeafPageCount + overflowPages;
 }
 
 /** More than LMDB needs for its readers. */

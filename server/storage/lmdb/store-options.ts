@@ -34,6 +34,8 @@ export interface DurableStoreOptions {
   onCorrupt?: (position: number, key: Buffer) => void;
   /** Called once, when the store has failed and accepts no more writes. Its node should stop. */
   onFailed?: (error: StorageError) => void;
+  /** Called when the store starts or stops rejecting new values because its disk is full. */
+  onFullChanged?: (isFull: boolean) => void;
   limits?: Partial<DurableStoreLimits>;
   /** The disk of the log, for tests. */
   openDisk?: typeof openLogDisk;

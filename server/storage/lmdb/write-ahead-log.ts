@@ -14,7 +14,7 @@ import assert from 'node:assert/strict';
 import type { ByteRange } from '../../byte-range.js';
 import { type HashSeed, hashKey, KeyTable } from '../key-table.js';
 import { StorageError } from '../storage.js';
-import { type DiskDone, isDiskFull, type LogDisk, logFileCount } from './log-disk.js';
+import { type DiskDone, diskFull, isDiskFull, type LogDisk, logFileCount } from './log-disk.js';
 import { forEachOperation, groupHeaderBytes, sealGroup } from './log-format.js';
 import type { Durability } from './store-options.js';
 
@@ -25,7 +25,7 @@ interface WriteAheadLogOptions {
   /** For the hashes of keys that are not written yet. */
   hashSeed: HashSeed;
   /** The log switches files at this length. Higher means fewer, larger checkpoints, and a longer replay. */
-  segmentBytes: number;
+  segmentBytes: () => number;
   /** Called after each write. */
   onWritten: () => void;
   /** Called once, when the log has failed and accepts no more operations. */
@@ -208,7 +208,7 @@ export class WriteAheadLog {
     const before = this.#inFlight;
     group.generation = before?.generation ?? this.#generation;
     group.offset = before === undefined ? this.#offset : before.offset + before.bytes;
-    if (group.offset < this.#options.segmentBytes || this.#neededGeneration < group.generation) return;
+    if (group.offset < this.#options.segmentBytes() || this.#neededGeneration < group.generation) return;
     group.generation++;
     group.offset = 0;
   }
@@ -217,11 +217,7 @@ export class WriteAheadLog {
     try {
       this.#options.disk.grow(file, bytes);
     } catch (cause) {
-      if (isDiskFull(cause as Error))
-        throw new StorageError('storage-full', 'The disk has no room for the log.', {
-          definite: true,
-          cause,
-        });
+      if (isDiskFull(cause as Error)) throw diskFull(cause);
       this.fail(cause as Error);
       throw new StorageError('storage-failed', this.#failure!.message, { definite: true, cause });
     }

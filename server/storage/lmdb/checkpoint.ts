@@ -1,0 +1,126 @@
+/** Moves the operations that have collected in memory and in the log into the table. */
+import type { LmdbStorage } from './lmdb-storage.js';
+import {
+  addStatistics,
+  type PartitionStatistics,
+  statisticsOf,
+  subtractStatistics,
+} from './record-format.js';
+import { bytesOf, type RecordTable, type TableWrite } from './record-table.js';
+import { placeWrite, statisticsWrite } from './store-metadata.js';
+import type { LogPlace } from './write-ahead-log.js';
+
+/** Maximum number of records per transaction. Passing this many to LMDB blocks the event loop for about 5 ms. */
+const transactionRecordsMax = 1000;
+/** A transaction may use this share of the available space. LMDB can only reuse freed pages two transactions later. */
+const spaceShare = 1 / 4;
+
+interface Slice {
+  readonly storage: LmdbStorage;
+  readonly writes: readonly TableWrite[];
+  /** Whether this slice completes its partition. */
+  readonly isLast: boolean;
+}
+
+/**
+ * Writes the moving layers of all partitions to the table in transactions of limited size. The last transaction records
+ * the log position up to which the table is complete. After a crash in between, the log is replayed from the previous
+ * position, over records that may already be there. Rejects with a StorageError.
+ *
+ * The log must already be flushed with everything in the layers, whatever the durability level. Otherwise the table could
+ * hold an operation that the log has lost, without the operations before it.
+ *
+ * With `deletesFirst`, all deletes are written before any value, so that values can use the pages they free.
+ */
+export async function checkpoint(
+  table: RecordTable,
+  storages: readonly LmdbStorage[],
+  place: LogPlace,
+  deletesFirst: boolean,
+): Promise<void> {
+  for (const { slices, isLast } of transactionsOf(table, partitionsOf(storages, deletesFirst))) {
+    const moved = slices.map((slice) => ({ ...slice, inTable: statisticsAfter(table, slice) }));
+    const writes = moved.flatMap(({ storage, writes, inTable }) => [
+      ...writes,
+      statisticsWrite(storage.position, inTable),
+    ]);
+    if (isLast) writes.push(placeWrite(place));
+    await table.commit(writes);
+    for (const { storage, inTable, isLast } of moved) storage.moved(inTable, isLast);
+  }
+}
+
+/** Yields the writes of each partition. `undefined` marks a point where the transaction must end. */
+function* partitionsOf(
+  storages: readonly LmdbStorage[],
+  deletesFirst: boolean,
+): Generator<Slice | undefined> {
+  const values: Slice[] = [];
+  for (const storage of storages) {
+    if (!storage.hasMoving) continue;
+    const writes = storage.moving();
+    const kept = deletesFirst ? writes.filter(isValue) : [];
+    if (kept.length > 0) values.push({ storage, writes: kept, isLast: true });
+    const first = kept.length === 0 ? writes : writes.filter((write) => !isValue(write));
+    yield { storage, writes: first, isLast: kept.length === 0 };
+  }
+  if (values.length > 0) yield* [undefined, ...values];
+}
+
+function isValue({ key, record }: TableWrite): boolean {
+  return statisticsOf(key.length, record, 0, record?.length ?? 0).liveCount > 0;
+}
+
+/** Splits the writes into transactions that fit the space left at the time. The last one may be empty. */
+function* transactionsOf(
+  table: RecordTable,
+  partitions: Iterable<Slice | undefined>,
+): Generator<{ slices: Slice[]; isLast: boolean }> {
+  let slices: Slice[] = [];
+  let take = transactionLimit(table);
+  function* endTransaction() {
+    if (slices.length > 0) yield { slices, isLast: false };
+    slices = [];
+    take = transactionLimit(table);
+  }
+  for (const partition of partitions) {
+    if (partition === undefined) {
+      yield* endTransaction();
+      continue;
+    }
+    const { storage, writes, isLast } = partition;
+    for (let start = 0, end = 0; start < writes.length; start = end) {
+      while (end < writes.length && take(writes[end]!)) end++;
+      if (end > start)
+        slices.push({ storage, writes: writes.slice(start, end), isLast: isLast && end === writes.length });
+      if (end < writes.length) yield* endTransaction();
+    }
+  }
+  yield { slices, isLast: true };
+}
+
+/** Returns a function that counts a write into a new transaction, or returns false if it is full. The first always fits. */
+function transactionLimit(table: RecordTable): (write: TableWrite) => boolean {
+  const { availableBytes, neededBytes } = table.space();
+  let count = 0;
+  let bytes = 0;
+  return (write) => {
+    count++;
+    bytes += bytesOf(write);
+    return (
+      count === 1 ||
+      (count <= transactionRecordsMax && neededBytes(count, bytes) <= availableBytes * spaceShare)
+    );
+  };
+}
+
+/** Computes a partition's statistics after these writes, which must all be for different keys. */
+function statisticsAfter(table: RecordTable, { storage, writes }: Slice): PartitionStatistics {
+  const sum = { ...storage.inTable };
+  for (const { key, record } of writes) {
+    const before = table.get(key);
+    subtractStatistics(sum, statisticsOf(key.length, before, 0, table.lastBytes));
+    addStatistics(sum, statisticsOf(key.length, record, 0, record?.length ?? 0));
+  }
+  return sum;
+}
