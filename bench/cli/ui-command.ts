@@ -1,8 +1,11 @@
 // `rkv ui` serves a page for browsing and comparing the runs in a results folder.
+
+import { existsSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import type { RunEntry } from '../../charts/page/page-run.js';
 import { loadText } from '../../charts/stored-page-run.js';
+import { RkvError } from '../../platform/rkv-error.js';
 import { compareFolders, comparisonText } from '../compare/index.js';
 import { runFlags } from '../config/flags.js';
 import { openBrowser, openOnPort } from '../live/open-page.js';
@@ -40,6 +43,8 @@ export const uiCommand: CommandModule<object, UiArguments> = {
 };
 
 async function serve(folder: string, port: string): Promise<void> {
+  if (!existsSync(folder))
+    throw new RkvError(`there is no folder "${folder}"; give the results folder, as in: rkv ui results`);
   const { damaged } = await readRuns(folder, { nested: true });
   for (const line of damaged) process.stderr.write(`Skipped: ${line}\n`);
   const note = (line: string): void => void process.stderr.write(`${line}\n`);

@@ -119,7 +119,7 @@ describe('faults of a configuration', () => {
         { at: '10s', kind: 'join' },
         { at: '15s', kind: 'restart', target: 4 },
       ],
-      /^faults\.1\.target: node4 has joined with its data in memory/,
+      /^faults\.1\.target: node4 joined the cluster without a data directory/,
     ],
     [
       'all nodes to part from nobody',
