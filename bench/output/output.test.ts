@@ -2,7 +2,7 @@ import { lstat, mkdir, readdir, readFile, readlink, symlink, writeFile } from 'n
 import { join } from 'node:path';
 import { HistogramLogReader } from 'hdr-histogram-js';
 import { describe, expect, test } from 'vitest';
-import { parseQuotedTable } from '../../results/read-run.js';
+import { parseTable } from '../../results/parse-table.js';
 import type { Results } from '../../results/schema.js';
 import { violationTable } from '../../results/tables.js';
 import { LatencyHistogram, latencyRow } from '../statistics/index.js';
@@ -131,7 +131,7 @@ describe('texts from outside', () => {
       expect(header).toBe('seconds,kind,key,detail');
       const quoted = keys.map((key) => `1.000000,phantom,"${key.replaceAll('"', '""')}",why`);
       expect(lines).toEqual([...quoted, ...plain.map((key) => `1.000000,phantom,${key},why`)]);
-      const read = parseQuotedTable(text, violationTable, 'violations.csv');
+      const read = parseTable(text, violationTable, 'violations.csv');
       expect(read.map(({ key }) => key)).toEqual([...keys, ...plain]);
     });
   });

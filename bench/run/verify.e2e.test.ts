@@ -116,7 +116,7 @@ describe('rkv bench run --verify', () => {
     });
   });
 
-  test.for(['uniform_int:40', 'int_to_bin_bigendian(32, uniform_int:40)'])(
+  test.for(['uniform_int:40', 'int_to_bin_bigendian:32(uniform_int:40)'])(
     'counts preloaded records of %s as acknowledged writes',
     async (keys) => {
       await withFolder(async (folder) => {
@@ -147,10 +147,12 @@ describe('rkv bench run --verify', () => {
       const marker = "new URL('down', import.meta.url)";
       await writeFile(
         driver,
-        `import { existsSync, rmSync, writeFileSync } from 'node:fs';${lasting.replace(
-          'open: () => ({',
-          `open: () => existsSync(${marker}) ? (rmSync(${marker}), Promise.reject(new Error('starting'))) : ({ close: () => writeFileSync(${marker}, ''),`,
-        )}`,
+        `import { existsSync, rmSync, writeFileSync } from 'node:fs';let wrote = false;${lasting
+          .replace("=== 'put'", "=== 'put' && (wrote = true)")
+          .replace(
+            'open: () => ({',
+            `open: () => existsSync(${marker}) ? (rmSync(${marker}), Promise.reject(new Error('starting'))) : ({ close: () => wrote && writeFileSync(${marker}, ''),`,
+          )}`,
       );
       const load = ['--driver', driver, '--operations', 'put=1', '--workers', '1', '--max-operations', '20'];
       const run = await verified(folder, [...load, '--verify'], []);
@@ -289,7 +291,8 @@ describe('rkv bench run --verify', () => {
 
   test('an atomic cluster stays linearizable when one of its servers is killed', async () => {
     await withFolder(async (folder) => {
-      const cluster = ['--nodes', '3', '--ring-size', '16', '--consistency', 'atomic', '--timeout', '5s'];
+      // With three nodes, some keys have two replicas on the killed node and cannot be read back.
+      const cluster = ['--nodes', '4', '--ring-size', '16', '--consistency', 'atomic', '--timeout', '5s'];
       const load = [
         '--duration',
         '5s',

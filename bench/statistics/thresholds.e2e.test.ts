@@ -23,8 +23,8 @@ test('a threshold that is not kept is exit code 4, and stands in every output', 
     const both = [...kept, '--threshold', 'rate > 9000000000'];
     const failed = await runRkv([...run, '--results', folder, ...both, '--junit', junit]);
     expect(failed.code).toBe(4);
-    expect(failed.stdout).toContain('FAILED  rate > 9000000000');
-    expect(failed.stdout).toContain('kept  put.max < 3600s');
+    expect(failed.stdout).toContain('failed  rate > 9000000000');
+    expect(failed.stdout).toContain('passed  put.max < 3600s');
     expect(await readFile(junit, 'utf8')).toContain('<testcase classname="rkv" name="rate &gt; 9000000000">');
 
     const passed = await runRkv([...run, '--results', folder, ...kept, '--json']);
