@@ -1,10 +1,10 @@
-// Writes a line of JSON per window, and one for the end of the run, to a file or to the standard output.
+// Writes one JSON line per window, and one at the end of the run, to a file or to standard output.
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 import type { Results } from '../../results/schema.js';
 import type { Sink, SinkRun, WindowFigures } from './sink.js';
 
-/** Bytes that may wait for a slow reader. Beyond them, windows are left out and count as failures. */
+/** The maximum backlog for a slow reader. Beyond it, windows are dropped and counted as failures. */
 const waitingBytesMax = 16 * 1024 * 1024;
 
 export class JsonLinesSink implements Sink {

@@ -1,18 +1,19 @@
-// All sinks of a run. A sink that fails stops neither the others nor the run: its first error is printed, and its
+// Manages the sinks of a run. A failing sink stops neither the others nor the run: its first error is printed, and its
 // failures are counted in results.json.
+import { reasonOf } from '../../platform/rkv-error.js';
 import type { Results } from '../../results/schema.js';
 import { textWithoutSecrets } from '../output/index.js';
 import type { Sink, SinkRun, WindowFigures } from './sink.js';
 import { addressText, openSink, type SinkSpec } from './sink-kinds.js';
 
-/** How long the end of a run waits for its sinks to send the rest. */
+/** How long the end of a run waits for its sinks to flush. */
 const endMsMax = 10_000;
 
 export type SinkOutcome = NonNullable<Results['sinks']>[number];
 
 interface OpenSink {
   outcome: SinkOutcome;
-  /** undefined when it could not be opened, and after its end. */
+  /** Undefined if the sink could not be opened or has ended. */
   sink: Sink | undefined;
 }
 
@@ -21,7 +22,7 @@ export class LiveSinks {
   readonly #note: (line: string) => void;
 
   /**
-   * Opens the sinks of `specs`, and adds those in `own`, which are open already. Never rejects: a sink that cannot be
+   * Opens the sinks in `specs` and adds the already open ones in `own`. Never rejects: a sink that cannot be
    * opened counts as failed.
    */
   static async open(
@@ -66,41 +67,44 @@ export class LiveSinks {
     }
   }
 
-  /** For each sink: windows sent, failures, and the first error. */
+  /** Returns each sink's number of windows, number of failures and first error. */
   outcomes(): SinkOutcome[] {
     return this.#sinks.map(({ outcome }) => ({ ...outcome }));
   }
 
-  /** Ends all sinks, within a time limit. Never rejects. */
+  /** Ends all sinks. One that exceeds the time limit counts as failed. Never rejects. */
   async end(results: Results | undefined): Promise<void> {
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise<never>((_, reject) => {
+      timer = setTimeout(
+        () => reject(new Error(`the last metrics were not sent within ${endMsMax / 1000} s`)),
+        endMsMax,
+      );
+    });
     const ended = this.#sinks.map(async (one) => {
       const { sink } = one;
       one.sink = undefined;
       try {
-        await sink?.end(results);
+        await Promise.race([sink?.end(results), timeout]);
       } catch (error) {
         this.#countFailure(one, error);
       }
     });
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise((resolve) => {
-      timer = setTimeout(resolve, endMsMax);
-    });
-    await Promise.race([Promise.all(ended), timeout]);
+    await Promise.all(ended);
     clearTimeout(timer);
   }
 
   #countFailure({ outcome }: OpenSink, error: unknown): void {
     outcome.failed++;
     if (outcome.problem !== null) return;
-    outcome.problem = error instanceof Error ? error.message || error.name : String(error);
+    outcome.problem = reasonOf(error) || String(error);
     this.#note(
-      `Sink ${outcome.sink}: ${outcome.problem}; the run continues, and further errors of this sink are only counted.`,
+      `Sink ${outcome.sink}: ${outcome.problem}; the run continues, and further errors from this sink are counted but not printed.`,
     );
   }
 }
 
-/** The address of a collector may have a login or a token in it. */
+/** Redacts the name, because a collector's URL may contain credentials or a token. */
 function outcomeOf(name: string): SinkOutcome {
   const sink = name.includes('://') ? textWithoutSecrets(name) : name;
   return { sink, windows: 0, failed: 0, problem: null };

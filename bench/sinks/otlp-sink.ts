@@ -1,20 +1,20 @@
-// Sends the figures of each window to an OpenTelemetry collector over HTTP, with OpenTelemetry's own SDK. The SDK is
-// large, so it is not installed with rkv: install it beside rkv to use this sink.
+// Sends the metrics of each window to an OpenTelemetry collector over HTTP. It uses the OpenTelemetry SDK, which is large and
+// therefore an optional package.
 import http from 'node:http';
 import https from 'node:https';
 import type { MeterProvider, PushMetricExporter } from '@opentelemetry/sdk-metrics';
 import { withoutHttpLogin } from '../input/http-login.js';
 import { latencyFigures, quantiles, type Sink, type SinkRun, type WindowFigures } from './sink.js';
 
-/** Time limit of one export. */
+/** The timeout for one export. */
 const exportMsMax = 5_000;
-/** The SDK also exports by its own timer. This value keeps it from firing, as exports happen at the end of a window. */
+/** Keeps the SDK's own export timer from firing, because rkv exports at the end of each window. */
 const ownIntervalMs = 2 ** 31 - 1;
 
 export class OtlpSink implements Sink {
   readonly name: string;
   readonly #provider: MeterProvider;
-  /** Errors of exports that have not been reported yet. */
+  /** Export errors that have not been reported yet. */
   readonly #problems: Error[];
   readonly #counts = new Map<string, { ok: number; failed: number }>();
   #latest: WindowFigures | undefined;
@@ -27,17 +27,19 @@ export class OtlpSink implements Sink {
     try {
       modules = await importSdk();
     } catch (cause) {
-      throw new Error(`OpenTelemetry's SDK is not installed; npm install ${packages.join(' ')}`, { cause });
+      throw new Error(`the OpenTelemetry SDK is not installed; run npm install ${packages.join(' ')}`, {
+        cause,
+      });
     }
     const { sdk, exporter, resources } = modules;
     const problems: Error[] = [];
     const reader = new sdk.PeriodicExportingMetricReader({
-      exporter: keepingErrors(
+      exporter: collectingErrors(
         new exporter.OTLPMetricExporter({
           url,
           headers,
           timeoutMillis: exportMsMax,
-          httpAgentOptions: () => agentWithQuery(new URL(url)),
+          httpAgentOptions: () => collectorAgent(new URL(url), problems),
         }),
         problems,
       ),
@@ -55,7 +57,7 @@ export class OtlpSink implements Sink {
     this.#provider = provider;
     const meter = provider.getMeter('rkv-bench');
     const operations = meter.createObservableCounter('rkv.bench.operations', {
-      description: 'Operations that ended, warm-up included',
+      description: 'Completed operations, including warm-up',
     });
     operations.addCallback((result) => {
       for (const [operation, { ok, failed }] of this.#counts) {
@@ -65,7 +67,7 @@ export class OtlpSink implements Sink {
     });
     const rate = meter.createObservableGauge('rkv.bench.operations.rate', {
       unit: '1/s',
-      description: 'Operations that succeeded in the last window, per second',
+      description: 'Successful operations per second in the last window',
     });
     rate.addCallback((result) => {
       for (const { name: operation, opsPerSecond } of this.#latest?.operations ?? [])
@@ -73,7 +75,7 @@ export class OtlpSink implements Sink {
     });
     const latency = meter.createObservableGauge('rkv.bench.response_time', {
       unit: 's',
-      description: 'Response times of the last window, by quantile; 1 is the longest',
+      description: 'Response time in the last window by quantile; 1 is the maximum',
     });
     latency.addCallback((result) => {
       for (const { name: operation, responseTimeMs } of this.#latest?.operations ?? []) {
@@ -100,7 +102,7 @@ export class OtlpSink implements Sink {
       const counts = this.#counts.get(name) ?? { ok: 0, failed: 0 };
       this.#counts.set(name, { ok: counts.ok + ok, failed: counts.failed + failed });
     }
-    // A slow collector misses windows, but the counters stay complete.
+    // A slow collector misses this window's gauges. The counters are cumulative, so they stay complete.
     if (this.#pending !== undefined) return;
     this.#pending = this.#provider.forceFlush({ timeoutMillis: exportMsMax }).finally(() => {
       this.#pending = undefined;
@@ -111,7 +113,7 @@ export class OtlpSink implements Sink {
 
   async end(): Promise<void> {
     await this.#pending?.catch(() => {});
-    // The shutdown exports once more, so that the counters are complete.
+    // Shutting down exports once more, which completes the counters.
     await this.#provider.shutdown({ timeoutMillis: exportMsMax });
     this.#throwProblem();
   }
@@ -122,34 +124,64 @@ export class OtlpSink implements Sink {
   }
 }
 
-/** The SDK sends the path of an address alone, so the agent adds the query to each request. */
-function agentWithQuery({ protocol, search }: URL): http.Agent {
+/** Fills two gaps in the SDK, which drops the query of the URL and only logs a reply that rejects data points. */
+function collectorAgent({ protocol, search }: URL, problems: Error[]): http.Agent {
   const agent = new (protocol === 'https:' ? https : http).Agent({ keepAlive: true }) as http.Agent & {
     addRequest(request: http.ClientRequest, options: unknown): void;
   };
   const addRequest = agent.addRequest.bind(agent);
   agent.addRequest = (request, options) => {
     if (!request.path.includes('?')) request.path += search;
+    request.once('response', (response) => {
+      let body = '';
+      response.on('data', (chunk: Buffer) => {
+        if (body.length < replyBytesMax) body += chunk.toString();
+      });
+      response.once('end', () => {
+        const problem = rejectionIn(body);
+        if (problem !== undefined) problems.push(problem);
+      });
+    });
     addRequest(request, options);
   };
   return agent;
 }
 
-/** Keeps the errors of exports, which the SDK's reader would only log. */
-function keepingErrors(exporter: PushMetricExporter, problems: Error[]): PushMetricExporter {
+const replyBytesMax = 64 * 1024;
+
+/** Reads OTLP's partial success, a 200 reply that rejects data points. With a count of 0, its message is only a warning. */
+function rejectionIn(body: string): Error | undefined {
+  try {
+    const { rejectedDataPoints, errorMessage } = JSON.parse(body).partialSuccess;
+    if (!(Number(rejectedDataPoints) > 0)) return undefined;
+    const reason = errorMessage
+      ? `: ${String(errorMessage)
+          .replace(/\p{Cc}+/gu, ' ')
+          .slice(0, 200)}`
+      : '';
+    return new Error(`the collector rejected ${Number(rejectedDataPoints)} data points${reason}`);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Collects export errors, which the SDK's reader would only log. */
+function collectingErrors(exporter: PushMetricExporter, problems: Error[]): PushMetricExporter {
   return {
     export: (metrics, done) =>
       exporter.export(metrics, (result) => {
         if (result.code !== exportSuccess)
-          problems.push(result.error ?? new Error('the collector refused the metrics'));
+          problems.push(result.error ?? new Error('the collector rejected the metrics'));
         done({ code: exportSuccess });
       }),
+    // Applies OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE.
+    selectAggregationTemporality: (type) => exporter.selectAggregationTemporality!(type),
     forceFlush: () => exporter.forceFlush(),
     shutdown: () => exporter.shutdown(),
   };
 }
 
-/** ExportResultCode.SUCCESS of @opentelemetry/core. */
+/** The value of `ExportResultCode.SUCCESS` in `@opentelemetry/core`. */
 const exportSuccess = 0;
 
 const packages = [

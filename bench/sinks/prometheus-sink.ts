@@ -1,5 +1,4 @@
-// A page that Prometheus scrapes while the run lasts: counters of all operations so far, and gauges of the last window.
-// The page is written on each request.
+// Serves a Prometheus endpoint during the run, with counters for all operations so far and gauges for the last window.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { Counter, Gauge, Registry } from 'prom-client';
@@ -20,7 +19,7 @@ export class PrometheusSink implements Sink {
   static async open(address: string, run: SinkRun): Promise<PrometheusSink> {
     const sink = new PrometheusSink(address, run);
     const colon = address.lastIndexOf(':');
-    sink.#server.listen(Number(address.slice(colon + 1)), address.slice(0, colon));
+    sink.#server.listen(Number(address.slice(colon + 1)), address.slice(0, colon).replace(/^\[|\]$/g, ''));
     await once(sink.#server, 'listening');
     sink.#server.unref();
     return sink;
@@ -32,39 +31,39 @@ export class PrometheusSink implements Sink {
     const registers = [this.#registry];
     this.#operations = new Counter({
       name: 'rkv_bench_operations_total',
-      help: 'Operations that ended, warm-up included',
+      help: 'Completed operations, including warm-up',
       labelNames: ['operation', 'outcome'],
       registers,
     });
     this.#rate = new Gauge({
       name: 'rkv_bench_operations_per_second',
-      help: 'Operations that succeeded in the last window, per second',
+      help: 'Successful operations per second in the last window',
       labelNames: ['operation'],
       registers,
     });
     this.#latency = new Gauge({
       name: 'rkv_bench_response_time_seconds',
-      help: 'Response times of the last window, by quantile; 1 is the longest',
+      help: 'Response time in the last window by quantile; 1 is the maximum',
       labelNames: ['operation', 'quantile'],
       registers,
     });
     this.#offered = new Gauge({
       name: 'rkv_bench_offered_per_second',
-      help: 'Operations due in the last window, per second; open loops only',
+      help: 'Scheduled operations per second in the last window; open loop only',
       registers,
     });
     this.#backlog = new Gauge({
       name: 'rkv_bench_backlog',
-      help: 'Operations due and waiting at the end of the last window',
+      help: 'Operations that were due but not started at the end of the last window',
       registers,
     });
     this.#elapsed = new Gauge({
       name: 'rkv_bench_elapsed_seconds',
-      help: 'From the start of the run to the end of the last window',
+      help: 'Time from the start of the run to the end of the last window',
       registers,
     });
     this.#server = createServer((request, response) => {
-      // Prometheus adds the `params` of its configuration.
+      // Allow a query, because Prometheus appends the `params` of its scrape configuration.
       if (!/^\/(?:metrics\/?)?(?:\?|$)/.test(request.url ?? '')) {
         response.writeHead(404).end('metrics are at /metrics\n');
         return;
@@ -83,7 +82,7 @@ export class PrometheusSink implements Sink {
       this.#rate.set({ operation }, opsPerSecond);
       for (const figure of latencyFigures) {
         const labels = { operation, quantile: quantiles[figure] };
-        // A window without a success has no latency: NaN is what Prometheus calls that.
+        // A window without a success has no latency, which Prometheus represents as NaN.
         this.#latency.set(labels, responseTimeMs === null ? Number.NaN : responseTimeMs[figure] / 1000);
       }
     }

@@ -1,28 +1,26 @@
-// The kinds of live sinks, and how a configuration names them: `prometheus:9464`, `otlp:http://127.0.0.1:4318`,
-// `jsonl:windows.jsonl`. A new kind is one file beside this one and one entry in the table. Importing this file loads
-// no sink: each comes with a library of its own, which only runs that use it should pay for.
+// The kinds of live sinks and their syntax in a configuration. To add one, write its file in this folder and add an entry to
+// the table. Sinks are imported lazily, so that a run loads only the libraries that it uses.
 import type { Sink, SinkRun } from './sink.js';
 
-/** What a sink's address consists of, with defaults filled in. */
+/** The fields of a sink's address, with defaults filled in. */
 type SinkAddress = Readonly<Record<string, string | number>>;
 
 /**
- * A sink as plain data, which can be part of a plan: its kind, and the fields of its address. Programs read them in
- * `rkv bench check --json`, and searches are continued by them, so the names stay.
+ * A sink as plain data for a plan: its kind and the fields of its address. The field names must stay stable, because they
+ * appear in `rkv bench check --json` and in the plan hash that resumes a search.
  */
 export type SinkSpec = { readonly kind: string } & SinkAddress;
 
 interface SinkKind {
   readonly example: string;
-  /** The form of an address, for error messages. */
+  /** Describes the address syntax for error messages. */
   readonly form: string;
-  /** The fields of an address; undefined when the text has another form. */
+  /** Returns undefined if the address is invalid. */
   parse(text: string): SinkAddress | undefined;
   open(address: string, run: SinkRun): Promise<Sink>;
 }
 
 const kinds: Readonly<Record<string, SinkKind>> = {
-  /** Serves a page that Prometheus scrapes. */
   prometheus: {
     example: 'prometheus:9464',
     form: 'PORT or HOST:PORT',
@@ -35,14 +33,13 @@ const kinds: Readonly<Record<string, SinkKind>> = {
       return PrometheusSink.open(address, run);
     },
   },
-  /** Sends metrics to a collector by OpenTelemetry's protocol over HTTP. */
   otlp: {
     example: 'otlp:http://127.0.0.1:4318',
     form: 'an http or https URL',
     parse(text) {
       if (!URL.canParse(text) || !/^https?:$/.test(new URL(text).protocol)) return undefined;
       const url = new URL(text);
-      // The address of a collector for all kinds of data, as in OTEL_EXPORTER_OTLP_ENDPOINT, lacks the path for metrics.
+      // A base URL, as in OTEL_EXPORTER_OTLP_ENDPOINT, still needs the path for metrics.
       if (!/\/(?:metrics|push)\/?$/.test(url.pathname))
         url.pathname = `${url.pathname.replace(/\/$/, '')}/v1/metrics`;
       return { url: url.href };
@@ -52,10 +49,9 @@ const kinds: Readonly<Record<string, SinkKind>> = {
       return OtlpSink.open(address, run);
     },
   },
-  /** Writes a line of JSON per window; `-` is the standard output. */
   jsonl: {
     example: 'jsonl:windows.jsonl',
-    form: 'a file, or - for the standard output',
+    form: 'a file, or - for standard output',
     parse: (text) => ({ file: text }),
     async open(address, run) {
       const { JsonLinesSink } = await import('./json-lines-sink.js');
@@ -64,13 +60,13 @@ const kinds: Readonly<Record<string, SinkKind>> = {
   },
 };
 
-/** The sink that a text names, or an error message for people. */
+/** Parses a sink such as `prometheus:9464`. Returns an error message if it is invalid. */
 export function parseSink(text: string): SinkSpec | string {
   const [, name = '', rest = ''] = /^([^:]*):(.+)$/.exec(text) ?? [];
   const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
   if (kind === undefined) {
     const examples = Object.values(kinds).map(({ example }) => example);
-    return `unknown sink "${text}"; write for example ${examples.join(', ')}`;
+    return `unknown sink "${text}"; use a form such as ${examples.join(', ')}`;
   }
   const address = kind.parse(rest);
   if (address !== undefined) return { kind: name, ...address };
@@ -82,7 +78,7 @@ export async function openSink(spec: SinkSpec, run: SinkRun): Promise<Sink> {
   return kinds[spec.kind]!.open(addressText(spec), run);
 }
 
-/** The address as a configuration writes it: `127.0.0.1:9464`. */
+/** Formats the address as in a configuration, such as `127.0.0.1:9464`. */
 export function addressText({ kind: _, ...address }: SinkSpec): string {
   return Object.values(address).join(':');
 }

@@ -1,14 +1,13 @@
-// The contract of live sinks: where the figures of a run go while it lasts, besides its files. A sink gets one call per
-// window and none per operation, so it cannot hold up the load.
+// The interface of live sinks. A sink is called once per window and never per operation, so it cannot slow down the load.
 import type { Results } from '../../results/schema.js';
 import { type LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 
 export interface Sink {
-  /** Kind and address, as `prometheus:127.0.0.1:9464`. */
+  /** The kind and address, such as `prometheus:127.0.0.1:9464`. */
   readonly name: string;
-  /** Throws or rejects with an Error whose message says what went wrong; the run goes on. */
+  /** Publishes one window. If it throws or rejects, the error is reported and the run continues. */
   window(figures: WindowFigures): void | Promise<void>;
-  /** Sends what is left and frees everything; `results` is undefined when the run failed. */
+  /** Flushes and closes the sink. `results` is undefined if the run failed. */
   end(results: Results | undefined): Promise<void>;
 }
 
@@ -18,29 +17,30 @@ export interface SinkRun {
   readonly driver: string;
 }
 
+/** The metrics of one report interval, as passed to sinks and to `onWindow`. */
 export interface WindowFigures {
   /** The end of the window, in seconds since the start of the run. */
   readonly elapsedSeconds: number;
   readonly windowSeconds: number;
   readonly operations: readonly OperationFigures[];
-  /** Open loops only: operations due per second, and operations that were due and waiting at the window's end. */
+  /** The scheduled rate, and the operations that were due but not started at the window's end. Null in a closed loop. */
   readonly schedule: { readonly offeredPerSecond: number; readonly backlog: number } | null;
 }
 
-/** One operation in one window. */
+/** The metrics of one operation in one window. */
 export interface OperationFigures {
   readonly name: string;
   readonly ok: number;
   readonly failed: number;
   readonly opsPerSecond: number;
-  /** null when no operation succeeded. */
+  /** Null if no operation succeeded. */
   readonly responseTimeMs: Readonly<Record<LatencyFigure, number>> | null;
 }
 
 export const latencyFigures = ['p50', 'p95', 'p99', 'p999', 'max'] as const;
 type LatencyFigure = (typeof latencyFigures)[number];
 
-/** Values of the label `quantile` in metrics. */
+/** The values of the `quantile` label. */
 export const quantiles: Readonly<Record<LatencyFigure, string>> = {
   p50: '0.5',
   p95: '0.95',
@@ -57,7 +57,7 @@ interface CountedWindow {
   readonly schedule: { offered: number; backlog: number } | undefined;
 }
 
-/** Takes percentiles, so call it only in runs that have a sink. */
+/** Computing percentiles costs CPU time, so call this only in runs that have a sink. */
 export function windowFigures(names: readonly string[], window: CountedWindow): WindowFigures {
   const windowSeconds = (window.toMs - window.fromMs) / 1000;
   const perSecond = (count: number): number => (windowSeconds > 0 ? count / windowSeconds : 0);

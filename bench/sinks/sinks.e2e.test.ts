@@ -1,5 +1,4 @@
-// Live sinks as their readers see them: a scrape while the run lasts, OpenTelemetry's JSON at a collector, and lines in a
-// file. A missing collector does not disturb the run.
+// Live sinks from the outside: a Prometheus scrape during the run, OTLP JSON at a collector, and lines in a file.
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -30,7 +29,7 @@ const load = [
   ...['--report-interval', '100ms', '--no-charts', '--quiet', '--json'],
 ];
 
-test('a scraper, a collector and a file get the figures of a run while it lasts', async () => {
+test('a scraper, a collector and a file receive metrics during the run', async () => {
   const received: Received[] = [];
   const requests = new Set<string>();
   const collector = createServer((request, response) => {
@@ -128,7 +127,7 @@ test('a scraper, a collector and a file get the figures of a run while it lasts'
   }
 });
 
-test('a missing collector costs nothing but a note', async () => {
+test('an unreachable collector is reported and does not affect the run', async () => {
   await withFolder(async (folder) => {
     const gone = await freePort();
     const sink = ['--sink', `otlp:http://127.0.0.1:${gone}`];

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { LatencyHistogram } from '../statistics/index.js';
 import { LiveSinks } from './live-sinks.js';
 import { windowFigures } from './sink.js';
@@ -23,17 +24,17 @@ describe('--sink', () => {
     ],
     ['jsonl:-', { kind: 'jsonl', file: '-' }],
     ['jsonl:a:b.jsonl', { kind: 'jsonl', file: 'a:b.jsonl' }],
-  ])('%s is understood', (text, spec) => {
+  ])('%s is parsed', (text, spec) => {
     expect(parseSink(text)).toEqual(spec);
   });
 
   test.each([
-    ['prometheus', 'unknown sink "prometheus"; write for example prometheus:9464'],
+    ['prometheus', 'unknown sink "prometheus"; use a form such as prometheus:9464'],
     ['prometheus:http', 'expected PORT or HOST:PORT after "prometheus:", not "http"'],
     ['prometheus:70000', 'not "70000"; for example prometheus:9464'],
     ['otlp:localhost', 'expected an http or https URL after "otlp:", not "localhost"'],
     ['statsd:8125', 'unknown sink "statsd:8125"'],
-  ])('%s is refused with an example', (text, sentence) => {
+  ])('%s is rejected with an example', (text, sentence) => {
     expect(parseSink(text)).toContain(sentence);
   });
 });
@@ -51,7 +52,7 @@ const window = {
 };
 const figures = windowFigures(['get', 'put'], window);
 
-test('a window becomes figures with their units', () => {
+test('windowFigures converts a window to rates and milliseconds', () => {
   expect(figures).toMatchObject({
     elapsedSeconds: 3,
     windowSeconds: 2,
@@ -103,3 +104,23 @@ test('a failed sink is reported once and counted, and does not disturb the other
     await rm(folder, { recursive: true });
   }
 });
+
+test.each([
+  [{ rejectedDataPoints: '9', errorMessage: 'too old' }, 'the collector rejected 9 data points: too old'],
+  [{ rejectedDataPoints: '0', errorMessage: 'deprecated field' }, null],
+  [{}, null],
+])(
+  'an OTLP partial success of %j is a problem only if data was rejected',
+  async (partialSuccess, problem) => {
+    const collector = createHttpServer((request, response) => {
+      request.resume().on('end', () => response.end(JSON.stringify({ partialSuccess })));
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => void collector.close().closeAllConnections());
+    await once(collector, 'listening');
+    const url = `http://127.0.0.1:${(collector.address() as AddressInfo).port}/v1/metrics`;
+    const sinks = await LiveSinks.open([{ kind: 'otlp', url }], { id: 'r1', driver: 'null' }, () => {});
+    sinks.window(figures);
+    await sinks.end(undefined);
+    expect(sinks.outcomes()).toMatchObject([{ problem }]);
+  },
+);
