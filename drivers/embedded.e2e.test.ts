@@ -1,4 +1,4 @@
-// Runs on stores in the load generator, which find the records that were loaded before.
+// Whole runs on embedded stores.
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -28,13 +28,39 @@ test.for([
   });
 });
 
-test('leveldb says that it takes one load thread', async () => {
+test('leveldb rejects a second load thread', async () => {
   await withFolder(async (results) => {
     const { code, stderr } = await runRkv(
       ['bench', 'run', '--driver', 'leveldb', '--threads', '2', ...load, '--results', results],
       results,
     );
     expect(code, stderr).toBe(3);
-    expect(stderr).toMatch(/is open already, and LevelDB opens a folder only once; use --threads 1/);
+    expect(stderr).toMatch(/is already open, and LevelDB allows only one user at a time; use --threads 1/);
+  });
+});
+
+test('lmdb reads see the commits of other load threads', async () => {
+  await withFolder(async (results) => {
+    const store = [
+      '--endpoint',
+      `lmdb:${join(results, 'db')}?noSync=true`,
+      '--threads',
+      '2',
+      '--workers',
+      '4',
+    ];
+    const mix = [
+      '--operations',
+      'put=1,get=3',
+      '--key-generator',
+      'uniform_int:3',
+      '--max-operations',
+      '10000',
+    ];
+    const { code, stdout } = await runRkv(
+      ['bench', 'run', ...store, ...mix, '--verify', 'linearizable', '--no-charts', '--results', results],
+      results,
+    );
+    expect(code, stdout).toBe(0);
   });
 });

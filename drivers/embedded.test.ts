@@ -1,8 +1,9 @@
-// The stores that run in the load generator, each in a folder of its own.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+// The embedded stores, each in its own temporary folder.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { withFolder } from '../bench/testing/run-rkv.js';
 import { sqliteMissing } from '../bench/testing/stores.js';
 import { driverConformance, openDriver } from './conformance.js';
 import { leveldbDriver } from './leveldb.js';
@@ -15,7 +16,7 @@ const stores = [
   { driver: sqliteDriver, missing: sqliteMissing, durable: { journalMode: 'wal', synchronous: 'full' } },
 ];
 
-describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable }) => {
+describe.each(stores)('the $driver.name driver', ({ driver, missing, durable }) => {
   const folder = mkdtempSync(join(tmpdir(), 'rkv-embedded-'));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   const at = (name: string) => [{ host: join(folder, name), port: 0 }];
@@ -27,7 +28,7 @@ describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable 
     skip: missing,
   });
 
-  testStore(`keeps its data for the next opening, and scans in the order of keys${why}`, async () => {
+  testStore(`keeps its data when reopened, and scans in key order${why}`, async () => {
     const first = await openDriver(driver, at('kept'));
     for (const key of ['a', 'c', 'b/\0\xff', 'voilà'])
       expect(await first.run('put', Buffer.from(key), Buffer.from(`of ${key}`))).toMatchObject({
@@ -42,7 +43,7 @@ describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable 
     expect(await second.run('scan', Buffer.from('w'), Buffer.from('2'))).toEqual({ kind: 'missing' });
   });
 
-  testStore(`finds and deletes the keys of a prefix alone${why}`, async () => {
+  testStore(`finds and deletes only the keys with a prefix${why}`, async () => {
     const { run, close } = await openDriver(driver, at('prefix'));
     for (const key of ['a', 'b', 'b:1', 'b:2', 'b:\xff', 'b;', 'c'])
       await run('put', Buffer.from(key, 'latin1'), Buffer.from('x'));
@@ -58,7 +59,7 @@ describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable 
     expect(String(await findKeys!(Buffer.alloc(0)))).toBe('a,b,b;');
   });
 
-  testStore(`is open until the last worker has closed it${why}`, async () => {
+  testStore(`stays open until the last worker has closed it${why}`, async () => {
     const own: number[] = [];
     const options = { endpoints: at('shared'), timeoutMs: 5000, concurrentWorkers: 2, settings: {} };
     const ownPuts = { add: (key: number) => void own.push(key), pick: () => own[0] };
@@ -72,7 +73,7 @@ describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable 
     await second!.close!();
   });
 
-  testStore(`says in one sentence why it cannot be opened${why}`, async () => {
+  testStore(`explains why it cannot be opened${why}`, async () => {
     const file = join(folder, 'file');
     writeFileSync(file, 'not a database, but a text that is long enough for one'.repeat(200));
     const below = [{ host: join(file, 'below'), port: 0 }];
@@ -84,10 +85,29 @@ describe.each(stores)('the driver of $driver.name', ({ driver, missing, durable 
         ),
       ),
     );
-    expect(refusals[0]).toMatch(/^cannot open .*below \(.+\); name another path with --endpoint$/);
-    expect(refusals[1]).toMatch(/which needs a path; write --endpoint \w+:\/var\/tmp\/benchmark$/);
+    expect(refusals[0]).toMatch(/^cannot open .*below \(.+\); pass another path with --endpoint$/);
+    expect(refusals[1]).toMatch(
+      /needs a path, not the address .*; use --endpoint \w+:\/var\/tmp\/benchmark$/,
+    );
     await expect(openDriver(driver, at('x'), { sink: 1 })).rejects.toThrow(
       new RegExp(`driverOptions for the ${driver.name} driver: .*sink`),
     );
   });
+});
+
+test.each([
+  { driver: leveldbDriver, file: '2024.log', target: '', message: /would delete 2024\.log/ },
+  { driver: lmdbDriver, file: 'notes.txt', target: 'notes.txt', message: /not an LMDB database/ },
+])('$driver.name leaves a foreign $file untouched', ({ driver, file, target, message }) =>
+  withFolder(async (folder) => {
+    writeFileSync(join(folder, file), 'not a database');
+    await expect(openDriver(driver, [{ host: join(folder, target), port: 0 }])).rejects.toThrow(message);
+    expect(readFileSync(join(folder, file), 'utf8')).toBe('not a database');
+  }),
+);
+
+test('lmdb rejects sync together with noSync', async () => {
+  await expect(openDriver(lmdbDriver, [], { sync: true, noSync: true })).rejects.toThrow(
+    /cannot both be true/,
+  );
 });

@@ -1,13 +1,13 @@
-// Drivers of stores that run in the process of the load generator, and keep their data in a file or a folder: lmdb, sqlite
-// and leveldb. A load thread opens a store once for all its workers; whether several threads may have it open is up to the store.
+// The common part of drivers whose store runs inside the load generator and keeps its data on disk: lmdb, sqlite and leveldb.
+// Each load thread opens the store once for all of its workers. Whether several threads may do so depends on the store.
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import type { z } from 'zod';
-import type { Driver, DriverOptions, Outcome } from '../bench/driver.js';
-import { endpointOf, type KeyValueStore, keyValueDriver, readSettings } from './key-value.js';
+import type { Driver, DriverOptions } from '../bench/driver.js';
+import { endpointOf, type Failed, type KeyValueStore, keyValueDriver, readSettings } from './key-value.js';
 import { sharedStores } from './shared-store.js';
 
 interface EmbeddedDriver<Settings extends z.ZodObject> {
@@ -30,14 +30,14 @@ export function embeddedDriver<Settings extends z.ZodObject>({
     description,
     operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
     async connect(workerId, options) {
-      const path = placeOf(name, workerId, options);
+      const path = pathOf(name, workerId, options);
       return share(path, options, async () => open(path, readSettings(name, schema, options), options));
     },
   });
 }
 
-/** The path of the endpoint, or else a place that is removed when rkv ends. */
-function placeOf(driver: string, workerId: number, options: DriverOptions): string {
+/** Returns the endpoint's path, or a temporary one that is removed when rkv exits. */
+function pathOf(driver: string, workerId: number, options: DriverOptions): string {
   if (options.endpoints.length === 0) {
     mkdirSync(temporaryFolder, { recursive: true });
     return join(temporaryFolder, driver);
@@ -45,11 +45,11 @@ function placeOf(driver: string, workerId: number, options: DriverOptions): stri
   const { host, port } = endpointOf(workerId, options);
   if (port === 0) return host;
   const example = `--endpoint ${driver}:/var/tmp/benchmark`;
-  throw new Error(`${host}:${port} is no place for driver ${driver}, which needs a path; write ${example}`);
+  throw new Error(`the ${driver} driver needs a path, not the address ${host}:${port}; use ${example}`);
 }
 
 const folderKey = 'rkv: folder of embedded stores';
-/** All load threads of a process find what one of them has written, so it is the thread that starts them that names it. */
+/** The main thread chooses the folder and load threads inherit it, so that they all see the same data. */
 const temporaryFolder = (getEnvironmentData(folderKey) as string | undefined) ?? nameTemporaryFolder();
 
 function nameTemporaryFolder(): string {
@@ -59,15 +59,14 @@ function nameTemporaryFolder(): string {
   return folder;
 }
 
-/** The error of a store that cannot be opened. */
 export function openError(path: string, error: unknown): Error {
-  // A message may have lines about the place in the store's own code.
+  // Further lines of the message point into the store's own source code.
   const [reason] = (error as Error).message.split('\n');
-  return new Error(`cannot open ${path} (${reason}); name another path with --endpoint`);
+  return new Error(`cannot open ${path} (${reason}); pass another path with --endpoint`);
 }
 
-/** The failure of an operation that has thrown an error; `definite` when it certainly had no effect. */
-export function failureOf(error: unknown, definite: boolean): Extract<Outcome, { kind: 'failed' }> {
+/** Converts a thrown error to a failure. Pass `definite` only if the operation certainly had no effect. */
+export function failureOf(error: unknown, definite: boolean): Failed {
   const { code = 'failed', message } = error as { code?: string | number; message: string };
   return { kind: 'failed', code: String(code), definite, message };
 }

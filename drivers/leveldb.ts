@@ -1,8 +1,7 @@
-// The leveldb driver: a folder of LevelDB, through the package `classic-level`, which is installed beside rkv.
-// Semantics: a put or delete has succeeded when the operating system has it, so that it survives a killed process; with the
-// setting `sync: true`, when it is flushed, so that it survives a power loss. LevelDB opens a folder once, so there is one load
-// thread. (The package can share an opening between threads, but frees its cache when the first of them closes it, and the
-// process crashes.)
+// The leveldb driver, through the optional package `classic-level`. See docs/reference/drivers/embedded.md.
+// Only one load thread can open a folder. The package can share a database between threads, but it frees the cache when the
+// first thread closes it, which crashes the process.
+import { readdir } from 'node:fs/promises';
 import type { ClassicLevel } from 'classic-level';
 import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
@@ -14,11 +13,11 @@ const ok: Outcome = { kind: 'ok' };
 
 export const leveldbDriver = embeddedDriver({
   name: 'leveldb',
-  description:
-    'get, put and del on LevelDB, in the process of the load generator; needs the package classic-level',
+  description: 'get, put and del on LevelDB, inside the load generator; needs the package classic-level',
   settings,
   async open(path, options) {
     const level = await importPackage<{ ClassicLevel: typeof ClassicLevel }>('leveldb', 'classic-level@3');
+    await checkFolder(path);
     const database = new level.ClassicLevel<Buffer, Buffer>(path, {
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
@@ -27,7 +26,7 @@ export const leveldbDriver = embeddedDriver({
       const { code, message: reason = message } = (cause ?? {}) as NodeJS.ErrnoException;
       if (code !== 'LEVEL_LOCKED') throw openError(path, new Error(reason));
       throw new Error(
-        `${path} is open already, and LevelDB opens a folder only once; use --threads 1, and end other processes that have it open`,
+        `${path} is already open, and LevelDB allows only one user at a time; use --threads 1, and stop other processes that use it`,
       );
     });
     const write = (started: Promise<void>): Promise<Outcome> =>
@@ -63,6 +62,19 @@ export const leveldbDriver = embeddedDriver({
     };
   },
 });
+
+/** When LevelDB creates a database, it deletes every file in the folder that is named like one of its own, such as `2024.log`. */
+async function checkFolder(path: string): Promise<void> {
+  const names = await readdir(path).catch((): string[] => []);
+  const endangered = names.includes('CURRENT')
+    ? undefined
+    : names.find((name) => /^\d+\.(?:log|ldb|sst)$/.test(name));
+  if (endangered !== undefined)
+    throw openError(
+      path,
+      new Error(`it is not a LevelDB database, and creating one there would delete ${endangered}`),
+    );
+}
 
 function rangeOf(prefix: Buffer): { gte: Buffer; lt?: Buffer } {
   const end = endOfPrefix(prefix);

@@ -1,24 +1,31 @@
-// The lmdb driver: an environment of LMDB, through the package `lmdb`, which rkv has installed.
-// Semantics: reads see what is committed. A put or delete has succeeded when its transaction is committed, which all writes
-// of one turn share, as the package does it; it survives a killed process then, and a power loss a moment later. With `sync`,
-// it has succeeded when it is flushed, too. With `noSync`, nothing is ever flushed.
+// The lmdb driver, through the package `lmdb`. Every read sees the latest commit. A write succeeds when its transaction
+// commits, and the package puts all writes of one event loop turn into one transaction. See docs/reference/drivers/embedded.md.
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { endianness } from 'node:os';
+import { extname, join } from 'node:path';
 import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
 import { embeddedDriver, failureOf, openError } from './embedded.js';
-import { endOfPrefix, foundKeysMax, scanLength } from './key-value.js';
+import { badKey, endOfPrefix, foundKeysMax, scanLength } from './key-value.js';
 
-const settings = z.strictObject({ sync: z.boolean().default(false), noSync: z.boolean().default(false) });
+const settings = z
+  .strictObject({ sync: z.boolean().default(false), noSync: z.boolean().default(false) })
+  .refine(({ sync, noSync }) => !(sync && noSync), 'sync and noSync cannot both be true');
 const ok: Outcome = { kind: 'ok' };
 
 export const lmdbDriver = embeddedDriver({
   name: 'lmdb',
-  description: 'get, put and remove on LMDB, in the process of the load generator',
+  description: 'get, put and remove on LMDB, inside the load generator',
   settings,
   async open(path, { sync, noSync }) {
     const { open } = await import('lmdb');
     let database: ReturnType<typeof open<Buffer, Buffer>>;
     try {
-      database = open<Buffer, Buffer>({ path, encoding: 'binary', keyEncoding: 'binary', noSync });
+      const noSubdir = statSync(path, { throwIfNoEntry: false })?.isDirectory()
+        ? false
+        : extname(path) !== '';
+      checkDataFile(noSubdir ? path : join(path, 'data.mdb'));
+      database = open<Buffer, Buffer>({ path, noSubdir, encoding: 'binary', keyEncoding: 'binary', noSync });
     } catch (error) {
       throw openError(path, error);
     }
@@ -27,14 +34,26 @@ export const lmdbDriver = embeddedDriver({
       try {
         committed = start();
       } catch (error) {
-        return { ...failureOf(error, true), code: 'bad_key' };
+        return badKey((error as Error).message);
       }
       try {
         await committed;
         if (sync) await database.flushed;
         return ok;
       } catch (error) {
+        // The cause arrives in a second promise, whose rejection would otherwise crash the thread.
+        const { commitError } = error as { commitError?: Promise<never> };
+        commitError?.catch(() => {});
         return failureOf(error, false);
+      }
+    };
+    const read = (run: () => Outcome): Outcome => {
+      // The package would reuse a snapshot until its next timer, and miss commits of other threads and processes.
+      database.resetReadTxn();
+      try {
+        return run();
+      } catch (error) {
+        return failureOf(error, true);
       }
     };
     const keysOf = (prefix: Buffer, limit?: number): Iterable<Buffer> => {
@@ -43,18 +62,20 @@ export const lmdbDriver = embeddedDriver({
     };
     return {
       operations: {
-        get: (key) => {
-          const value = database.get(key);
-          return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
-        },
+        get: (key) =>
+          read(() => {
+            const value = database.get(key);
+            return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
+          }),
         put: (key, drawValue) => write(() => database.put(key, drawValue())),
         delete: (key) => write(() => database.remove(key)),
-        scan: (key, drawValue) => {
-          let records = 0;
-          for (const { value } of database.getRange({ start: key, limit: scanLength(drawValue()) }))
-            records += value === undefined ? 0 : 1;
-          return records === 0 ? { kind: 'missing' } : ok;
-        },
+        scan: (key, drawValue) =>
+          read(() => {
+            let records = 0;
+            for (const { value } of database.getRange({ start: key, limit: scanLength(drawValue()) }))
+              records += value === undefined ? 0 : 1;
+            return records === 0 ? { kind: 'missing' } : ok;
+          }),
       },
       maintenance: {
         countKeys: async () => (database.getStats() as { entryCount: number }).entryCount,
@@ -69,3 +90,22 @@ export const lmdbDriver = embeddedDriver({
     };
   },
 });
+
+const magic = 0xbeefc0de;
+
+/** Rejects a file that is not in this LMDB version's format, because the package crashes the process when it opens one. */
+function checkDataFile(file: string): void {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return;
+  const header = Buffer.alloc(32);
+  const descriptor = openSync(file, 'r');
+  try {
+    // LMDB initializes an empty file.
+    if (readSync(descriptor, header) === 0) return;
+  } finally {
+    closeSync(descriptor);
+  }
+  // The magic number follows the page header, whose size depends on the machine's word size.
+  const offset = ['arm', 'ia32'].includes(process.arch) ? 16 : 24;
+  if (header[`readUInt32${endianness()}`](offset) !== magic)
+    throw new Error('it is not an LMDB database, or it uses the file format of another LMDB version');
+}
