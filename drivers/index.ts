@@ -1,4 +1,4 @@
-// The drivers that come with rkv, by name. Each is loaded when it is first used.
+// The built-in drivers by name. Each is loaded on first use.
 import type { Driver } from '../bench/driver.js';
 
 const builtIn: Readonly<Record<string, () => Promise<Driver>>> = {
@@ -21,7 +21,7 @@ const builtIn: Readonly<Record<string, () => Promise<Driver>>> = {
 
 export const builtInDriverNames: readonly string[] = Object.keys(builtIn);
 
-/** The driver of that name; undefined when rkv has none. */
+/** Loads a built-in driver. Resolves with undefined if there is none with that name. */
 export async function builtInDriver(name: string): Promise<Driver | undefined> {
   return Object.hasOwn(builtIn, name) ? builtIn[name]?.() : undefined;
 }

@@ -1,13 +1,12 @@
-// The memory driver: a Map in this process, shared by the workers of a load thread. It uses the plain contract of
-// bench/driver.ts and nothing else, and so measures what that contract costs.
-// Semantics: a get of an absent key is `missing`. A worker finds every key that it has put itself, unless it was deleted.
+// The memory driver: a Map that the workers of a load thread share. It uses only the promise-based driver interface, so it
+// measures the cost of that interface.
 import { defineDriver, type Outcome } from '../bench/driver.js';
 
 const store = new Map<number | string, Buffer>();
 
 export const memoryDriver = defineDriver({
   name: 'memory',
-  description: 'a Map in the process of the load generator',
+  description: 'a Map inside the load generator',
   forgetsAtClose: true,
   operations: ['get', 'put', 'delete', 'get_own_puts'],
   open: (_workerId, { ownPuts }) => ({

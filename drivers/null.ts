@@ -1,14 +1,13 @@
 // The null driver: every operation succeeds at once, whatever its name. It measures the load generator alone: choosing
-// operations, drawing keys and values, clock, histograms, windows.
+// operations, generating keys and values, reading the clock and recording results.
 import { defineDriver, type TicketedContext, type TicketedSession, ticketOk } from '../bench/driver.js';
 
-/** Batches between two turns of the event loop: low enough that timers and messages are served. */
+/** The number of batches per event loop turn. It is low enough that timers and messages are still handled promptly. */
 const batchesPerTurn = 512;
 
 export const nullDriver = defineDriver({
   name: 'null',
   description: 'succeeds at once; measures the load generator itself',
-  operations: ['get', 'put', 'delete', 'get_own_puts'],
   handsOverReads: false,
   openTicketed: async (context) => openNullSession(context),
 });

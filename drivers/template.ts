@@ -1,27 +1,32 @@
-// A driver to start from: it measures the file system, with one file per key. Copy it, replace what it does with files by
-// calls to your store, and run it with `rkv bench run --driver ./my-driver.ts`.
+// A starting point for your own driver. It measures the file system, with one file per key. Copy it, replace the file
+// operations with calls to your store, and run it with `rkv bench run --driver ./my-driver.ts`.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { Driver } from '../bench/driver.js'; // in your own file: from 'rkv'
 
 export default {
   name: 'template',
-  description: 'a file per key in a temporary folder; a driver to start from',
+  description: 'a file per key in a temporary folder; a starting point for your own driver',
   operations: ['get', 'put', 'get_own_puts'],
   async open(workerId, { ownPuts }) {
     const folder = await mkdtemp(`${tmpdir()}/rkv-template-${workerId}-`);
     return {
       async run(operation, drawKey, drawValue) {
-        const key = operation === 'get_own_puts' ? ownPuts.pick() : Number(drawKey());
-        if (key === undefined) return { kind: 'silent' }; // nothing put yet: not counted
+        const key = operation === 'get_own_puts' ? ownPuts.pick() : drawKey();
+        if (key === undefined) return { kind: 'silent' }; // Nothing was put yet, so this is not counted.
+        const file = `${folder}/${typeof key === 'number' ? key : `x${key.toString('hex')}`}`;
         if (operation === 'put') {
-          await writeFile(`${folder}/${key}`, drawValue());
-          ownPuts.add(key);
+          await writeFile(file, drawValue());
+          if (typeof key === 'number') ownPuts.add(key);
           return { kind: 'ok' };
         }
         if (!['get', 'get_own_puts'].includes(operation)) throw new Error(`unknown operation ${operation}`);
-        const found = await readFile(`${folder}/${key}`).catch(() => undefined);
-        return found === undefined ? { kind: 'missing' } : { kind: 'ok', value: found };
+        try {
+          return { kind: 'ok', value: await readFile(file) };
+        } catch (error) {
+          if ((error as { code?: string }).code === 'ENOENT') return { kind: 'missing' };
+          throw error;
+        }
       },
       close: () => rm(folder, { recursive: true }),
     };
