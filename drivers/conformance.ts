@@ -1,5 +1,5 @@
-// The suite of tests that every driver must pass, for vitest; `rkv/conformance` in other projects. It runs operations one
-// at a time on a session of one worker, without load, and looks at each outcome.
+// The vitest suites that a driver should pass, published as `rkv/conformance`. `driverConformance` runs operations one at a
+// time on a single worker and checks each outcome. `driverLedger` runs a real load and compares counts with the store.
 import { expect, test } from 'vitest';
 import {
   type Driver,
@@ -14,21 +14,24 @@ import {
 export { driverLedger, type LedgerOptions, type StoreCounts } from './conformance/ledger.js';
 
 export interface ConformanceOptions {
-  /** Host and port of the store; called once per test. Without it the driver gets no endpoint. */
+  /** Returns the store's addresses, once per test. If it is omitted, the driver gets no endpoints. */
   endpoints?: () => DriverOptions['endpoints'];
-  /** The driver's own settings, as they stand under `driverOptions` in a configuration. */
+  /** The driver's own settings, as under `driverOptions` in a configuration. */
   settings?: DriverOptions['settings'];
   /** A reason to skip the tests, for example a store that is not installed. */
   skip?: string | undefined;
 }
 
 /**
- * Defines the tests of a driver; call it at the top of a test file or in a `describe`. The tests put, read and delete
- * integer keys from 900,001 to 900,006, so the store must be one whose data may change.
+ * Defines the conformance tests for a driver. Call it at the top level of a test file or inside a `describe`. The tests
+ * write and delete the integer keys 900,001 to 900,006, so use a store whose data may change.
+ *
+ * @example
+ * driverConformance('my store', myDriver, { endpoints: () => [{ host: '127.0.0.1', port: 7000 }] });
  */
 export function driverConformance(name: string, driver: Driver, options: ConformanceOptions = {}): void {
   const operations = driver.operations ?? ['get', 'put'];
-  /** Defines a test, for drivers that have the operations that it needs. */
+  // A test is defined only if the driver has the operations that it needs.
   const check = (title: string, needs: readonly string[], body: (run: Run) => Promise<void>): void => {
     if (!needs.every((operation) => operations.includes(operation))) return;
     const reason = options.skip === undefined ? '' : ` (skipped: ${options.skip})`;
@@ -60,7 +63,7 @@ export function driverConformance(name: string, driver: Driver, options: Conform
   });
 
   if (driver.handsOverReads !== false) {
-    check('gives the value that it has read, byte for byte', ['get', 'put'], async (run) => {
+    check('returns the value that it read, byte for byte', ['get', 'put'], async (run) => {
       for (const value of [Buffer.from([1, 0, 13, 10, 255]), Buffer.alloc(70_000, 9)]) {
         await run('put', 900_006, value);
         const outcome = await run('get', 900_006);
@@ -88,7 +91,7 @@ export function driverConformance(name: string, driver: Driver, options: Conform
   });
 }
 
-/** Runs one operation on one key, an integer or bytes. `value` is what the driver draws: the bytes to put. */
+/** Runs one operation on an integer or binary key. The driver receives `value` as the generated value. */
 type Run = (operation: string, key: number | Buffer, value?: Buffer) => Promise<Outcome>;
 
 interface OpenDriver {
@@ -96,7 +99,14 @@ interface OpenDriver {
   close(): Promise<void>;
 }
 
-/** Opens a driver for one worker, as a load thread does. */
+/**
+ * Opens a driver for one worker, as a load thread does, so that a test can run single operations.
+ *
+ * @example
+ * const { run, close } = await openDriver(myDriver, [{ host: '127.0.0.1', port: 7000 }]);
+ * expect(await run('put', 1, Buffer.from('one'))).toEqual({ kind: 'ok' });
+ * await close();
+ */
 export async function openDriver(
   driver: Driver,
   endpoints: DriverOptions['endpoints'],

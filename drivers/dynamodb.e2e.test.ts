@@ -1,4 +1,4 @@
-// What only DynamoDB has: regions, tables of others, and names of failures. On dynalite, in this process.
+// DynamoDB specifics: regions, existing tables and error names. The server is dynalite, in this process.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => store?.stop());
 const endpoints = () => [{ host: '127.0.0.1', port: store.port }];
 
-test('a table is created where there is none, with a sentence', async () => {
+test('a missing table is created and announced once', async () => {
   const said = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => said.mockRestore());
   for (const _ of [1, 2]) await (await openDriver(dynamodbDriver, endpoints(), { table: 'fresh' })).close();
@@ -43,15 +43,17 @@ test('a table with a key of another name and type is used as it is', async () =>
   onTestFinished(close);
   expect(await run('put', 7, Buffer.from('x'))).toEqual({ kind: 'ok' });
   expect(await run('get', 7)).toEqual({ kind: 'ok', value: Buffer.from('x') });
+  // Invalid UTF-8 would become U+FFFD and collide with other keys.
+  expect(await run('put', Buffer.of(0x80))).toMatchObject({ code: 'bad_key', definite: true });
   await expect(openDriver(dynamodbDriver, endpoints(), { table: 'sorted' })).rejects.toThrow(
     /has a sort key/,
   );
 });
 
-test('nothing is asked before an endpoint or a region is named', async () => {
+test('nothing is sent until an endpoint or a region is set', async () => {
   const names = ['AWS_REGION', 'AWS_DEFAULT_REGION', 'AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'];
   for (const name of names) vi.stubEnv(name, name.endsWith('FILE') ? '/nowhere' : undefined);
-  // Whatever is sent by mistake stays on this machine.
+  // Any request that is sent in error stays on this machine.
   vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${store.port}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   await expect(openDriver(dynamodbDriver, [])).rejects.toThrow(
@@ -59,8 +61,8 @@ test('nothing is asked before an endpoint or a region is named', async () => {
   );
 });
 
-test('the keys of a table in a region are named before they are written', async () => {
-  // The region's address is that of the test's server.
+test('a run announces its writes to a table in a region', async () => {
+  // AWS_ENDPOINT_URL points the region at the test server.
   const env = {
     AWS_REGION: 'eu-west-1',
     AWS_ENDPOINT_URL: `http://127.0.0.1:${store.port}`,
@@ -74,11 +76,15 @@ test('the keys of a table in a region are named before they are written', async 
   expect(code).toBe(0);
 });
 
-test('a request that is throttled fails once, under its name, and had no effect', async () => {
+test('a throttled request is a definite failure, and the SDK neither retries nor delays requests', async () => {
+  vi.stubEnv('AWS_RETRY_MODE', 'adaptive');
+  onTestFinished(() => void vi.unstubAllEnvs());
   let puts = 0;
+  let userAgent = '';
   const server = createServer((request, response) => {
     const isPut = String(request.headers['x-amz-target']).endsWith('.PutItem');
     if (isPut) puts++;
+    userAgent = String(request.headers['user-agent']);
     request.resume();
     response.statusCode = isPut ? 400 : 200;
     response.end(
@@ -87,7 +93,8 @@ test('a request that is throttled fails once, under its name, and had no effect'
           ? { __type: 'com.amazonaws.dynamodb.v20120810#ThrottlingException', message: 'slow down' }
           : {
               Table: {
-                TableStatus: 'ACTIVE',
+                // A table serves requests while it is updated.
+                TableStatus: 'UPDATING',
                 KeySchema: [{ AttributeName: 'key', KeyType: 'HASH' }],
                 AttributeDefinitions: [{ AttributeName: 'key', AttributeType: 'B' }],
               },
@@ -105,6 +112,8 @@ test('a request that is throttled fails once, under its name, and had no effect'
     message: 'slow down',
   });
   expect(puts).toBe(1);
+  // The SDK lists its features in the user agent: E is the standard retry mode, and F the adaptive one.
+  expect(/ m\/(\S+)/.exec(userAgent)![1]!.split(',')).toContain('E');
   await close();
   server.closeAllConnections();
   server.close();

@@ -1,4 +1,4 @@
-// What only etcd has: revisions, users with tokens that expire, and TLS.
+// etcd specifics: revisions, authentication with expiring tokens, and TLS.
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -21,7 +21,7 @@ function open(url: string, settings = {}) {
 test.each([
   ['HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n<!DOCTYPE html>', 'the reply is an HTML page'],
   ['SSH-2.0-OpenSSH_9.2\r\n', '.*HTTP.*'],
-])('a server that is none is named: %j', async (reply, reason) => {
+])('reports a server that is not etcd: %j', async (reply, reason) => {
   const server = createServer((socket) => {
     socket.on('error', () => {});
     socket.once('data', () => socket.end(reply));
@@ -41,7 +41,7 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
   });
   afterAll(() => store?.stop());
 
-  test('says at which revision a key was deleted, and found to be gone', async () => {
+  test('reports the revision of a delete, and of a read that finds nothing', async () => {
     const { run, close } = await open(`etcd://any:password@127.0.0.1:${store.port}`);
     const deletionOf = (outcome: Outcome) => ('deletion' in outcome ? outcome.deletion : undefined);
     await run('put', 88, Buffer.from('x'));
@@ -54,7 +54,7 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
     await close();
   });
 
-  test('counts its keys, and deletes those of a prefix alone', async () => {
+  test('counts its keys, and deletes only those with a prefix', async () => {
     const endpoints = [{ host: '127.0.0.1', port: store.port }];
     const { run, close } = await openDriver(etcdDriver, endpoints);
     for (const key of ['b', 'b:1', 'b:2', 'b;']) await run('put', Buffer.from(key), Buffer.from('x'));
@@ -70,7 +70,7 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
     expect(await maintenance.findKeys!(prefix)).toEqual([]);
   });
 
-  test('wants a login once users are on, and gets another token when one has expired', async () => {
+  test('requires credentials once authentication is on, and reports an expired token once', async () => {
     const ask = async (path: string, body: object, token?: string): Promise<string> => {
       const url = `http://127.0.0.1:${store.port}/v3/auth/${path}`;
       const headers = token === undefined ? {} : { authorization: token };
@@ -99,7 +99,7 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
     const { run, close } = await open(`etcd://root:p%40ss@${place}`);
     onTestFinished(close);
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
-    // That ends every token, as time does.
+    // Toggling authentication invalidates every token, as if it had expired.
     await ask('disable', {}, await ask('authenticate', { name: 'root', password: 'p@ss' }));
     await ask('enable', {});
     expect(await run('put', 1, Buffer.from('y'))).toMatchObject({ code: 'http_401', definite: true });
@@ -120,7 +120,7 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     authority?.remove();
   });
 
-  test('is reached by etcds://, and named where it is not', async () => {
+  test('connects with etcds://, and explains a missing TLS setting', async () => {
     const place = `127.0.0.1:${store.port}`;
     const { run, close } = await open(`etcds://${place}`, { tls: { ca: authority.ca } });
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
@@ -131,7 +131,7 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     );
   });
 
-  test('that checks its clients says so, and takes their certificate', async () => {
+  test('asks for a client certificate if the server verifies clients', async () => {
     const flags = ['--client-cert-auth', '--trusted-ca-file', authority.ca];
     const strict = await startEtcd({ tls: authority.sign('strict', 'IP:127.0.0.1'), flags });
     onTestFinished(() => strict.stop());
@@ -142,7 +142,7 @@ describe.skipIf(missing !== undefined || opensslMissing !== undefined)(`etcd wit
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
   });
 
-  test('is told from one without TLS', async () => {
+  test('reports a server without TLS', async () => {
     const plain = await startEtcd();
     onTestFinished(() => plain.stop());
     await expect(open(`etcd://127.0.0.1:${plain.port}?tls=true`)).rejects.toThrow(

@@ -14,7 +14,7 @@ function driverOf(operations: string[], store: KeyValueStore['operations'], onCl
 }
 
 describe('keyValueDriver', () => {
-  test('refuses to open when it lists an operation that it does not implement, and closes its store', async () => {
+  test('fails to open if it lists an operation that it does not implement, and closes its store', async () => {
     let closed = 0;
     const driver = driverOf(['get', 'incr'], { get: ok }, () => closed++);
     await expect(openDriver(driver, [])).rejects.toThrow(
@@ -23,13 +23,13 @@ describe('keyValueDriver', () => {
     expect(closed).toBe(1);
   });
 
-  test('fails at an operation that it does not implement, and never runs it as a get', async () => {
+  test('rejects an operation that it does not implement, and never runs it as a get', async () => {
     const { run } = await openDriver(driverOf(['get'], { get: ok }), []);
     for (const name of ['put', 'toString'])
       await expect(run(name, 1)).rejects.toThrow(`driver sample does not implement operation "${name}"`);
   });
 
-  test('runs an operation of its own by its name, with the key and the value that were drawn', async () => {
+  test('runs a custom operation with the generated key and value', async () => {
     const calls: string[] = [];
     const incr = async (key: Buffer, drawValue: () => Buffer) => {
       calls.push(`${key} ${drawValue()}`);
@@ -40,7 +40,7 @@ describe('keyValueDriver', () => {
     expect(calls).toEqual(['7 5']);
   });
 
-  test('reads own puts by a get of a key that was put', async () => {
+  test('runs get_own_puts as a get of a key that was put', async () => {
     const get = async (key: Buffer) => ({ kind: 'ok', value: key }) as const;
     const { run } = await openDriver(driverOf(['get', 'put', 'get_own_puts'], { get, put: ok }), []);
     expect(await run('get_own_puts', 0)).toEqual({ kind: 'silent' });
@@ -49,7 +49,7 @@ describe('keyValueDriver', () => {
   });
 });
 
-test('the end of a prefix is behind all keys that begin with it, and before any other', () => {
+test('endOfPrefix sorts after all keys with the prefix, and before any later key', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4 }), fc.uint8Array({ maxLength: 4 }), (start, rest) => {
       const [prefix, key] = [Buffer.from(start), Buffer.from(rest)];

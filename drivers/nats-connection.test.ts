@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { nkeySeedOf, untilGreeted } from './nats-connection.js';
 
-/** What becomes of a look at a server that does this to whoever connects. */
+/** Returns the result of checking a server that handles connections as given. */
 async function lookAt(greet: (socket: Socket) => void): Promise<string> {
   const server = createServer(greet).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -17,15 +17,15 @@ async function lookAt(greet: (socket: Socket) => void): Promise<string> {
   return outcome;
 }
 
-test('tells a NATS server from what else may listen there', async () => {
+test('distinguishes a NATS server from other listeners', async () => {
   expect(await lookAt((socket) => socket.write('INFO {"server_id":"x"}\r\n'))).toBe('is NATS');
   expect(await lookAt((socket) => socket.write('SSH-2.0\r\n'))).toBe('it is not a NATS server');
   expect(await lookAt((socket) => socket.end())).toMatch(/was closed/);
-  // As Redis, which waits for commands.
+  // Redis, for example, waits silently for commands.
   expect(await lookAt(() => {})).toMatch(/no greeting within 0\.1 s/);
 });
 
-test('a seed is found in every file that the tools of NATS write', () => {
+test('finds the seed in every file format that NATS tools write', () => {
   const seed = `SUA${'M2'.repeat(27)}A`;
   const publicKey = `U${'B'.repeat(55)}`;
   for (const text of [

@@ -1,4 +1,4 @@
-// What only NATS has: buckets, markers of deletes, tokens, and a server without JetStream.
+// NATS specifics: buckets, delete markers, tokens, timeouts, and a server without JetStream.
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseStoreUrl } from '../bench/config/store-url.js';
 import { freePort, missingProgram, startNats, startStore, type TestStore } from '../bench/testing/stores.js';
@@ -23,14 +23,14 @@ describe.skipIf(missing !== undefined)(
     });
     afterAll(() => store?.stop());
 
-    test('gets a bucket where there is none, and says so once', async () => {
+    test('creates a missing bucket and announces it once', async () => {
       const said = vi.spyOn(console, 'error').mockImplementation(() => {});
       onTestFinished(() => said.mockRestore());
       const url = `nats://a-token@127.0.0.1:${store.port}/shop`;
       const first = await open(url);
       expect(await first.run('put', Buffer.from('user:7'), Buffer.from('x'))).toEqual({ kind: 'ok' });
       expect(await first.run('delete', Buffer.from('user:7'))).toEqual({ kind: 'ok' });
-      // The marker of the delete is no value.
+      // A delete marker is not a value.
       expect(await first.run('get', Buffer.from('user:7'))).toEqual({ kind: 'missing' });
       await first.close();
       await (await open(url)).close();
@@ -39,7 +39,7 @@ describe.skipIf(missing !== undefined)(
 
     test.each([
       ['nothing else', false, 0],
-      ['the marker of a key of others', true, 1],
+      ['a delete marker for another key', true, 1],
     ])('deletes the keys of a prefix in a bucket with %s', async (_, hasOther, left) => {
       const address = { host: '127.0.0.1', port: store.port };
       const settings = { user: 'a-token', bucket: `whole${left}` };
@@ -54,7 +54,7 @@ describe.skipIf(missing !== undefined)(
       expect(await maintenance.countKeys!()).toBe(left);
     });
 
-    test('finds and deletes the keys of a prefix alone, without a marker', async () => {
+    test('finds and deletes only the keys with a prefix, leaving no marker', async () => {
       const address = { host: '127.0.0.1', port: store.port };
       const settings = { user: 'a-token', bucket: 'prefix' };
       const { run, close } = await openDriver(natsDriver, [address], settings);
@@ -71,13 +71,46 @@ describe.skipIf(missing !== undefined)(
       expect(await maintenance.countKeys!()).toBe(3);
     });
 
-    test('names a login that is missing or wrong', async () => {
+    test('rejects settings that differ from those of an existing bucket', async () => {
+      const url = `nats://a-token@127.0.0.1:${store.port}/cache`;
+      await (await open(url, { storage: 'memory' })).close();
+      await (await open(url)).close();
+      await expect(open(url, { storage: 'file' })).rejects.toThrow(
+        /already exists with storage=memory, not file/,
+      );
+    });
+
+    test("applies the run's timeout to reads and writes", async () => {
+      const session = await natsDriver.open!(1, {
+        endpoints: [{ host: '127.0.0.1', port: store.port }],
+        connections: 'shared',
+        concurrentWorkers: 1,
+        timeoutMs: 60_000,
+        settings: { user: 'a-token' },
+        ownPuts: { add: () => {}, pick: () => undefined },
+      });
+      onTestFinished(() => session.close!());
+      // The client's default timeout of 5 s would fire on the fake clock before any reply can arrive.
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+      const outcomes = ['put', 'get', 'delete'].map((name) =>
+        session.run(
+          name,
+          () => 1,
+          () => Buffer.from('x'),
+        ),
+      );
+      vi.advanceTimersByTime(30_000);
+      vi.useRealTimers();
+      expect((await Promise.all(outcomes)).filter(({ kind }) => kind === 'failed')).toEqual([]);
+    });
+
+    test('reports missing or wrong credentials', async () => {
       const place = `127.0.0.1:${store.port}`;
       await expect(open(`nats://${place}`)).rejects.toThrow(/rejected the credentials .*; pass --user/);
       await expect(open(`nats://wrong@${place}`)).rejects.toThrow(/rejected the credentials/);
     });
 
-    test('names a server without JetStream', async () => {
+    test('reports a server without JetStream', async () => {
       const port = await freePort();
       const plain = await startStore(port, 'nats-server', ['--addr', '127.0.0.1', '--port', String(port)]);
       onTestFinished(() => plain.stop());
@@ -86,7 +119,7 @@ describe.skipIf(missing !== undefined)(
       );
     });
 
-    test.skipIf(opensslMissing)('speaks TLS, and trusts nobody else', async () => {
+    test.skipIf(opensslMissing)('uses TLS and rejects an untrusted certificate', async () => {
       const authority = createAuthority();
       const { cert, key } = authority.sign('server', 'IP:127.0.0.1');
       const secure = await startNats(['--tls', '--tlscert', cert, '--tlskey', key]);

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { keyOfName, natsKeyOf } from './nats.js';
 
-test('every key has a name that NATS allows, and no two have the same', () => {
+test('every key maps to a distinct name that NATS allows', () => {
   const bytes = fc.oneof(
     fc.uint8Array({ minLength: 1, maxLength: 20 }),
     fc.array(fc.constantFrom(...Buffer.from('a.=/:')), { minLength: 1, maxLength: 8 }),
@@ -19,7 +19,7 @@ test('every key has a name that NATS allows, and no two have the same', () => {
   );
 });
 
-test('usual keys are kept as they are', () => {
+test('ordinary keys are unchanged', () => {
   expect(natsKeyOf(Buffer.from('users.42/name_a-b'))).toBe('users.42/name_a-b');
   expect(natsKeyOf(Buffer.from('user:7'))).toBe('user=3A7');
 });

@@ -1,4 +1,4 @@
-// The drivers for stores of others, each against the real server, and against one that is gone or answers nonsense.
+// The drivers for network stores, each against the real server and against one that is down or sends garbage.
 import { createServer } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -37,7 +37,7 @@ const cases: readonly Case[] = [
   { driver: httpDriver, missing: undefined, start: startHttp },
 ];
 
-describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) => {
+describe.each(cases)('the $driver.name driver', ({ driver, missing, start }) => {
   const why = missing === undefined ? '' : ` (skipped: ${missing})`;
   const testStore = test.skipIf(missing !== undefined);
   let store: TestStore | undefined;
@@ -50,7 +50,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
   const endpoints = () => [{ host: '127.0.0.1', port: store!.port }];
   driverConformance(driver.name, driver, { endpoints, skip: missing });
 
-  // On the fast path, the load loop remembers the puts.
+  // For ticketed drivers, the load loop tracks the puts.
   if (driver.openTicketed === undefined) {
     testStore(`opens many workers at once and reads its own puts${why}`, async () => {
       const sessions = await Promise.all([1, 2, 3, 4].map((id) => open(driver, store!.port, id)));
@@ -68,7 +68,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
   }
 
   if (driver.operations!.includes('scan')) {
-    testStore(`scans from a key on${why}`, async () => {
+    testStore(`scans from a start key${why}`, async () => {
       const session = await open(driver, store!.port);
       for (const key of [500, 501, 502]) await run(session, 'put', key, Buffer.from('x'));
       expect(await run(session, 'scan', 501, Buffer.from('2'))).toMatchObject({ kind: 'ok' });
@@ -98,8 +98,8 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
   }
 
   if (driver === postgresDriver) {
-    testStore(`needs no right to create where the table is there${why}`, async () => {
-      const name = 'pg'; // It comes without types.
+    testStore(`needs no CREATE privilege if the table exists${why}`, async () => {
+      const name = 'pg'; // The package has no type declarations.
       const { default: pg } = await import(name);
       const admin = new pg.Client({
         host: '127.0.0.1',
@@ -121,7 +121,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
     });
   }
 
-  testStore(`takes keys of any bytes, or says why not${why}`, async () => {
+  testStore(`accepts any bytes as a key, or reports a bad key${why}`, async () => {
     const session = await open(driver, store!.port);
     const key = Buffer.from([0, 32, 47, 37, 255, 10]);
     const outcome = await run(session, 'put', key, Buffer.from('x'));
@@ -134,7 +134,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
     await session.close?.();
   });
 
-  test('says in one sentence, or in each outcome, that nobody answers', async () => {
+  test('reports a server that is down, when opening or in each outcome', async () => {
     const port = await freePort();
     const opened = await open(driver, port).catch((error: Error) => error);
     if (opened instanceof Error) {
@@ -146,7 +146,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
     await opened.close?.();
   });
 
-  test('does not believe a server that speaks something else', async () => {
+  test('reports no success on a server with another protocol', async () => {
     const server = createTcpServer((socket) => {
       socket.on('error', () => {});
       socket.on('data', () => socket.end('what?\r\n'));
@@ -161,7 +161,7 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
     await new Promise((resolve) => server.close(resolve));
   });
 
-  testStore(`leaves open what was in flight when the server ends${why}`, async () => {
+  testStore(`fails operations after the server stops${why}`, async () => {
     const doomed = await start();
     let isStopped = false;
     const stop = async (): Promise<void> => {
@@ -178,13 +178,13 @@ describe.each(cases)('the driver of $driver.name', ({ driver, missing, start }) 
       await run(session, 'get', 5),
     ];
     expect(outcomes.map(({ kind }) => kind)).toEqual(['failed', 'failed', 'failed']);
-    // By then the loss is known: it was never sent.
+    // By the third read the driver knows that the connection is gone, so it sends nothing.
     expect(outcomes[2]).toMatchObject({ definite: true });
     await session.close?.();
   });
 });
 
-test('settings that a driver does not take are named', async () => {
+test('unknown settings are rejected by name', async () => {
   await expect(open(etcdDriver, 1, 1, { serialisable: true })).rejects.toThrow(
     /driverOptions for the etcd driver: .*serialisable.* Supported settings: .*serializable/,
   );

@@ -37,16 +37,18 @@ export interface LedgerOptions {
   skip?: string | undefined;
 }
 
-export interface LedgerScenario {
+interface LedgerScenario {
   /** Routes the load through a proxy that cuts connections. */
   cuts?: boolean;
+  /** Makes the cuts in this running proxy instead, which may be anywhere between the driver and the store. */
+  proxy?: CuttingProxy;
   /** An operation to run after the write, as the second step of the same operation. */
   secondStep?: string;
   retryOn?: 'definite' | 'any';
 }
 
 /** The two sides of one run: what rkv reported, and what the store counted. */
-export interface Ledger extends StoreCounts {
+interface Ledger extends StoreCounts {
   ok: number;
   /** Failed attempts that may have had an effect. */
   unknown: number;
@@ -127,8 +129,12 @@ export async function runLedger(
   const keyPrefix = `ledger-${randomUUID().slice(0, 8)}-`;
   const before = await options.count(keyPrefix);
   const store = options.endpoint?.();
-  const proxy = scenario.cuts && store ? await CuttingProxy.start(store, options.seed ?? 1) : undefined;
-  const address = proxy?.address ?? store;
+  const inFront =
+    scenario.cuts && !scenario.proxy && store
+      ? await CuttingProxy.start(store, options.seed ?? 1)
+      : undefined;
+  const proxy = scenario.proxy ?? inFront;
+  const address = inFront?.address ?? store;
   const testDir = await mkdtemp(join(tmpdir(), 'rkv-ledger-'));
   try {
     const { results } = await runBench({

@@ -93,7 +93,7 @@ const timeoutMs = (seconds + 60) * 1000;
 
 describe('ReplyReader', () => {
   test(
-    'sees the same in a head that it has read before, also after other heads',
+    'parses a cached head like a new one, also after other heads',
     () => {
       const turns = fc.array(fc.nat(1), { minLength: 4, maxLength: 12 });
       fc.assert(
@@ -123,7 +123,7 @@ describe('ReplyReader', () => {
   });
 
   test(
-    'sees the same replies in any order of headers, however the stream is cut into chunks',
+    'parses the same replies for any header order and any split into chunks',
     () => {
       fc.assert(
         fc.property(fc.array(anyReply, { maxLength: 6 }), fc.array(fc.nat(3000)), (replies, cuts) => {
