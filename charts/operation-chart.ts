@@ -38,6 +38,8 @@ import {
 export interface OperationSubject {
   operation: string;
   rows: readonly LatencyRow[];
+  /** The source records no failures, so the chart must not suggest that there were none. */
+  successesOnly?: boolean;
   /** Service times of an open loop, beside the response times in `rows`. */
   service?: readonly LatencyRow[];
   /** Operations per second that were due, in an open loop. */
@@ -151,14 +153,14 @@ export function throughputChart(subject: OperationSubject): TopLevelSpec {
   return operationChart(subject, 'throughput', (area) => plotThroughput(subject, area));
 }
 
-function plotThroughput({ rows, offered }: OperationSubject, area: PlotArea): FramedPlot {
+function plotThroughput({ rows, offered, successesOnly }: OperationSubject, area: PlotArea): FramedPlot {
   const samplesOf = (count: (row: LatencyRow) => number): Sample[] =>
     windowSamples(rows, (row) => perSecond(count(row), row.windowSeconds));
   const errors = samplesOf((row) => row.errors);
   const series = [
     ...(offered === undefined ? [] : [{ name: 'offered', color: offeredColor, samples: offered }]),
     { name: 'ok', color: outcomeColors.ok, samples: samplesOf(({ n }) => n) },
-    { name: 'errors', color: outcomeColors.error, samples: errors },
+    ...(successesOnly ? [] : [{ name: 'errors', color: outcomeColors.error, samples: errors }]),
   ];
   const rates = series.flatMap(({ samples }) => samples.map(({ value }) => value ?? 0));
   const axis = countAxis(
@@ -167,7 +169,11 @@ function plotThroughput({ rows, offered }: OperationSubject, area: PlotArea): Fr
   );
   const encoding = {
     x: timeEncoding(area.time),
-    y: countEncoding(axis, `Operations per second, per window${failedText(rows)}`, area),
+    y: countEncoding(
+      axis,
+      `Operations per second, per window${successesOnly ? '; this file does not record errors' : failedText(rows)}`,
+      area,
+    ),
     color: { domain: series.map(({ name }) => name), range: series.map(({ color }) => color) },
   };
   const labels = series.flatMap(({ name, color, samples }) => {

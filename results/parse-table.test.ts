@@ -1,7 +1,7 @@
 import { stringify } from 'csv-stringify/sync';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseQuotedTable, parseTable, RunFileError } from './read-run.js';
+import { parseTable, RunFileError } from './parse-table.js';
 import {
   type Column,
   latencyColumns,
@@ -77,6 +77,14 @@ describe('parseTable', () => {
     ]);
   });
 
+  it.each([
+    ['semicolons and decimal commas', 'elapsed;window;total;successful;failed\r\n5,000034;5,000034;12;10;2\r\n;;;;\r\n'],
+    ['tabs', 'elapsed\t window\t total\t successful\t failed\n5.000034\t5.000034\t12\t10\t2\n'],
+    ['quotes and a sep line', 'sep=,\n"elapsed"," window"," total"," successful"," failed"\n"5.000034",5.000034,12,10,"2"'],
+  ])('reads a file that a spreadsheet saved with %s', (_, text) => {
+    expect(parse(text)).toEqual([row]);
+  });
+
   it('keeps a complete last line that has no line end', () => {
     expect(parse(`${header}5.000034, 5.000034, 12, 10, 2`)).toEqual([row]);
   });
@@ -92,7 +100,7 @@ describe('parseTable', () => {
 
   it('names the file and what the header must be', () => {
     expect(() => parse('timestamp, unit, microseconds\n1, 1, 1\n')).toThrow(
-      'summary.csv:1: the header is "timestamp, unit, microseconds", but it must have elapsed, window, total, successful, failed',
+      'summary.csv:1: expected the columns elapsed, window, total, successful, failed, but the header is "timestamp, unit, microseconds"',
     );
   });
 
@@ -106,7 +114,7 @@ describe('parseTable', () => {
 
   it('names the line that has too few fields', () => {
     expect(() => parse(`${header}5, 5, 1\n10, 5, 1, 1, 0\n`)).toThrow(
-      'summary.csv:2: 3 fields, but the header names 5',
+      'summary.csv:2: expected 5 columns, found 3',
     );
   });
 });
@@ -146,17 +154,17 @@ describe('a file with other columns than those of today', () => {
     expect(parseTable('offered, elapsed, new, window\n9, 1, 5, 1\n', scheduleTable, 'schedule.csv')).toEqual([
       { ...schedule, lagMedianUs: 0, lagP99Us: 0, lagMaxUs: 0 },
     ]);
-    expect(parseQuotedTable('kind,new,seconds\ncorrupt,5,1.5\n', violationTable, 'violations.csv')).toEqual([
+    expect(parseTable('kind,new,seconds\ncorrupt,5,1.5\n', violationTable, 'violations.csv')).toEqual([
       { seconds: 1.5, kind: 'corrupt', key: '', detail: '' },
     ]);
     const percentiles = 'us,new,operation,time,percentile,count\n7,5,put,service,100,3\n';
-    expect(parseQuotedTable(percentiles, percentileTable, 'percentiles.csv')).toEqual([
+    expect(parseTable(percentiles, percentileTable, 'percentiles.csv')).toEqual([
       { operation: 'put', time: 'service', percentile: 100, us: 7, count: 3 },
     ]);
   });
 });
 
-describe('parseQuotedTable', () => {
+describe('a table with quotes', () => {
   const { kind: a, detail: b } = violationTable;
   const texts = { a: { ...a, name: 'a' }, b: { ...b, name: 'b' } };
 
@@ -165,22 +173,23 @@ describe('parseQuotedTable', () => {
     fc.assert(
       fc.property(fc.array(fc.record({ a: field, b: field.filter((text) => text !== '') })), (rows) => {
         const text = stringify([['a', 'b'], ...rows.map(({ a, b }) => [a, b])]);
-        expect(parseQuotedTable(text, texts, 'x.csv')).toEqual(rows);
+        expect(parseTable(text, texts, 'x.csv')).toEqual(rows);
       }),
     );
   });
 
   it('drops a last line that was cut off, in a field or in a quoted one', () => {
-    for (const cut of ['3,4', '3,"4', '3'])
-      expect(parseQuotedTable(`a,b\n1,2\n${cut}`, texts, 'x.csv')).toEqual([{ a: '1', b: '2' }]);
-    expect(parseQuotedTable('', texts, 'x.csv')).toEqual([]);
+    for (const cut of ['3,"4', '3'])
+      expect(parseTable(`a,b\n1,2\n${cut}`, texts, 'x.csv')).toEqual([{ a: '1', b: '2' }]);
+    expect(parseTable('', texts, 'x.csv')).toEqual([]);
   });
 
-  it('names the file and the line of what is wrong', () => {
-    expect(() => parseQuotedTable('c,d\n', texts, 'x.csv')).toThrow('x.csv:1: the header is "c, d"');
-    expect(() => parseQuotedTable('a,b\n"1\n2",3\n4\n', texts, 'x.csv')).toThrow('x.csv:4: 1 fields');
+  it('names the file and the line of an error', () => {
+    expect(() => parseTable('a,b\n1,"2\n3,4\n', texts, 'x.csv')).toThrow('x.csv: line 2');
+    expect(() => parseTable('c,d\n', texts, 'x.csv')).toThrow('x.csv:1: expected the columns a, but the header is "c, d"');
+    expect(() => parseTable('a,b\n"1\n2",3\n4\n', texts, 'x.csv')).toThrow('x.csv:4: expected 2 columns, found 1');
     const percentiles = 'operation,time,percentile,us,count\n"a,b",both,99.9,1200,999\n';
-    expect(() => parseQuotedTable(percentiles, percentileTable, 'p.csv')).toThrow(
+    expect(() => parseTable(percentiles, percentileTable, 'p.csv')).toThrow(
       'p.csv:2: "both" in column time is not one of response, service',
     );
   });

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readRun, readTablesBeside } from './read-run.js';
+import { readRun, readOperationTables } from './read-run.js';
 import { type Results, resultsSchema } from './schema.js';
 
 let directory: string;
@@ -120,14 +120,14 @@ describe('readRun', () => {
 
   it('says that a folder without summary.csv is not a run folder', async () => {
     await expect(readRun(directory)).rejects.toThrow(
-      `${directory}: not a run folder, which must contain summary.csv`,
+      `${directory}: not a run folder: it has no summary.csv`,
     );
   });
 
   it('says that a folder is not there', async () => {
     const path = join(directory, 'nowhere');
     await expect(readRun(path)).rejects.toThrow(
-      `${path}: no such file or folder, where a run folder was expected`,
+      `${path}: no such file or folder; expected a run folder`,
     );
   });
 
@@ -135,7 +135,7 @@ describe('readRun', () => {
     const results = { ...resultsOf(['put']), verdict: { kind: 'FINE', reasons: [] } };
     await write({ 'summary.csv': summary, 'results.json': JSON.stringify(results) });
     await expect(readRun(directory)).rejects.toThrow(
-      'results.json: verdict.kind is not as this version of rkv writes it',
+      'results.json: verdict.kind does not match the format of this rkv version',
     );
   });
 
@@ -168,11 +168,11 @@ describe('the tables that a run need not have', () => {
   it('are found beside one CSV file of an operation', async () => {
     const csvPath = join(directory, 'put_latencies.csv');
     await write({ 'put_latencies.csv': latencies });
-    const alone = await readTablesBeside(csvPath);
+    const alone = await readOperationTables(csvPath);
     expect(alone).toMatchObject({ results: null, rows: [{ n: 10 }] });
     expect(Object.keys(alone).sort()).toEqual(['results', 'rows']);
     await write({ ...files, 'results.json': JSON.stringify(resultsOf(['put'])) });
-    const { results, service, violations } = await readTablesBeside(csvPath);
+    const { results, service, violations } = await readOperationTables(csvPath);
     expect(results?.run.id).toBe('r1');
     expect(service).toHaveLength(1);
     expect(violations).toHaveLength(1);

@@ -13,6 +13,7 @@ export interface Column<Value> {
   readonly parse: (text: string) => Value | undefined;
   /** What a field must be, for error messages. */
   readonly expected: string;
+  readonly isNumeric?: true;
   /** The value for files without this column, as older runs left them. Columns without it must be there. */
   readonly absent?: Value;
 }
@@ -68,6 +69,25 @@ export const latencyTable = {
   errors: number('errors'),
 } satisfies Table<LatencyRow>;
 export const latencyColumns = columnsOf(latencyTable);
+
+/** One successful operation in <label>_single.csv. */
+export interface SampleRow {
+  /** The completion time, in milliseconds since the Unix epoch. */
+  timestampMs: number;
+  units: number;
+  us: number;
+}
+
+export const sampleTable = {
+  timestampMs: {
+    name: 'timestamp',
+    // A spreadsheet may save 1797845761041 as 1.79785E+12, which would put every sample at the same time.
+    parse: (field) => (/^\d+$/.test(field) ? Number(field) : undefined),
+    expected: 'a time in milliseconds with all its digits; in a spreadsheet, format the column as a number',
+  },
+  units: number('unit'),
+  us: number('microseconds'),
+} satisfies Table<SampleRow>;
 
 /** The schedule of an open loop in one window. */
 export interface ScheduleRow {
@@ -176,7 +196,7 @@ function number<Name extends string>(
   options: { absent?: number } = {},
 ): NamedColumn<Name, number> {
   const parse = (field: string) => (numberPattern.test(field) ? Number(field) : undefined);
-  return { name, parse, expected: 'a number such as 12 or 0.5', ...options };
+  return { name, parse, expected: 'a number such as 12 or 0.5', isNumeric: true, ...options };
 }
 
 const numberPattern = /^-?\d+(\.\d+)?([eE][+-]?\d+)?$/;

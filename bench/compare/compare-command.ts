@@ -125,7 +125,7 @@ async function compareConfigurations(given: CompareArguments, settings: Settings
   const labels = sideLabels(given.sides);
   const planned = await Promise.all(
     given.sides.map(async (file, index) => ({
-      ...(await prepareRun(file, duration === undefined ? {} : { duration })),
+      ...(await prepareRun(file, duration === undefined ? {} : { duration }, { raw: false })),
       label: labels[index]!,
     })),
   );

@@ -13,7 +13,7 @@ import {
   type MetricComparison,
   type Side,
 } from './comparison.js';
-import { censoring, censoringFlaw, firstFlaw, sampleFlaw } from './run-evidence.js';
+import { censoringFlaw, firstFlaw, matchesHistograms, sampleFlaw } from './run-evidence.js';
 import { testDifference } from './test-difference.js';
 
 export interface RatioOptions extends ComparisonRules {
@@ -26,9 +26,6 @@ export interface RatioOptions extends ComparisonRules {
   withinRuns(metric: Metric): Interval;
 }
 
-/** Histograms hold only successful operations. Above this much censoring, they no longer describe the metric. */
-const withinRunsCensoringMax = 0.1;
-
 /** Compares `b` with the baseline `a`. A metric is omitted if a side has no positive value of it. */
 export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricComparison[] {
   const { design, confidence } = options;
@@ -37,10 +34,8 @@ export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricCo
     if (left.length === 0 || right.length === 0) return [];
     const test = testDifference(left, right, { isPaired: design === 'pairs', confidence });
     if (design === 'single') {
-      const isCensored = [...a.runs, ...b.runs].some(
-        (run) => censoring(run, metric) > withinRunsCensoringMax,
-      );
-      test.interval = isCensored ? unbounded : options.withinRuns(metric);
+      const isDescribed = [...a.runs, ...b.runs].every((run) => matchesHistograms(run, metric));
+      test.interval = isDescribed ? options.withinRuns(metric) : unbounded;
     }
     return [{ metric, before: Math.exp(mean(left)), after: Math.exp(mean(right)), ...test }];
   });

@@ -157,7 +157,7 @@ describe('errors', () => {
       );
       expect(against(syntheticRun({ ok: 95_000, failed: 5000 }))).toMatchObject({
         exitCode: 4,
-        headline: 'FAILED: errors of b: the error rate rose from 0% to 5%',
+        headline: expect.stringContaining('FAILED: errors of b: the error rate rose from 0% to 5%'),
       });
     },
   );

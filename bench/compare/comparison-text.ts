@@ -4,6 +4,7 @@ import { formatChange, formatChangeInterval } from '../../results/findings.js';
 import { counted, percent } from '../../results/format.js';
 import { coloursFor } from '../formats.js';
 import { formatMetric, type Metric, parseMetric } from '../statistics/index.js';
+import { headlineLine } from '../terminal/check-lines.js';
 import { plainText, textTable } from '../terminal/text-table.js';
 import {
   type Comparison,
@@ -14,7 +15,7 @@ import {
 } from './comparison.js';
 
 const pc = coloursFor(process.stdout);
-export const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
+const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
 const designText = {
   pairs: 'interleaved',
   groups: 'measured independently',
@@ -26,7 +27,7 @@ export function comparisonText(comparison: Comparison): string {
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${plainText(line)}`), ''];
   return [
-    pc.bold(outcomeColours[conclusion.outcome](plainText(conclusion.headline))),
+    headlineLine(conclusion),
     '',
     ...sides.flatMap((side) => sideLines(side, comparison)),
     ...section('Checks that did not pass:', unmetChecks(conclusion.checks)),

@@ -2,14 +2,8 @@
 // still show a regression, but it can never make a check pass.
 import { counted, oneLine, percent } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
-import {
-  type LatencyQuantile,
-  latencyQuantiles,
-  type Metric,
-  metricValue,
-  tooFewOperations,
-  unitOf,
-} from '../statistics/index.js';
+import { isLowerBound } from '../../results/unanswered.js';
+import { type Metric, metricValue, tooFewOperations } from '../statistics/index.js';
 
 /** Above this share of misses, an operation measures only how fast the store finds nothing. */
 const missShareMax = 0.99;
@@ -60,25 +54,33 @@ export function sampleFlaw(results: Results, metric: Metric): string | undefined
     : `${run} has only ${counted(count, 'sample')}, too few for ${metric.name}`;
 }
 
-/**
- * Returns the operations that timed out or were dropped, relative to the number of operations slower than the metric.
- * From 1 on, the metric is only a lower bound, because nobody knows how long those operations would have taken.
- */
-export function censoring(results: Results, { operation, statistic }: Metric): number {
+/** The mean has no rank to reach into. Treating it like p999 keeps a stray timeout in a long run from invalidating it. */
+const meanProxy = 'p999';
+
+/** Describes why the run's value of the metric is only a lower bound, or returns undefined. */
+export function censoringFlaw(
+  results: Results,
+  { name, operation, time, statistic }: Metric,
+): string | undefined {
   const statistics = operation === null ? results.total : results.operations[operation];
-  if (statistics === undefined || unitOf(statistic) !== 'ms' || statistic === 'min') return 0;
-  const unanswered = (statistics.failedTimeMs?.timeout?.count ?? 0) + (statistics.dropped ?? 0);
-  if (unanswered === 0) return 0;
-  if (statistic === 'max') return Number.POSITIVE_INFINITY;
-  // The mean has no rank. It is treated like p999, so that a stray timeout in a long run does not invalidate it.
-  const quantile = latencyQuantiles[statistic === 'mean' ? 'p999' : (statistic as LatencyQuantile)];
-  return unanswered / ((statistics.ok + unanswered) * (1 - quantile));
+  if (
+    statistics === undefined ||
+    !isLowerBound(statistics, { time, statistic: statistic === 'mean' ? meanProxy : statistic })
+  )
+    return undefined;
+  return `operations that timed out or never started reach into ${name} in run ${results.run.id}`;
 }
 
-/** Describes why the run's value of the metric may be too good, or returns undefined. */
-export function censoringFlaw(results: Results, metric: Metric): string | undefined {
-  if (censoring(results, metric) < 1) return undefined;
-  return `timed-out or dropped operations reach into ${metric.name} in run ${results.run.id}`;
+/** Returns true if the histograms of the run, which hold only successful operations, describe the metric. */
+export function matchesHistograms(results: Results, metric: Metric): boolean {
+  const { operation, time, statistic } = metric;
+  if (statistic === 'rate' || statistic === 'errors') return true;
+  const statistics = operation === null ? results.total : results.operations[operation];
+  const successful = (time === 'service' ? statistics?.serviceTimeMs : statistics?.responseTimeMs)?.[
+    statistic
+  ];
+  const ratio = Number(metricValue(results, metric)) / Number(successful);
+  return Math.abs(ratio - 1) < 0.01 && censoringFlaw(results, metric) === undefined;
 }
 
 /** Returns the first flaw that `flawOf` finds in the runs. */

@@ -1,10 +1,10 @@
 // Renders a history for the terminal: a bar for each run, a line at each change, and the checks.
-import { outcomeLabel } from '../../results/checks.js';
 import { formatChange, formatChangeInterval } from '../../results/findings.js';
 import { counted } from '../../results/format.js';
-import { levelText, outcomeColours } from '../compare/comparison-text.js';
+import { levelText } from '../compare/comparison-text.js';
 import { coloursFor } from '../formats.js';
 import { formatMetricOf, type Metric, parseMetric } from '../statistics/index.js';
+import { checkLines, headlineLine } from '../terminal/check-lines.js';
 import { plainText, startText } from '../terminal/text-table.js';
 import type { History, HistoryChange } from './history.js';
 
@@ -34,7 +34,7 @@ export function historyText(history: History, shown: number): string {
   });
   const isGate = conclusion.checks.some(({ required }) => required);
   return [
-    ...(isGate ? [pc.bold(outcomeColours[conclusion.outcome](plainText(conclusion.headline))), ''] : []),
+    ...(isGate ? [headlineLine(conclusion), ''] : []),
     pc.bold(`${metric} of ${plainText(name)}, ${counted(runs.length, 'run')}`),
     ...(first === 0 ? [] : [`  ${counted(first, 'older run')} not shown; --limit 0 shows all`]),
     ...lines,
@@ -43,7 +43,7 @@ export function historyText(history: History, shown: number): string {
       ? []
       : [`${counted(changes.length, 'significant change')} at ${levelText(confidence)} confidence.`]),
     ...(leftOut === 0 ? [] : [`Skipped ${counted(leftOut, 'run')}: INVALID, or without ${metric}.`]),
-    ...conclusion.checks.map((check) => plainText(`${check.name} (${outcomeLabel(check)}): ${check.reason}`)),
+    ...checkLines(conclusion.checks),
   ].join('\n');
 }
 

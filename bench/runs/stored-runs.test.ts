@@ -63,7 +63,7 @@ test('finds runs by folder, id, beginning of the id, and name', async () => {
     expect(await found(join(base, 'compare-x', 'side', 'cd1'))).toBe('cd1');
     await expect(found('ab')).rejects.toThrow('matches 2 runs');
     await expect(found('zz')).rejects.toThrow('is not the folder, ID or name');
-    await expect(readRuns(join(base, 'none'))).rejects.toThrow('cannot read the folder');
+    await expect(readRuns(join(base, 'none'))).rejects.toThrow('there is no folder');
   });
 });
 

@@ -30,7 +30,7 @@ export async function readRuns(base: string, { nested = false } = {}): Promise<S
   const found = await runFolders(base, nested ? depthMax : 1);
   if (found === undefined)
     throw new ConfigurationError([
-      { path: 'results', message: `cannot read the folder "${base}"; choose another with --results DIR` },
+      { path: 'results', message: `there is no folder "${base}"; choose another with --results DIR` },
     ]);
   const folders = found.filter(({ isFinished }) => isFinished).map(({ folder }) => folder);
   const unfinished = found.filter(({ isFinished }) => !isFinished).map(({ folder }) => folder);

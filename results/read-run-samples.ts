@@ -1,0 +1,136 @@
+// Reads `<operation>_single.csv`, which rkv and rcl_bench write with one row per successful operation, and summarizes it in
+// windows of one second. The file is parsed in chunks, because it can have millions of rows.
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { parseTable, RunFileError } from './parse-table.js';
+import type { Results } from './schema.js';
+import { type LatencyRow, type SampleRow, sampleTable } from './tables.js';
+
+/** Every latency is kept in memory, so that the percentiles are exact. */
+const fileBytesMax = 2 ** 30;
+const chunkBytes = 2 ** 20;
+const durationDaysMax = 7;
+const windowMs = 1000;
+
+interface Window {
+  units: number;
+  latenciesUs: number[];
+}
+
+/** The run that wrote the file, if results.json is next to it. */
+export interface SampledRun {
+  startMs: number;
+  /** Windows without samples are filled in up to this time, so that an outage at the end stays visible. */
+  durationMs: number;
+}
+
+/** Returns true if the first lines of the file name the columns of a sample file. */
+export async function isSampleFile(path: string): Promise<boolean> {
+  for await (const text of textChunks(path)) return headerOf(text) !== undefined;
+  return false;
+}
+
+/**
+ * Returns the windows in chronological order. Time starts with the run, or else with the first sample. `isOfRun` is false if
+ * there is no run or the samples are not from it.
+ */
+export async function readSampleWindows(
+  path: string,
+  run: SampledRun | undefined,
+): Promise<{ rows: LatencyRow[]; isOfRun: boolean }> {
+  if ((await stat(path)).size > fileBytesMax)
+    throw new RunFileError({ path }, 'the file is larger than 1 GiB; draw from the _latencies.csv file instead');
+  const windows = new Map<number, Window>();
+  let origin: { ms: number; isOfRun: boolean } | undefined;
+  let [firstMs, lastMs] = [Number.POSITIVE_INFINITY, 0];
+  for await (const samples of sampleChunks(path))
+    for (const { timestampMs, units, us } of samples) {
+      origin ??= originOf(timestampMs, run);
+      const offsetMs = timestampMs - origin.ms;
+      // Threads write in batches, so a sample can be a little older than the first row.
+      const index = Math.floor(offsetMs / windowMs);
+      const window = windows.get(index) ?? { units: 0, latenciesUs: [] };
+      windows.set(index, window);
+      window.units += units;
+      window.latenciesUs.push(us);
+      firstMs = Math.min(firstMs, offsetMs);
+      lastMs = Math.max(lastMs, offsetMs + 1);
+    }
+  if (lastMs - Math.min(0, firstMs) > durationDaysMax * 86_400_000)
+    throw new RunFileError({ path }, `the timestamps span more than ${durationDaysMax} days; they must be in milliseconds`);
+  const isOfRun = origin?.isOfRun ?? run !== undefined;
+  const range = { fromMs: Math.min(0, firstMs), toMs: Math.max(lastMs, isOfRun ? run!.durationMs : 0) };
+  return { rows: rowsOf(windows, range), isOfRun };
+}
+
+/** Returns the time span that the run's sample file covers. A file that was cut short ends with its last sample. */
+export function sampledRun({ run, config, unwritten = [] }: Results, fileName: string): SampledRun {
+  const seconds = (config.warmUpSeconds ?? 0) + run.measuredSeconds + (config.coolDownSeconds ?? 0);
+  const isWhole = run.end === 'completed' && !unwritten.some(({ file }) => file.endsWith(fileName));
+  return { startMs: Date.parse(run.startedAt), durationMs: isWhole ? seconds * 1000 : 0 };
+}
+
+function originOf(timestampMs: number, run: SampledRun | undefined): { ms: number; isOfRun: boolean } {
+  const slackMs = 60_000;
+  const isOfRun =
+    run !== undefined && timestampMs > run.startMs - windowMs && timestampMs < run.startMs + run.durationMs + slackMs;
+  return { ms: isOfRun ? run.startMs : timestampMs, isOfRun };
+}
+
+/** A partial window at either end joins its neighbour if it is short, because its rate would be mostly noise. */
+function rowsOf(windows: ReadonlyMap<number, Window>, { fromMs, toMs }: { fromMs: number; toMs: number }): LatencyRow[] {
+  if (toMs === 0) return [];
+  const edges = [fromMs];
+  for (let ms = Math.ceil(fromMs / windowMs + 0.5) * windowMs; ms <= toMs - windowMs / 2; ms += windowMs) edges.push(ms);
+  return edges.map((startMs, row) => {
+    const endMs = edges[row + 1] ?? toMs;
+    const parts: Window[] = [];
+    for (let index = Math.floor(startMs / windowMs); index * windowMs < endMs; index++)
+      parts.push(windows.get(index) ?? { units: 0, latenciesUs: [] });
+    const sorted = Float64Array.from(parts.flatMap(({ latenciesUs }) => latenciesUs)).sort();
+    const quantile = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length - 1e-9) - 1)] ?? 0;
+    return {
+      elapsedSeconds: (endMs - fromMs) / 1000,
+      windowSeconds: (endMs - startMs) / 1000,
+      n: parts.reduce((sum, { units }) => sum + units, 0),
+      minUs: quantile(0),
+      meanUs: sorted.reduce((sum, us) => sum + us, 0) / Math.max(1, sorted.length),
+      medianUs: quantile(0.5),
+      p95Us: quantile(0.95),
+      p99Us: quantile(0.99),
+      p999Us: quantile(0.999),
+      maxUs: quantile(1),
+      errors: 0,
+    };
+  });
+}
+
+async function* sampleChunks(path: string): AsyncGenerator<SampleRow[]> {
+  let header: string | undefined;
+  let skippedLines = 0;
+  for await (const text of textChunks(path)) {
+    const body = header === undefined ? text.slice(headerOf(text)?.length) : text;
+    header ??= headerOf(text) ?? '';
+    yield parseTable(header + body, sampleTable, path, skippedLines);
+    skippedLines += body.split('\n').length - 1;
+  }
+}
+
+/** Returns the text up to the end of the header line. Excel may put a `sep=` line before it. */
+function headerOf(text: string): string | undefined {
+  return /^(?:sep=.*)?\s*(?=.*\btimestamp\b)(?=.*\bmicroseconds\b).*(?:\r\n?|\n)?/i.exec(text.slice(0, 1000))?.[0];
+}
+
+/** Yields the file in pieces that end at line breaks. */
+async function* textChunks(path: string): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let rest = '';
+  for await (const bytes of createReadStream(path, { highWaterMark: chunkBytes }) as AsyncIterable<Buffer>) {
+    decoder ??= new TextDecoder({ 255: 'utf-16le', 254: 'utf-16be' }[bytes[0]!] ?? 'utf-8');
+    const text = rest + decoder.decode(bytes, { stream: true });
+    const end = text.lastIndexOf('\n') + 1 || text.lastIndexOf('\r') + 1 || text.length;
+    rest = text.slice(end);
+    yield text.slice(0, end);
+  }
+  if (rest !== '') yield rest;
+}
