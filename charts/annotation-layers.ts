@@ -1,5 +1,5 @@
-// Events over a plot: a shaded band for each fault and for the warm-up, and a mark for each violation of a verified run.
-// Labels and marks stand in lanes above the plot, so that none covers data. Pure.
+// Marks events on a plot: a shaded band for each fault and for the warm-up, and a mark for each violation in
+// a verified run. Labels and marks are in lanes above the plot, so they never cover data.
 import type { Annotation, Results } from '../results/schema.js';
 import type { ViolationRow } from '../results/tables.js';
 import { type TimeAxis, timeEncoding } from './axes.js';
@@ -11,12 +11,12 @@ const laneHeightPx = 16;
 const textSizePx = 11;
 
 interface AnnotationLabels {
-  /** Space that the lanes need above the plot. */
+  /** The height that the lanes need above the plot. */
   heightPx: number;
   layers: ChartLayer[];
 }
 
-/** The bands alone. */
+/** Returns the shaded bands without their labels. */
 export function annotationBands(annotations: readonly Annotation[], axis: TimeAxis): ChartLayer[] {
   const values = visible(annotations, axis).map(({ kind, label, fromSeconds, toSeconds }) => ({
     kind,
@@ -34,7 +34,7 @@ export function annotationBands(annotations: readonly Annotation[], axis: TimeAx
       encoding: { x: timeEncoding(axis, 'fromSeconds'), x2: { field: 'toSeconds' }, color },
     },
     {
-      // A band shorter than a pixel is still seen by its edge.
+      // The edge line keeps a band visible even if it is narrower than a pixel.
       data: { values },
       mark: { type: 'rule', opacity: 0.55, strokeWidth: 1 },
       encoding: { x: timeEncoding(axis, 'fromSeconds'), color },
@@ -42,7 +42,7 @@ export function annotationBands(annotations: readonly Annotation[], axis: TimeAx
   ];
 }
 
-/** The labels of the bands; `abovePx` of the plot belong to another lane. */
+/** Returns the labels of the bands. The first `abovePx` above the plot are reserved for another lane. */
 export function annotationLabels(
   annotations: readonly Annotation[],
   axis: TimeAxis,
@@ -93,21 +93,21 @@ function visible(annotations: readonly Annotation[], axis: TimeAxis): Annotation
   return annotations.filter(({ fromSeconds, toSeconds }) => fromSeconds <= axis.endSeconds && toSeconds >= 0);
 }
 
-/** Labels that would need more lanes share the last one. */
+/** Labels that would need more lanes than this share the last lane. */
 const lanesMax = 8;
-/** A label at `xPx` of the plot in lane 0, the one nearest to the plot, or above. */
+/** A label and its position. Lane 0 is closest to the plot. */
 interface PlacedLabel {
   annotation: Annotation;
   text: string;
   xPx: number;
-  /** Where the band begins, which is not where the label does when that would not fit. */
+  /** The left edge of the band. It differs from `xPx` if the label had to move to fit. */
   edgePx: number;
   lane: number;
 }
 
 /**
- * The latest label stands lowest: the line that leads from a label down to its band then passes to the left of
- * every label below it.
+ * Puts the latest label in the lowest lane, so that the line from a label down to its band passes to the left
+ * of all labels below it.
  */
 function placeLabels(annotations: readonly Annotation[], axis: TimeAxis): PlacedLabel[] {
   const laneStartsPx: number[] = [];
@@ -125,16 +125,19 @@ function placeLabels(annotations: readonly Annotation[], axis: TimeAxis): Placed
 }
 
 interface ViolationMarks {
-  /** Space that the lane needs right above the plot. */
+  /** The height that the lane needs directly above the plot. */
   heightPx: number;
   layers: ChartLayer[];
 }
 
 const markSizePx2 = 46;
-/** Between a plot and the edge of the picture, on every chart. */
+/** Every chart has at least this margin between the plot and the edge of the image. */
 const besidePx = 72;
 
-/** The marks, and the count of all violations: only the first ones of each kind have a time, and a mark. */
+/**
+ * Returns the violation marks and the total count. Only the first few violations of each kind have a
+ * timestamp, so only those get a mark.
+ */
 export function violationMarks(
   violations: readonly ViolationRow[],
   time: TimeAxis,
@@ -144,7 +147,7 @@ export function violationMarks(
   if (values.length === 0) return { heightPx: 0, layers: [] };
   const count = Math.max(violations.length, violationCount(results));
   const text = count === 1 ? '1 violation' : `${count.toLocaleString('en-US')} violations`;
-  // Beside the marks where there is room, else in a lane above them.
+  // The count goes next to the marks if it fits, and otherwise in a lane above them.
   const isWide = textWidth(text, textSizePx) > besidePx;
   return {
     heightPx: isWide ? 2 * laneHeightPx : laneHeightPx,
@@ -170,16 +173,16 @@ export function violationMarks(
   };
 }
 
-/** Of all kinds together, 0 for a run that was not verified. */
+/** Returns the total over all kinds, or 0 if the run was not verified. */
 function violationCount(results: Results | null): number {
   const counts = Object.values(results?.verification?.violations ?? {});
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-/** From this many marks on, lines through the plot would hide it. */
+/** With more marks than this, vertical lines would hide the plot. */
 const rulesMax = 40;
 
-/** Faint lines from the marks down through the plot, to see what the store did at that moment. */
+/** Draws a faint line from each mark through the plot, to show what the store was doing at that moment. */
 export function violationRules(violations: readonly ViolationRow[], time: TimeAxis): ChartLayer[] {
   const values = marks(violations, time);
   if (values.length === 0 || values.length > rulesMax) return [];
@@ -192,7 +195,7 @@ export function violationRules(violations: readonly ViolationRow[], time: TimeAx
   ];
 }
 
-/** One mark a pixel. What was found after the run, in the final audit, stands at its end. */
+/** Returns at most one mark per pixel. Violations from the final audit are placed at the end of the run. */
 function marks(violations: readonly ViolationRow[], time: TimeAxis): { seconds: number }[] {
   const columns = new Map<number, number>();
   for (const { seconds } of violations) {

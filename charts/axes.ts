@@ -1,17 +1,17 @@
-// The axes of the charts: a logarithmic one for latencies, a linear one from zero for counts, and one for the time of a run.
-// Each ends beyond its data, so that nothing is clipped, and knows how Vega-Lite wants it. Pure.
+// Builds the chart axes and their Vega-Lite encodings: logarithmic for latency, linear from zero for counts,
+// and elapsed time. Each axis extends beyond its data, so nothing is clipped.
 import type { Annotation } from '../results/schema.js';
 import { axisTicks, type PositionEncoding } from './chart-layer.js';
 import type { FrameArea } from './framed-chart.js';
 import { inkColors } from './theme.js';
 
 export interface LatencyAxis {
-  /** In microseconds; `max` is at least ten times `min`. */
+  /** `max` is at least ten times `min`. */
   domainUs: [min: number, max: number];
   ticks: LatencyTick[];
 }
 
-/** A line across the chart; minor ones are fainter and have no label. */
+/** A grid line. Minor lines are fainter and have no label. */
 interface LatencyTick {
   us: number;
   label: string;
@@ -19,16 +19,16 @@ interface LatencyTick {
 }
 
 /**
- * What is shorter than a microsecond, the unit of the tables, stands at this place, below the line of 1 µs. A
- * logarithmic axis has no zero.
+ * Latencies below the 1 µs resolution of the tables are drawn at this value, because a logarithmic axis has
+ * no zero.
  */
 export const belowResolutionUs = 0.5;
 
-/** From this many powers of ten on, only those have labels, and only steps of 2 and 5 have lines between them. */
+/** On an axis with this many decades, only powers of ten are labelled, with minor lines at 2 and 5. */
 const longDecades = 3;
 const crowdedDecades = 3.5;
 
-/** For values in microseconds, each at least `belowResolutionUs`; without values the axis is 1 to 100 ms. */
+/** Every value must be at least `belowResolutionUs`. Without values, the axis runs from 1 ms to 100 ms. */
 export function latencyAxis(valuesUs: readonly number[]): LatencyAxis {
   let low = Number.POSITIVE_INFINITY;
   let high = 0;
@@ -37,7 +37,7 @@ export function latencyAxis(valuesUs: readonly number[]): LatencyAxis {
     high = Math.max(high, value);
   }
   if (high === 0) [low, high] = [1_000, 100_000];
-  // The greatest stands a little below the edge, where its line is seen in full width.
+  // Leave some headroom, so that the highest line is not cut off by the edge.
   let min = stepBelow(low);
   let max = stepAbove(high * 1.05);
   while (max / min < 10) {
@@ -65,10 +65,10 @@ function ticksBetween(min: number, max: number): LatencyTick[] {
     for (const step of isShort ? [1, 2, 3, 4, 5, 6, 7, 8, 9] : [1, 2, 5]) {
       const us = round(step * power);
       if (us < min || us > max) continue;
-      // Below 1 µs only the place for what is shorter means anything.
+      // The only meaningful tick below 1 µs is the one for values under the resolution.
       if (us < 1 && us !== belowResolutionUs) continue;
       const isMajor = step === 1 || us < 1 || (isShort && (step === 2 || step === 5));
-      // There the label of 1 µs would stand on that of what is shorter.
+      // On a crowded axis, the labels "1 µs" and "< 1 µs" would overlap.
       if (us === 1 && min < 1 && decades > crowdedDecades) {
         ticks.push({ us, label: '', isMajor: true });
         continue;
@@ -79,12 +79,12 @@ function ticksBetween(min: number, max: number): LatencyTick[] {
   return ticks;
 }
 
-/** Products of powers of ten below 1 are not exact. */
+/** Removes the floating-point error from products with negative powers of ten. */
 function round(value: number): number {
   return Number(value.toPrecision(12));
 }
 
-/** `850 µs`, `1.5 ms`, `20 s`. */
+/** Formats a latency, for example as `850 µs`, `1.5 ms` or `20 s`. */
 export function formatLatency(us: number): string {
   if (us < 1) return '< 1 µs';
   if (us < 1_000) return `${trim(us)} µs`;
@@ -96,7 +96,7 @@ function trim(value: number): string {
   return Number(value.toPrecision(3)).toLocaleString('en-US');
 }
 
-/** The vertical axis of `field`, in microseconds; minor lines are fainter. */
+/** Returns the vertical axis for `field`, which holds microseconds. */
 export function latencyEncoding(
   axis: LatencyAxis,
   title: string,
@@ -122,13 +122,13 @@ export function latencyEncoding(
 
 type TitlePlace = Pick<FrameArea, 'axisTitleXPx' | 'axisTitleYPx'>;
 
-/** The title of a vertical axis stands above the plot, where it can be read. */
+/** Places the title of a vertical axis horizontally above the plot, where it is easier to read. */
 function horizontalTitle({ axisTitleXPx, axisTitleYPx }: TitlePlace) {
   const place = { titleX: axisTitleXPx, titleY: axisTitleYPx };
   return { titleAngle: 0, titleAlign: 'left', titleBaseline: 'middle', ...place } as const;
 }
 
-/** How far from the top of the plot a latency stands. */
+/** Returns the vertical position of a latency, measured from the top of the plot. */
 export function latencyPlacePx(us: number, axis: LatencyAxis, heightPx: number): number {
   const [min, max] = axis.domainUs;
   return heightPx * (1 - Math.log(us / min) / Math.log(max / min));
@@ -141,11 +141,11 @@ export interface CountAxis {
 
 interface CountTick {
   value: number;
-  /** With thousands separators up to six digits, then with an SI suffix. */
+  /** It has thousands separators up to six digits, and an SI suffix beyond that. */
   label: string;
 }
 
-/** For values up to `greatest`, with about `tickCount` lines; the axis ends at a line at or above the greatest. */
+/** Returns an axis with about `tickCount` grid lines. The top line is at or above `greatest`. */
 export function countAxis(greatest: number, tickCount: number): CountAxis {
   const target = greatest > 0 && Number.isFinite(greatest) ? greatest : 1;
   const step = tickStep(target / tickCount);
@@ -167,13 +167,13 @@ function formatCount(value: number, max: number): string {
   return `${Number((value / scale.unit).toPrecision(6)).toLocaleString('en-US')}${scale.suffix}`;
 }
 
-/** One suffix for a whole axis, so that its numbers compare at a glance. */
+/** All ticks of an axis use the same suffix, so that they are easy to compare. */
 const suffixes = [
   { from: 1e9, unit: 1e9, suffix: 'G' },
   { from: 1e6, unit: 1e6, suffix: 'M' },
 ] as const;
 
-/** The vertical axis of the field `value`. */
+/** Returns the vertical axis for the field `value`. */
 export function countEncoding(axis: CountAxis, title: string, area: TitlePlace): PositionEncoding {
   return {
     field: 'value',
@@ -188,14 +188,16 @@ export function countEncoding(axis: CountAxis, title: string, area: TitlePlace):
 }
 
 export interface TimeAxis {
-  /** Right end of the axis; the left end is the start of the run. */
+  /** The axis runs from the start of the run to this time. */
   endSeconds: number;
   widthPx: number;
-  /** Without a title where another panel below has it. */
+  /** It is false if a panel further down shows the title. */
   hasTitle: boolean;
 }
 
-/** The end of the last window, or the start of a later annotation; a second when there is neither. */
+/**
+ * Returns the end of the last window, or the start of a later annotation. It returns 1 if there is neither.
+ */
 export function timeEnd(elapsedSeconds: Iterable<number>, annotations: readonly Annotation[]): number {
   let end = 0;
   for (const elapsed of elapsedSeconds) end = Math.max(end, elapsed);
@@ -203,7 +205,10 @@ export function timeEnd(elapsedSeconds: Iterable<number>, annotations: readonly 
   return end === 0 ? 1 : end;
 }
 
-/** The encoding of `field`, which holds seconds. The same for every layer of a plot, so that they share the axis. */
+/**
+ * Returns the encoding for `field`, which holds seconds. All layers of a plot must use it, so that they share
+ * one axis.
+ */
 export function timeEncoding(axis: TimeAxis, field = 'elapsedSeconds'): PositionEncoding {
   return {
     field,

@@ -1,30 +1,29 @@
-// The parts of a Vega-Lite specification that the charts are put together from. Vega-Lite exports only the
-// type of the whole.
+// Types and helpers for the parts of a Vega-Lite spec. Vega-Lite exports only the type of a whole spec.
 import type { TopLevelSpec } from 'vega-lite';
 
-/** One mark with its encoding, or several drawn over each other on the same axes. */
+/** A mark with its encoding, or several marks that share the same axes. */
 export type ChartLayer = Extract<TopLevelSpec, { layer: unknown }>['layer'][number];
 
-/** One panel of a stack of panels. */
+/** One panel in a vertical stack. */
 export type ChartPanel = Extract<TopLevelSpec, { vconcat: unknown }>['vconcat'][number];
 
 type Encoding = NonNullable<Extract<ChartLayer, { mark: unknown }>['encoding']>;
 
-/** What stands on the horizontal or the vertical axis. */
+/** The encoding of the x or y channel. */
 export type PositionEncoding = NonNullable<Encoding['x']>;
 
 export type ChartConfig = NonNullable<TopLevelSpec['config']>;
 
-/** The part of an axis that puts exactly these lines on it, each with its own text. */
+/** Returns the axis properties that draw exactly these ticks with these labels. */
 export function axisTicks(ticks: readonly { value: number; label: string }[]) {
   const values = ticks.map(({ value }) => value);
   const labels = ticks.map(({ label }) => label);
-  // Vega's own formats round to the digits of the smallest step, and know no units.
+  // Vega's built-in formats round to the precision of the smallest step and do not support units.
   const labelExpr = `${JSON.stringify(labels)}[indexof(${JSON.stringify(values)}, datum.value)]`;
   return { values, labelExpr, labelOverlap: false };
 }
 
-/** A text at a place counted in pixels from the upper left corner of the plot; outside of it is fine. */
+/** A text at a pixel position relative to the top left corner of the plot. It may be outside the plot. */
 export interface PlacedText {
   text: string;
   xPx: number;
@@ -35,7 +34,9 @@ export interface PlacedText {
   align?: 'left' | 'center' | 'right';
 }
 
-/** All in one layer: each layer takes Vega some milliseconds, however little is in it. */
+/**
+ * Puts all texts in one layer, because every layer costs Vega a few milliseconds regardless of its content.
+ */
 export function textLayer(...texts: readonly PlacedText[]): ChartLayer {
   return {
     data: { values: texts.map((one) => ({ align: 'left', bold: false, ...one })) },
@@ -58,7 +59,7 @@ export function textLayer(...texts: readonly PlacedText[]): ChartLayer {
 const pixels = { type: 'quantitative', scale: null, axis: null } as const;
 const ownColor = { field: 'color', type: 'nominal', scale: null } as const;
 
-/** A filled rectangle at a place counted in pixels from the upper left corner of the plot. */
+/** A filled rectangle at a pixel position relative to the top left corner of the plot. */
 interface PlacedBox {
   xPx: number;
   yPx: number;

@@ -1,5 +1,5 @@
-// `rkv charts`: draws the charts of runs that are on disk, and prints the path of each picture. The forms with a first word
-// (`latency`, `throughput`, `summary`, `compare`) are those of the R scripts of rcl_bench, word for word.
+// `rkv charts`: draws the charts of stored runs and prints the path of each file. The subcommands `latency`,
+// `throughput`, `summary` and `compare` take the same arguments as rcl_bench's R scripts.
 import type { Argv, CommandModule } from 'yargs';
 import { ChartError } from './render.js';
 
@@ -10,7 +10,7 @@ interface ChartsArguments extends ChartFlags {
 
 export const chartsCommand: CommandModule<object, ChartsArguments> = {
   command: 'charts [dir..]',
-  describe: 'Draw the charts of runs',
+  describe: 'Draw charts of stored runs',
   builder: (yargs) => options(yargs) as unknown as Argv<ChartsArguments>,
   handler: async ({ dir = [], indir, outfile, tag1, dir2, tag2, all }) => {
     await draw(chartRequest(dir, { indir, outfile, tag1, dir2, tag2 }), { all }, (path) =>
@@ -29,29 +29,23 @@ function options(yargs: Argv): Argv {
         'rkv charts summary [-i DIR] [-o FILE]\n' +
         'rkv charts compare DIR DIR.. [-o FILE]\n' +
         'rkv charts compare -i DIR [-j TAG] -k DIR [-l TAG] [-o FILE]\n\n' +
-        'Draws every chart of a run folder into it, with report.html; in the folder of a search or a comparison, its chart. ' +
-        'The other forms draw one picture. Folders of basho_bench work too.',
+        'Draws all charts and report.html into each run folder, or the chart of a search or a comparison into its folder. ' + 'The subcommands draw one chart. <csv> is a _latencies.csv or _single.csv file. ' + 'Files from basho_bench and rcl_bench work too.',
     )
     .positional('dir', {
-      describe: `Folders (default ${defaultDirectory}), or the name of one chart and its files`,
+      describe: `Run folders (default: ${defaultDirectory}), or a subcommand and its arguments`,
       type: 'string',
       array: true,
     })
     .option('all', {
       type: 'boolean',
       default: false,
-      describe: 'Draw every operation, not only the busiest dozen',
+      describe: 'Draw every operation, not only the 12 busiest',
     })
     .option('indir', { alias: 'i', ...text, describe: 'summary, compare: the (first) run folder' })
     .option('tag1', { alias: 'j', ...text, describe: 'compare: label of the first run' })
     .option('dir2', { alias: 'k', ...text, describe: 'compare: the second run folder' })
     .option('tag2', { alias: 'l', ...text, describe: 'compare: label of the second run' })
-    .option('outfile', { alias: 'o', ...text, describe: 'summary, compare: file of the picture' })
-    .example('rkv charts', 'the last run')
-    .example('rkv charts results/a results/b', 'two runs')
-    .example('rkv charts latency get results/current/get_latencies.csv get.png', 'one chart')
-    .example('rkv charts compare results/a results/b results/c -o abc.png', 'runs over each other')
-    .example('rkv charts summary -i results/current -o before.png', 'the five panels elsewhere');
+    .option('outfile', { alias: 'o', ...text, describe: 'summary, compare: output PNG file' }).example('rkv charts', 'Draw the latest run').example('rkv charts results/a results/b', 'Draw two runs').example('rkv charts latency get results/current/get_single.csv get.png', 'Draw one chart').example('rkv charts compare results/a results/b results/c -o abc.png', 'Overlay runs').example('rkv charts summary -i results/current -o before.png', 'Write the summary to another file');
 }
 
 async function draw(
@@ -59,7 +53,7 @@ async function draw(
   options: { all: boolean },
   onWritten: (path: string) => void,
 ): Promise<void> {
-  // Loaded when there is something to draw, so that `rkv --help` does not wait for it.
+  // The import is lazy, so that `rkv --help` does not wait for Vega.
   const { drawCompared, drawFolder, drawLatency, drawSummary, drawThroughput } = await import(
     './draw-run.js'
   );
@@ -83,47 +77,46 @@ async function draw(
 }
 
 function unreachable(request: never): never {
-  throw new Error(`no such request: ${JSON.stringify(request)}`);
+  throw new Error(`unknown chart request: ${JSON.stringify(request)}`);
 }
 
 export const defaultDirectory = 'results/current';
 
-/** `runs`: every chart of each folder, into it. The others draw one picture to the place that they name. */
+/** `runs` draws all charts into each folder. The other kinds draw one chart to `pngPath`. */
 export type ChartRequest =
   | { kind: 'runs'; directories: string[] }
   | { kind: 'latency' | 'throughput'; operation: string; csvPath: string; pngPath: string }
   | { kind: 'summary'; directory: string; pngPath: string }
-  /** Runs over each other, each under its label. */
   | { kind: 'compare'; runs: { directory: string; label: string }[]; pngPath: string };
 
 export interface ChartFlags {
   indir?: string | undefined;
   outfile?: string | undefined;
-  /** compare.r's: the label of the first run, the second run, and its label. */
+  /** These are compare.r's flags for the first run's label, the second run, and the second run's label. */
   tag1?: string | undefined;
   dir2?: string | undefined;
   tag2?: string | undefined;
 }
 
 /**
- * The request in the words after `rkv charts`; nothing is looked up on disk. Throws ChartError when they are none. A folder
- * called `summary` is written `./summary`.
+ * Parses the arguments of `rkv charts` without accessing the disk. Throws a ChartError if they are invalid.
+ * To draw a folder named `summary`, write `./summary`.
  */
 export function chartRequest(words: readonly string[], flags: ChartFlags): ChartRequest {
   const [first, ...rest] = words;
   if (first === 'compare') return compareRequest(rest, flags);
-  const ofCompare = (['tag1', 'dir2', 'tag2'] as const).find((name) => flags[name] !== undefined);
-  if (ofCompare !== undefined) throw new ChartError(`--${ofCompare} belongs to "rkv charts compare"`);
+  const compareFlag = (['tag1', 'dir2', 'tag2'] as const).find((name) => flags[name] !== undefined);
+  if (compareFlag !== undefined) throw new ChartError(`--${compareFlag} applies only to "rkv charts compare"`);
   if (first === 'summary') return summaryRequest(rest, flags);
   if (flags.indir !== undefined || flags.outfile !== undefined) {
     const flag = flags.indir === undefined ? '--outfile' : '--indir';
     throw new ChartError(
-      `${flag} belongs to "rkv charts summary"; "rkv charts DIR..." draws into the folders`,
+      `${flag} applies only to "rkv charts summary" and "rkv charts compare"; "rkv charts DIR..." draws into the folders`,
     );
   }
   if (first === 'latency' || first === 'throughput') return operationRequest(first, rest);
   const empty = words.indexOf('');
-  if (empty !== -1) throw new ChartError(`folder ${empty + 1} of ${words.length} is an empty text`);
+  if (empty !== -1) throw new ChartError(`folder ${empty + 1} of ${words.length} is an empty string`);
   return { kind: 'runs', directories: first === undefined ? [defaultDirectory] : [...words] };
 }
 
@@ -139,13 +132,13 @@ function operationRequest(kind: 'latency' | 'throughput', rest: readonly string[
 }
 
 function countOf(words: readonly string[]): string {
-  return words.length === 1 ? '1 word' : `${words.length} words`;
+  return words.length === 1 ? '1 argument' : `${words.length} arguments`;
 }
 
 function summaryRequest(rest: readonly string[], flags: ChartFlags): ChartRequest {
   if (rest.length > 0) {
     throw new ChartError(
-      `"rkv charts summary" takes its folder by --indir, but got "${rest[0]}"; ` +
+      `"rkv charts summary" takes its folder from --indir, but got "${rest[0]}"; ` +
         'for example: rkv charts summary -i results/current -o summary.png',
     );
   }
@@ -168,15 +161,15 @@ function compareRequest(rest: readonly string[], flags: ChartFlags): ChartReques
   const runs = [...flagged, ...rest.map((directory) => ({ directory, label: nameOf(directory) }))];
   if (runs.length < 2 || runs.some(({ directory }) => directory === '')) {
     throw new ChartError(
-      `"rkv charts compare" takes two run folders or more, but got ${runs.length}; ` +
+      `"rkv charts compare" takes at least two run folders, but got ${runs.length}; ` +
         'for example: rkv charts compare results/a results/b -o compare.png',
     );
   }
   const labels = runs.map(({ label }) => label);
-  const isDouble = (label: string): boolean => labels.indexOf(label) !== labels.lastIndexOf(label);
+  const isDuplicate = (label: string): boolean => labels.indexOf(label) !== labels.lastIndexOf(label);
   const named = runs.map(({ directory, label }, i) => ({
     directory,
-    label: isDouble(label) ? `${i + 1}: ${label}` : label,
+    label: isDuplicate(label) ? `${i + 1}: ${label}` : label,
   }));
   return { kind: 'compare', runs: named, pngPath: outfile ?? 'compare.png' };
 }

@@ -1,14 +1,13 @@
-// What a chart says about the run that it shows: one line for people, and a warning when the numbers may not
-// be believed. Pure.
+// Describes a run for a chart's header: a one-line summary, and a warning if the results are not reliable.
 import type { Results } from '../results/schema.js';
 
 export interface RunDescription {
   line: string;
-  /** null when the verdict is VALID. */
+  /** It is null if the verdict is VALID. */
   warning: { verdict: string; reasons: string } | null;
 }
 
-/** Null for runs without results.json, of which nothing is known. */
+/** Returns null for a run without results.json. */
 export function describeRun(results: Results | null): RunDescription | null {
   if (results === null) return null;
   const { run, config, verdict } = results;
@@ -30,7 +29,7 @@ export function describeRun(results: Results | null): RunDescription | null {
   };
 }
 
-/** How many violations of each kind a verified run found. */
+/** Lists the number of violations of each kind in a verified run. */
 function violationsOf({ verification }: Results): string[] {
   if (verification === undefined) return [];
   const found = Object.entries(verification.violations).filter(([, many]) => many > 0);
@@ -45,7 +44,7 @@ function lengthOf(run: Results['run']): string {
   return `${measured}${planned}, ${run.end.replaceAll('-', ' ')}`;
 }
 
-/** `45 s`, `12 min`, `1.5 h`. */
+/** Formats a duration, for example as `45 s`, `12 min` or `3.5 h`. */
 export function formatDuration(seconds: number): string {
   if (seconds < 180) return `${count(Number(seconds.toFixed(seconds < 10 ? 1 : 0)))} s`;
   if (seconds < 3 * 3600) return `${count(Number((seconds / 60).toFixed(1)))} min`;

@@ -1,17 +1,21 @@
-// Names of lines beside their right ends, in place of a legend: a short bar in the line's colour, then its name. Pure.
+// Labels each line at its right end instead of using a legend. A label is a short bar in the line's colour
+// and its name.
 import type { ChartLayer } from './chart-layer.js';
 import { inkColors } from './theme.js';
 
 export interface EndLabel {
   name: string;
   color: string;
-  /** Where the line ends, from the top of the plot; null for a line without a single point. */
+  /** The vertical position of the line's end, or null if the line has no points. */
   yPx: number | null;
 }
 
 const gapPx = 17;
 
-/** Beside a plot of the given size; labels given first lie above those that end at the same place. */
+/**
+ * Draws the labels to the right of the plot. If two lines end at the same height, the first label goes on
+ * top.
+ */
 export function endLabelLayers(labels: readonly EndLabel[], widthPx: number, heightPx: number): ChartLayer[] {
   if (labels.length === 0) return [];
   const placesPx = spreadLabels(
@@ -29,7 +33,7 @@ export function endLabelLayers(labels: readonly EndLabel[], widthPx: number, hei
   const color = { field: 'color', type: 'nominal', scale: null } as const;
   return [
     {
-      // From the end of the line to the label, which may have had to move.
+      // This line connects the end of the series to its label, which may have been moved.
       data: { values },
       mark: { type: 'rule', strokeWidth: 1, opacity: 0.6 },
       encoding: {
@@ -63,8 +67,8 @@ export function endLabelLayers(labels: readonly EndLabel[], widthPx: number, hei
 }
 
 /**
- * Places for labels, as close as possible to `wantedPx` but at least `gapPx` apart, and between 0 and `heightPx`; in the
- * order in which they were given. With more labels than fit, the gap shrinks.
+ * Returns label positions between 0 and `heightPx` that are as close as possible to `wantedPx` and at least
+ * `gapPx` apart. The result is in input order. If the labels do not fit, the gap shrinks.
  */
 export function spreadLabels(wantedPx: readonly number[], gapPx: number, heightPx: number): number[] {
   const gap = Math.min(gapPx, heightPx / Math.max(1, wantedPx.length - 1));
@@ -75,7 +79,7 @@ export function spreadLabels(wantedPx: readonly number[], gapPx: number, heightP
     placed[i] = Math.max(floor, Math.min(wantedPx[i]!, heightPx));
     floor = placed[i]! + gap;
   }
-  // Those that were pushed over the edge push back the ones before them.
+  // Labels that were pushed past the bottom edge move back up, and push the ones above them.
   let ceiling = heightPx;
   for (const i of order.reverse()) {
     placed[i] = Math.min(placed[i]!, ceiling);

@@ -1,5 +1,5 @@
-// A single plot in the frame that all charts share: the size of the picture, the head, the title of the vertical axis above
-// the plot, and a note when there is nothing to draw. Pure: the same input gives the same spec.
+// The frame that single-plot charts share: the image size, the header, the title of the vertical axis, and a
+// note if there is nothing to draw.
 import type { TopLevelSpec } from 'vega-lite';
 import { boxLayer, type ChartLayer, type PlacedText, textLayer } from './chart-layer.js';
 import type { RunDescription } from './describe-run.js';
@@ -9,9 +9,9 @@ import { chartSize, inkColors, theme } from './theme.js';
 interface Frame {
   title: string;
   run: RunDescription | null;
-  /** Room for rows of labels between the title of the axis and the plot. */
+  /** The height reserved for label lanes between the axis title and the plot. */
   lanesPx: number;
-  /** Where they are not those of `chartSize`. */
+  /** These override the defaults in `chartSize`. */
   leftPx?: number;
   rightPx?: number;
   heightPx?: number;
@@ -20,7 +20,7 @@ interface Frame {
 export interface FrameArea {
   widthPx: number;
   heightPx: number;
-  /** Where the title of the vertical axis stands, above the plot and above the lanes. */
+  /** The position of the vertical axis title, above the plot and the lanes. */
   axisTitleXPx: number;
   axisTitleYPx: number;
 }
@@ -30,7 +30,7 @@ export interface FramedPlot {
   isEmpty: boolean;
 }
 
-/** The row of the axis title, which stands in its upper half, clear of the highest number of the axis. */
+/** The axis title is in the upper half of this row, clear of the top tick label. */
 const axisTitleHeightPx = 34;
 
 export function framedChart(frame: Frame, plot: (area: FrameArea) => FramedPlot): TopLevelSpec {
@@ -71,7 +71,7 @@ export function noSamples(widthPx: number, heightPx: number): ChartLayer {
 
 interface Header {
   heightPx: number;
-  /** Drawn with the left upper corner of the picture at (`leftPx`, `topPx`) of the plot's coordinates. */
+  /** Returns the layers, given the image's top left corner in plot coordinates. */
   layers(leftPx: number, topPx: number): ChartLayer[];
 }
 
@@ -82,8 +82,8 @@ const badgeSizePx = 12;
 const reasonLinesMax = 2;
 
 /**
- * The head of a picture that is `widthPx` wide: title, the line about the run, and a red badge with reasons when the verdict
- * is not VALID. It is placed by hand, because Vega's own title has neither badge nor colours.
+ * Builds the header: the title, the run summary, and a red badge with reasons if there is a warning. It is
+ * laid out manually, because Vega's title supports neither badges nor mixed colours.
  */
 export function header(title: string, run: RunDescription | null, widthPx: number): Header {
   const roomPx = widthPx - 2 * marginPx;

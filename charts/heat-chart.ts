@@ -1,6 +1,5 @@
-// All latencies of one operation over the run: a cell for each stretch of time and of latency, darker the more operations
-// ended there. Percentiles say how slow the slowest hundredth was; this says how many were how slow, and whether the store
-// has two speeds or one. Pure.
+// Draws a heat map of one operation's latencies over time. A darker cell holds more operations. Unlike
+// percentiles, it shows how many operations were slow, and whether the distribution is bimodal.
 import type { TopLevelSpec } from 'vega-lite';
 import type { HistogramWindow } from '../results/histogram-windows.js';
 import { stepsPerDecade, stepUs } from '../results/latency-steps.js';
@@ -15,7 +14,7 @@ interface HeatSubject extends OperationSubject {
   windows: readonly HistogramWindow[];
 }
 
-/** Smaller cells could not be told apart. */
+/** Smaller cells would be indistinguishable. */
 const cellWidthPxMin = 3;
 const cellHeightPxMin = 5;
 
@@ -44,7 +43,7 @@ function plot(windows: readonly HistogramWindow[], area: PlotArea): FramedPlot {
   const most = cells.reduce((greatest, { count }) => Math.max(greatest, count), 1);
   const layer: ChartLayer = {
     data: { values: cells.map((cell) => ({ ...cell, color: heatColor(cell.count, most) })) },
-    // Cells overlap a little, or paper would shine through between them.
+    // Cells overlap slightly, so that the background does not show between them.
     mark: { type: 'rect', aria: false, x2Offset: 0.4, yOffset: 0.4 },
     encoding: {
       x: timeEncoding(area.time, 'fromSeconds'),
@@ -57,7 +56,7 @@ function plot(windows: readonly HistogramWindow[], area: PlotArea): FramedPlot {
   return { layers: [layer, ...(isEmpty ? [] : heatLegend(most, area.widthPx, area.heightPx))], isEmpty };
 }
 
-/** Windows and steps of latency, put together until a cell is large enough to be seen. */
+/** Merges windows and latency buckets until each cell is large enough to see. */
 function cellsOf(windows: readonly HistogramWindow[], axis: LatencyAxis, area: PlotArea): Cell[] {
   const perColumn = Math.ceil(windows.length / (area.widthPx / cellWidthPxMin));
   const [min, max] = axis.domainUs;
@@ -95,7 +94,7 @@ const barWidthPx = 12;
 const barHeightPxMax = 220;
 const stripes = 40;
 
-/** Right of a plot of the given size, where other charts have the names of their lines. */
+/** Draws the colour scale to the right of the plot, where other charts have their line labels. */
 function heatLegend(most: number, widthPx: number, heightPx: number): ChartLayer[] {
   const barHeightPx = Math.min(barHeightPxMax, heightPx - 60);
   const topPx = (heightPx - barHeightPx) / 2 + 10;

@@ -1,14 +1,14 @@
-// The colour of a cell in a heat map of latencies, in the pictures as well as on the page. Pure, and free of anything that only
-// Node.js has.
+// Computes the colour of a heat map cell. The browser page uses it too, so it must not depend on Node.js.
 
-/** Red, green and blue of `#d9792a`, 0 to 255. */
+/** Splits a colour such as `#d9792a` into red, green and blue, each from 0 to 255. */
 export function channelsOf(hex: string): number[] {
   return [1, 3, 5].map((at) => Number.parseInt(hex.slice(at, at + 2), 16));
 }
 
 /**
- * On a logarithmic scale from one operation to the `most` that a cell holds: a stall of ten operations has to be seen beside
- * a million that were quick. A cell with less than one operation has the colour of one. `colors` are from few to many.
+ * Maps a count between 1 and `most` to a colour on a logarithmic scale, so that ten stalled operations are
+ * visible next to a million fast ones. Counts below 1 get the first colour. `colors` is ordered from low to
+ * high counts.
  */
 export function heatChannels(count: number, most: number, colors: readonly (readonly number[])[]): number[] {
   const share = most <= 1 ? 0 : Math.max(0, Math.log(count) / Math.log(most));

@@ -1,4 +1,4 @@
-// The public surface of charts.
+// The public API of the charts package.
 
 export { chartsCommand } from './command.js';
 export { comparisonChart } from './comparison-chart.js';

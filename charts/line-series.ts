@@ -1,18 +1,18 @@
-// Lines over time: samples become points, with gaps kept, long runs thinned and lone points marked; the points become layers
-// of a line and of dots. Pure.
+// Turns time series into line and dot layers. It preserves gaps, downsamples long runs, and marks isolated
+// points.
 import { type TimeAxis, timeEncoding } from './axes.js';
 import type { ChartLayer, PositionEncoding } from './chart-layer.js';
 import { outcomeColors } from './theme.js';
 
-/** A row of a table: a window, and when it ended. */
+/** A table row for one window. `elapsedSeconds` is the end of the window. */
 interface WindowRow {
   elapsedSeconds: number;
   windowSeconds: number;
 }
 
 /**
- * A sample for each row, at the middle of its window: there it stands beside the fault that it shows. Where rows are missing, as
- * when a file was edited, there is a gap.
+ * Returns one sample per row, at the middle of its window, so that it lines up with the fault that caused it.
+ * Missing rows, as in an edited file, become a gap.
  */
 export function windowSamples<Row extends WindowRow>(
   rows: readonly Row[],
@@ -22,7 +22,7 @@ export function windowSamples<Row extends WindowRow>(
   let endSeconds = rows[0]?.elapsedSeconds ?? 0;
   for (const [index, row] of rows.entries()) {
     const fromSeconds = row.elapsedSeconds - row.windowSeconds;
-    // A tenth of a window is rounding.
+    // A difference of up to a tenth of a window is a rounding error, not a gap.
     if (index > 0 && fromSeconds - endSeconds > row.windowSeconds / 10)
       samples.push({ elapsedSeconds: (endSeconds + fromSeconds) / 2, value: null });
     samples.push({ elapsedSeconds: row.elapsedSeconds - row.windowSeconds / 2, value: valueIn(row) });
@@ -31,23 +31,22 @@ export function windowSamples<Row extends WindowRow>(
   return samples;
 }
 
-/** `value` is null where there is nothing to draw: a gap. */
+/** A null `value` is a gap in the line. */
 export interface Sample {
-  /** Since the start of the run. */
   elapsedSeconds: number;
   value: number | null;
 }
 
-/** `dot`: drawn as a dot too, because a line alone would not show it or because there is room for it. */
+/** A point gets a dot if a line alone would not show it, or if there is room for dots. */
 export interface SeriesPoint extends Sample {
   series: string;
   dot: boolean;
 }
 
-/** Above this many windows dots would merge into a thick line. */
+/** With more windows than this, the dots would merge into a thick line. */
 const dottedMax = 90;
 
-/** As points for a plot that is `widthPx` wide. */
+/** Converts samples to the points of a plot that is `widthPx` wide. */
 export function seriesPoints(series: string, samples: readonly Sample[], widthPx: number): SeriesPoint[] {
   const kept = thin(samples, Math.max(1, Math.floor(widthPx)));
   const isRoomy = kept.length <= Math.min(dottedMax, widthPx / 6);
@@ -62,9 +61,9 @@ function isGap(sample: Sample | undefined): boolean {
 }
 
 /**
- * Keeps of every column of pixels the first, the smallest, the greatest and the last sample and the first gap,
- * which draws the same picture as all of them (the M4 aggregation of Jugel and others, 2014). No extreme is
- * lost and nothing is averaged.
+ * Downsamples with M4 aggregation (Jugel et al., 2014). For each pixel column it keeps the first, minimum,
+ * maximum and last sample, and the first gap. The chart looks the same as with all samples, because nothing
+ * is averaged.
  */
 export function thin(samples: readonly Sample[], columns: number): Sample[] {
   if (samples.length <= columns * 4) return [...samples];
@@ -111,16 +110,16 @@ function extremes(samples: readonly Sample[]): Sample[] {
 interface SeriesEncoding {
   x: PositionEncoding;
   y: PositionEncoding;
-  /** Names of the series and their colours, in the same order. */
+  /** The series names and their colours, in the same order. */
   color: { domain: string[]; range: string[] };
 }
 
-/** From this many points on a line is a band of strokes, which a finer pen keeps apart. */
+/** Lines with this many points are drawn thinner, so that neighbouring strokes stay distinct. */
 const finePointCount = 400;
-/** Up to this many points the dots are all that there is to see. */
+/** With this few points, the dots matter more than the line. */
 const fewPointCount = 5;
 
-/** A line and dots for the same points. Series are drawn in the order of their points: later ones lie above. */
+/** Returns a line layer and a dot layer for the points. Later series are drawn on top. */
 export function seriesLayers(points: readonly SeriesPoint[], { x, y, color }: SeriesEncoding): ChartLayer[] {
   const data = { values: points.map((point) => ({ ...point })) };
   const encoding = {
@@ -137,12 +136,12 @@ export function seriesLayers(points: readonly SeriesPoint[], { x, y, color }: Se
   ];
 }
 
-/** Lower than this, a line of errors cannot be told from the axis. */
+/** An error line lower than this would be indistinguishable from the axis. */
 const errorMarkPx = 16;
 
 /**
- * A red stroke on the time axis for each window with errors, one a pixel: three failed operations beside a million that succeeded
- * lift a line by nothing that one could see.
+ * Draws a red tick on the time axis for each window with errors, at most one per pixel. Without it, three
+ * failures among a million operations would be invisible.
  */
 export function errorMarks(errors: readonly Sample[], time: TimeAxis, heightPx: number): ChartLayer[] {
   const columns = new Map<number, { seconds: number }>();

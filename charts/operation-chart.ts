@@ -1,5 +1,5 @@
-// The charts of one operation over time, latency and throughput, and what they share: the frame, the time axis, shaded spans,
-// and marks of violations. Pure: the same input gives the same spec.
+// Draws the latency and throughput of one operation over time, with their shared frame, time axis, shaded
+// periods and violation marks.
 import type { TopLevelSpec } from 'vega-lite';
 import type { Results } from '../results/schema.js';
 import type { LatencyRow, ScheduleRow, ViolationRow } from '../results/tables.js';
@@ -40,13 +40,13 @@ export interface OperationSubject {
   rows: readonly LatencyRow[];
   /** The source records no failures, so the chart must not suggest that there were none. */
   successesOnly?: boolean;
-  /** Service times of an open loop, beside the response times in `rows`. */
+  /** The service times of an open-loop run. `rows` holds its response times. */
   service?: readonly LatencyRow[];
-  /** Operations per second that were due, in an open loop. */
+  /** The offered rate of an open-loop run, in operations per second. */
   offered?: readonly Sample[];
-  /** What a verified run found, on whatever operation. */
+  /** The violations of a verified run, for all operations. */
   violations?: readonly ViolationRow[];
-  /** null for a run without results.json. */
+  /** It is null for a run without results.json. */
   results: Results | null;
 }
 
@@ -90,7 +90,7 @@ export function operationChart(
   });
 }
 
-/** The greatest first: what is drawn later lies above, and the median is what one looks for first. */
+/** Later series are drawn on top, so the median, which readers look for first, comes last. */
 const drawn = [
   latencySeries.max,
   latencySeries.p999,
@@ -100,14 +100,17 @@ const drawn = [
 ];
 
 /**
- * Median, 95th, 99th, 99.9th percentile and maximum of every window. The axis is logarithmic, because a stall is a thousand
- * times a usual latency and both must be seen.
+ * Draws the median, p95, p99, p99.9 and maximum of every window. The axis is logarithmic, because a stall can
+ * be a thousand times the usual latency and both must be visible.
  */
 export function latencyChart(subject: OperationSubject): TopLevelSpec {
   return operationChart(subject, 'latency', (area) => plotLatency(subject, area));
 }
 
-/** What a closed-loop tool would call the 99th percentile: where it parts from the 99th, operations waited to start. */
+/**
+ * This is the p99 that a tool with coordinated omission would report. Where it is below the real p99,
+ * operations waited to start.
+ */
 const serviceSeries = { name: 'service 99', field: 'p99Us', color: serviceColor } as const;
 
 function plotLatency({ rows, service }: OperationSubject, area: PlotArea): FramedPlot {
@@ -140,14 +143,15 @@ function plotLatency({ rows, service }: OperationSubject, area: PlotArea): Frame
   };
 }
 
-/** In microseconds, fit for a logarithmic axis; null for a window without samples. */
+/** Returns a latency that can be drawn on a logarithmic axis, or null for a window without samples. */
 export function latencyUs(row: LatencyRow, field: LatencyField): number | null {
   return row.n > 0 ? Math.max(row[field], belowResolutionUs) : null;
 }
 
 /**
- * Units that succeeded and operations that failed per second of each window, on a linear axis from zero; in an open loop also
- * the offered rate behind them: where the two part, the store did not keep up. A window without samples is a zero.
+ * Draws successful units and failed operations per second, on a linear axis from zero. An open-loop run also
+ * shows the offered rate, so a gap between the two lines means that the store fell behind. A window without
+ * samples is drawn as zero.
  */
 export function throughputChart(subject: OperationSubject): TopLevelSpec {
   return operationChart(subject, 'throughput', (area) => plotThroughput(subject, area));
@@ -194,23 +198,23 @@ function plotThroughput({ rows, offered, successesOnly }: OperationSubject, area
 
 function failedText(rows: readonly LatencyRow[]): string {
   const failed = rows.reduce((sum, { errors }) => sum + errors, 0);
-  return failed === 0 ? '' : `; red strokes: windows with errors, ${failed.toLocaleString('en-US')} in all`;
+  return failed === 0 ? '' : `; red ticks mark windows with errors (${failed.toLocaleString('en-US')} in total)`;
 }
 
-/** null for a window without length, which has no rate. */
+/** Returns null for a window of zero length, which has no rate. */
 export function perSecond(count: number, windowSeconds: number): number | null {
   return windowSeconds > 0 ? count / windowSeconds : null;
 }
 
 /**
- * The offered operations per second. A schedule is that of all operations together; which one is next is drawn when it
- * starts, so that of one operation only its `share` by weight is known.
+ * Returns the offered operations per second. The schedule covers all operations together, and each operation
+ * is chosen only when it starts, so the rate of one operation is estimated from its `share` of the weights.
  */
 export function offeredRate(schedule: readonly ScheduleRow[], share = 1): Sample[] {
   return windowSamples(schedule, ({ windowSeconds, offered }) => perSecond(offered * share, windowSeconds));
 }
 
-/** The share of an operation in all, by weight; undefined where the configuration is not known. */
+/** Returns an operation's share of the total weight, or undefined if the configuration is unknown. */
 export function weightShare(results: Results | null, operation: string): number | undefined {
   const operations = results?.config.operations ?? [];
   const own = operations.find(({ name }) => name === operation);

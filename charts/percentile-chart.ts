@@ -1,6 +1,6 @@
-// Latency of one operation by percentile, over the whole run: a step to the right is a tenth of what was left above,
-// so that the tail, where runs differ, has as much room as the middle (the plot of HdrHistogram). Response and service
-// times part where operations waited to start. The greatest of N samples stands at one in N. Pure.
+// Draws one operation's latency by percentile over the whole run, like an HdrHistogram plot. Each step to the
+// right adds a nine, so the tail gets as much room as the middle. Response and service times diverge where
+// operations waited to start.
 import type { TopLevelSpec } from 'vega-lite';
 import type { Results } from '../results/schema.js';
 import type { PercentileRow } from '../results/tables.js';
@@ -13,12 +13,12 @@ import { latencySeries, serviceColor } from './theme.js';
 
 interface PercentileSubject {
   operation: string;
-  /** Of this operation alone. */
+  /** It holds only the rows of this operation. */
   percentiles: readonly PercentileRow[];
   results: Results | null;
 }
 
-/** One curve: how many samples are still above, as one in so many, and the latency there. */
+/** A curve of latency against `oneIn`, where one in that many samples is slower. */
 interface PercentileCurve {
   name: string;
   color: string;
@@ -37,7 +37,7 @@ export function percentileChart({ operation, percentiles, results }: PercentileS
   return framedChart(frame, (area) => plotPercentiles(curves, area));
 }
 
-/** The rows of one curve, in their order, as points; the maximum of N samples is one in N. */
+/** Converts the rows of one curve to points. The maximum of N samples is drawn at one in N. */
 export function percentilePoints(rows: readonly PercentileRow[]): PercentileCurve['points'] {
   return rows.map(({ percentile, us, count }) => ({
     oneIn: percentile >= 100 ? Math.max(1, count) : 1 / (1 - percentile / 100),
@@ -76,7 +76,7 @@ export function plotPercentiles(curves: readonly PercentileCurve[], area: FrameA
   };
 }
 
-/** From all samples to one in `most`. */
+/** Returns the percentile axis, from 0 up to one in `most`. */
 function percentileEncoding(most: number): PositionEncoding {
   const ticks = [{ value: 1, label: '0' }];
   for (let digits = 1; 10 ** digits <= most; digits++)
@@ -88,7 +88,7 @@ function percentileEncoding(most: number): PositionEncoding {
     field: 'oneIn',
     type: 'quantitative',
     scale: { type: 'log', domain: [1, most], nice: false },
-    title: 'Percentile (each step to the right is a tenth of what was left above)',
+    title: 'Percentile (logarithmic axis)',
     axis: { ...axisTicks(ticks), grid: true },
   };
 }

@@ -1,7 +1,6 @@
-// Several runs over each other, aligned at their starts, in one picture: throughput of all operations, then for each
-// operation the 99th percentile over time and all percentiles of the whole run. A run has one colour everywhere.
-// What basho_bench's compare.r drew of two runs, for any number, and without dividing rows that do not belong together;
-// whether a difference is more than chance is for `rkv bench compare`. Pure.
+// Overlays several runs, aligned at their start: total throughput, then each operation's p99 over time and
+// its percentile curve. Each run keeps one colour throughout. It replaces basho_bench's compare.r, which
+// handles only two runs. Use `rkv bench compare` to test whether a difference is significant.
 import type { TopLevelSpec } from 'vega-lite';
 import type { RunTables } from '../results/read-run.js';
 import {
@@ -43,11 +42,14 @@ const plotWidthPx = size.timeWidthPx + size.gapPx + size.spectrumWidthPx;
 const widthPx = size.leftPx + plotWidthPx + size.rightPx;
 const labelWidthPx = 162;
 
-/** `drawn`: the operations that get a panel, by default all. Throws ChartError for more runs than colours can tell apart. */
+/**
+ * `drawn` selects the operations that get a panel, and defaults to all. Throws a ChartError if there are more
+ * runs than colours.
+ */
 export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[]): TopLevelSpec {
   if (runs.length > runColors.length)
     throw new ChartError(
-      `${runs.length} runs cannot be told apart in one picture; name ${runColors.length} at most`,
+      `a chart can show at most ${runColors.length} runs, but got ${runs.length}; pass fewer runs`,
     );
   const coloured = runs.map(({ label, run }, i) => ({
     name: fitText(label, labelWidthPx, { sizePx: 12 }),
@@ -77,7 +79,7 @@ export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[
   });
   return {
     $schema: 'https://vega.github.io/schema/vega-lite/v6.json',
-    description: 'Throughput and latencies of several runs over each other',
+    description: 'Throughput and latency of several runs, overlaid',
     config: theme,
     padding: { left: 0, right: 0, top: 0, bottom: size.bottomPx },
     spacing: size.panelGapPx,
@@ -101,7 +103,7 @@ function throughputPanel(lines: readonly Line[], endSeconds: number, before: Cha
   const time: TimeAxis = { endSeconds, widthPx: plotWidthPx, hasTitle: true };
   const top = lines.reduce((most, line) => Math.max(most, ...line.samples.map(({ value }) => value ?? 0)), 0);
   const axis = countAxis(top, 4);
-  const title = 'Operations per second that succeeded, all together';
+  const title = 'Successful operations per second, all operations';
   const y = countEncoding(axis, title, { axisTitleXPx: 18 - size.leftPx, axisTitleYPx: -20 });
   const place = (value: number): number => size.panelHeightPx * (1 - value / axis.domain[1]);
   return {
@@ -155,7 +157,7 @@ function operationPanel(
         height: size.panelHeightPx,
         layer: [
           ...seriesLayers(points, { x: timeEncoding(time), y, color: colorsOf(lines) }),
-          // Where the percentiles are not known, the names stand here.
+          // Without a percentile plot to carry the run labels, they go here.
           ...(spectrum.isEmpty ? endLabelLayers(endsOf(lines, place), time.widthPx, size.panelHeightPx) : []),
           textLayer({
             text: fitText(operation, plotWidthPx, { sizePx: 14, face: 'bold' }),

@@ -1,5 +1,6 @@
-// Latency over the offered rate, as a search found it: a point for each trial, filled where the service level held and a
-// cross where the trial does not count, the bounds of the level across, and the interval of the capacity. Pure.
+// Draws the result of a search: latency against offered rate, the SLO limits, and the confidence interval of
+// the capacity. A trial is a filled point if it met the SLO, a hollow point if it did not, and a cross if it
+// was discarded.
 import type { TopLevelSpec } from 'vega-lite';
 import type { SearchRecord, TrialRecord } from '../results/findings.js';
 import { belowResolutionUs, type LatencyAxis, latencyAxis, latencyEncoding, latencyPlacePx } from './axes.js';
@@ -14,12 +15,12 @@ interface Series {
   valueMs(trial: TrialRecord): number | null;
 }
 
-/** Its ends, both above zero. */
+/** Both ends are greater than zero. */
 type RateAxis = [least: number, most: number];
 
 const lanePx = 18;
 const crossShape = 'M-1,-1L1,1M1,-1L-1,1';
-/** For latencies that a level bounds besides the two that are always drawn. */
+/** The colours for SLO metrics other than p50 and p99, which are always drawn. */
 const levelColors = [latencySeries.p999.color, latencySeries.p95.color, latencySeries.max.color];
 
 export function searchChart(search: SearchRecord): TopLevelSpec {
@@ -34,8 +35,8 @@ export function searchChart(search: SearchRecord): TopLevelSpec {
 
 function describe({ slo, trials, end, capacity, confidence }: SearchRecord): string {
   const parts = [`SLO ${slo.join(' and ')}`, trials.length === 1 ? '1 trial' : `${trials.length} trials`];
-  if (end?.holds !== undefined) parts.push(`${rateOf(end.holds)} is the highest rate tried that holds`);
-  else if (end !== undefined) parts.push('no rate was found that holds');
+  if (end?.holds !== undefined) parts.push(`highest passing rate: ${rateOf(end.holds)}`);
+  else if (end !== undefined) parts.push('no rate met the SLO');
   if (capacity !== undefined) {
     const { low, high } = capacity.interval;
     parts.push(
@@ -75,10 +76,10 @@ function plot(search: SearchRecord, area: FrameArea): FramedPlot {
       const ms = valueMs(trial);
       if (ms === null) return [];
       const fill = trial.passed ? color : inkColors.paper;
-      // The load generator was the limit.
-      const isTold = trial.passed || !trial.generatorBound;
+      // A trial that failed because of the load generator says nothing about the store.
+      const isCounted = trial.passed || !trial.generatorBound;
       const value = Math.max(ms * 1000, belowResolutionUs);
-      return [{ series: name, color, fill, isTold, rate: trial.rate, value }];
+      return [{ series: name, color, fill, isCounted, rate: trial.rate, value }];
     }),
   );
   const bounds = [
@@ -93,13 +94,13 @@ function plot(search: SearchRecord, area: FrameArea): FramedPlot {
   const { low, high } = capacity?.interval ?? { low: rates[0] ?? 1, high: rates[0] ?? 1 };
   const across: RateAxis = [Math.min(low, ...rates) / 1.2, Math.max(high, ...rates) * 1.2];
   const x = rateEncoding(across);
-  const [told, others] = [points.filter(({ isTold }) => isTold), points.filter(({ isTold }) => !isTold)];
-  const crossed = others.length === 0 ? '' : ', cross: does not count';
-  const title = `Latency of a trial (logarithmic axis); filled: the level held, empty: it did not${crossed}`;
+  const [counted, others] = [points.filter(({ isCounted }) => isCounted), points.filter(({ isCounted }) => !isCounted)];
+  const crossed = others.length === 0 ? '' : ', cross: discarded';
+  const title = `Latency per trial (logarithmic axis); filled: met the SLO, hollow: missed it${crossed}`;
   const y = latencyEncoding(axis, title, area);
   const of = (name: string) => (point: { series: string }) => point.series === name;
   const lines = series.map(({ name, color }) => {
-    const middle = middles(told.filter(of(name)));
+    const middle = medians(counted.filter(of(name)));
     return { name, color, middle, last: middle.at(-1) ?? points.findLast(of(name)) };
   });
   const own = { type: 'nominal', scale: null } as const;
@@ -113,7 +114,7 @@ function plot(search: SearchRecord, area: FrameArea): FramedPlot {
         encoding: { x, y, color: { field: 'color', ...own } },
       },
       {
-        data: { values: told },
+        data: { values: counted },
         mark: { type: 'point', filled: false, size: 44, strokeWidth: 1.6, opacity: 1 },
         encoding: { x, y, stroke: { field: 'color', ...own }, fill: { field: 'fill', ...own } },
       },
@@ -134,8 +135,11 @@ function plot(search: SearchRecord, area: FrameArea): FramedPlot {
   };
 }
 
-/** The trial in the middle of each rate; of two, the slower one. */
-function middles(points: readonly { rate: number; value: number }[]): { rate: number; value: number }[] {
+/**
+ * Returns the median trial at each rate. With an even number of trials, it takes the slower of the middle
+ * two.
+ */
+function medians(points: readonly { rate: number; value: number }[]): { rate: number; value: number }[] {
   const rates = [...new Set(points.map(({ rate }) => rate))].sort((a, b) => a - b);
   return rates.map((rate) => {
     const values = points.filter((point) => point.rate === rate).map(({ value }) => value);
@@ -162,7 +166,7 @@ function capacityLayers(
       encoding: { x: { value: place(rate) } },
     },
     textLayer({
-      text: `half of the trials hold at ${rateOf(rate)}`,
+      text: `half of the trials pass at ${rateOf(rate)}`,
       xPx: place(rate),
       yPx: -lanePx / 2,
       sizePx: 11,
@@ -189,7 +193,7 @@ function boundLayers(
       },
       textLayer({
         text: name,
-        // On the left, where latencies are far below the level.
+        // The label goes on the left, where latencies are far below the limit.
         xPx: 6,
         yPx: yPx - 9,
         sizePx: 11,
@@ -199,7 +203,7 @@ function boundLayers(
   });
 }
 
-/** Logarithmic, for a search doubles and halves rates. */
+/** The axis is logarithmic, because a search doubles and halves the rate. */
 function rateEncoding(domain: RateAxis): PositionEncoding {
   const ticks: { value: number; label: string }[] = [];
   const steps = domain[1] / domain[0] < 300 ? [1, 2, 5] : [1];

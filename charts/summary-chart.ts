@@ -1,6 +1,6 @@
-// All operations over the run, in the five panels of basho_bench's summary.r from top to bottom: throughput of all together,
-// then mean, median and 95th percentile, 99th, 99.9th and maximum, with one column per operation. Latencies count
-// from zero; the charts of single operations show them on a logarithmic axis. Pure.
+// Draws all operations in the five panels of basho_bench's summary.r: total throughput; mean, median and p95;
+// p99; p99.9; and maximum. Each operation has a column. Latency axes are linear from zero, unlike those of
+// the single-operation charts.
 import type { TopLevelSpec } from 'vega-lite';
 import type { OperationTable, RunTables } from '../results/read-run.js';
 import type { Annotation } from '../results/schema.js';
@@ -25,7 +25,7 @@ import { inkColors, type LatencySeries, latencySeries, offeredColor, outcomeColo
 
 const { median, mean, p95, p99, p999, max } = latencySeries;
 
-/** Titles as summary.r has them. */
+/** The titles match those of summary.r. */
 const latencyPanels = [
   { title: 'Mean, Median, and 95th Percentile Latency', series: [p95, mean, median] },
   { title: '99th Percentile Latency', series: [p99] },
@@ -49,7 +49,7 @@ export function summaryChart(run: RunTables): TopLevelSpec {
   const lanesPx = labels.heightPx + lane.heightPx;
   const titleYPx = -lanesPx - 18;
   const topPx = head.heightPx + lanesPx + 40;
-  // Invisible, and as wide as the picture is to be, whatever stands on it.
+  // This invisible box fixes the width of the image regardless of its content.
   const paper = boxLayer({
     xPx: -summarySize.leftPx,
     yPx: -topPx,
@@ -83,35 +83,35 @@ function* elapsedOf(run: RunTables): Generator<number> {
 }
 
 interface SummaryLayout {
-  /** Width of the whole picture. */
+  /** The width of the whole image. */
   widthPx: number;
-  /** Width of a panel's plots, first to last column. */
+  /** The width from the first column of a panel to the last. */
   plotWidthPx: number;
   columnWidthPx: number;
 }
 
 const summarySize = {
   panelHeightPx: 190,
-  /** Between two columns of a panel, for the numbers of the second one's axis. */
+  /** The gap between columns holds the tick labels of the next column. */
   columnGapPx: 66,
-  /** Between the numbers of a time axis and the title of the panel below. */
+  /** The gap between a time axis and the title of the next panel. */
   panelGapPx: 24,
-  /** For the numbers of the vertical axes. */
+  /** The left margin holds the tick labels. */
   leftPx: 70,
-  /** For the names of the lines. */
+  /** The right margin holds the line labels. */
   rightPx: 84,
-  /** Below the title of the lowest time axis. */
+  /** The margin below the title of the last time axis. */
   bottomPx: 18,
-  /** Title of a panel, and the names of its columns below it. */
+  /** The vertical offsets of a panel's title and of its column titles. */
   panelTitleYPx: -36,
   columnTitleYPx: -14,
 } as const;
 
 const widthPxMin = 1280;
-/** A column that is narrower cannot be read. */
+/** A narrower column would be unreadable. */
 const columnWidthPxMin = 180;
 
-/** The picture is as wide as its columns need: 1,280 up to four operations, then 246 more for each. */
+/** The image is 1,280 pixels wide for up to four operations, and grows by 246 for each additional one. */
 function summaryLayout(operationCount: number): SummaryLayout {
   const columns = Math.max(1, operationCount);
   const gapsPx = (columns - 1) * summarySize.columnGapPx;
@@ -133,7 +133,6 @@ interface PanelContext {
   violations: readonly ViolationRow[];
 }
 
-/** A line to draw: its name and colour, and its samples over the run. */
 interface Line {
   name: string;
   color: string;
@@ -142,7 +141,7 @@ interface Line {
 
 const ticksPerPanel = 4;
 
-/** `before` is drawn under everything, `after` over everything. */
+/** `before` is drawn below all other layers, and `after` on top of them. */
 function throughputPanel(
   run: RunTables,
   { layout, endSeconds, annotations, violations }: PanelContext,
@@ -182,16 +181,16 @@ function throughputPanel(
 interface LatencyPanel {
   title: string;
   series: readonly LatencySeries[];
-  /** The lowest panel, which names the time axis. */
+  /** Only the last panel has a title on its time axis. */
   isLast: boolean;
 }
 
-/** The greatest of one operation may be so many times that of another before a shared axis hides the lesser. */
+/** Operations share an axis only if their maxima differ by at most this factor. */
 const sharedAxisMax = 4;
 
 /**
- * One column per operation. They share a vertical axis while that shows all of them; where a slow operation would
- * press the others flat, each has its own, and the title says so.
+ * Draws one column per operation. The columns share a vertical axis unless a slow operation would flatten the
+ * others. In that case each gets its own axis, and the title says so.
  */
 function latencyPanel(
   operations: readonly OperationTable[],
@@ -200,12 +199,12 @@ function latencyPanel(
 ): ChartPanel {
   const time: TimeAxis = { endSeconds, widthPx: layout.columnWidthPx, hasTitle: panel.isLast };
   const columns = operations.map(({ name, rows }) => ({ name, lines: linesOf(rows, panel.series) }));
-  // A run without a single operation still has its five panels.
+  // A run without operations still gets all five panels.
   if (columns.length === 0) columns.push({ name: '', lines: linesOf([], panel.series) });
   const tops = columns.map(({ lines }) => greatest(lines));
   const isShared = Math.max(...tops) <= sharedAxisMax * Math.min(...tops.filter((top) => top > 0));
   const axes = tops.map((top) => latencyScale(isShared ? Math.max(...tops) : top));
-  const unit = isShared ? '' : 'each operation on an axis of its own';
+  const unit = isShared ? '' : 'each operation has its own axis';
   return {
     spacing: summarySize.columnGapPx,
     bounds: 'flush',
@@ -233,9 +232,12 @@ function linesOf(rows: readonly LatencyRow[], series: readonly LatencySeries[]):
   }));
 }
 
-/** Up to a latency in microseconds; each number has its unit, as one operation may take 20 µs and another a minute. */
+/**
+ * Returns a linear latency axis. Every tick has a unit, because one operation may take 20 µs and another a
+ * minute.
+ */
 function latencyScale(greatestUs: number): CountAxis {
-  // Latencies are whole microseconds, and so are the steps.
+  // Latencies are whole microseconds, so ticks must be at least 1 µs apart.
   const axis = countAxis(Math.max(greatestUs, ticksPerPanel), ticksPerPanel);
   const ticks = axis.ticks.map(({ value }) => ({ value, label: value === 0 ? '0' : formatLatency(value) }));
   return { ...axis, ticks };
@@ -256,8 +258,8 @@ function plotLayers(lines: readonly Line[], time: TimeAxis, y: PositionEncoding)
 }
 
 /**
- * Beside the last column. Where that column has nothing to end at, the names stand in order from the top, for
- * the colours hold for the other columns too.
+ * Labels the lines next to the last column. Lines that have no data there are listed from the top, because
+ * the labels also serve as the legend for the other columns.
  */
 function namesOf(lines: readonly Line[], axis: CountAxis, widthPx: number): ChartLayer[] {
   const heightPx = summarySize.panelHeightPx;

@@ -1,10 +1,11 @@
-// How every chart looks where its data does not decide: colours, typeface, paper, axes, grid. Measures are in pixels at zoom 1.
-// A percentile has the same colour on every chart. People with any of the usual colour deficiencies can tell lines apart, and each
-// has a contrast of three to one with paper at least; throughput keeps basho_bench's green and red, which differ in lightness.
+// The colours, font, axes and grid of all charts. Sizes are in pixels at zoom 1. A percentile has the same
+// colour in every chart. The lines are distinguishable with the common forms of colour blindness, and have at
+// least 3:1 contrast with the background. Throughput keeps basho_bench's green and red, which differ in
+// lightness.
 import type { LatencyRow } from '../results/tables.js';
 import type { ChartConfig } from './chart-layer.js';
 
-/** Bundled (font.ts), so that a machine without fonts draws the same picture. */
+/** The font is bundled (see font.ts), so charts look the same on a machine without fonts. */
 export const fontFamily = 'DejaVu Sans';
 
 export type LatencyField = 'medianUs' | 'meanUs' | 'p95Us' | 'p99Us' | 'p999Us' | 'maxUs';
@@ -15,7 +16,7 @@ export interface LatencySeries {
   color: string;
 }
 
-/** From the bottom of a chart to its top. */
+/** The series are ordered from the lowest to the highest latency. */
 export const latencySeries = {
   median: { name: 'median', field: 'medianUs', color: '#0072b2' },
   mean: { name: 'mean', field: 'meanUs', color: '#8e82ff' },
@@ -25,13 +26,13 @@ export const latencySeries = {
   max: { name: 'max', field: 'maxUs', color: '#ab4a7e' },
 } as const satisfies Record<string, LatencySeries>;
 
-/** What the store itself took: black, which no percentile wears. */
+/** Service time is black, which no percentile uses. */
 export const serviceColor = '#000000';
-/** What was due, behind what was done. */
+/** The offered rate is grey, because it is drawn behind the achieved rate. */
 export const offeredColor = '#8b93a1';
 export const outcomeColors = { ok: '#188125', error: '#e5372f' } as const;
 
-/** Of runs that share a chart, the first one black, since it is what others are compared with. */
+/** The colours of overlaid runs. The first run is the baseline, so it is black. */
 export const runColors = [
   serviceColor,
   latencySeries.p99.color,
@@ -42,8 +43,8 @@ export const runColors = [
 ] as const;
 
 /**
- * From few to many, of a heat map. Each is darker than the one before it, so that the order is seen without colours as
- * well; the first one stands out from paper, since a single slow operation is what one looks for.
+ * The heat map scale, from low to high counts. Each colour is darker than the last, so the order survives in
+ * greyscale. The first one contrasts with the background, because a single slow operation must be visible.
  */
 export const heatColors = ['#d9792a', '#c4564c', '#a0387a', '#742575', '#4b1259', '#1a0d30'] as const;
 
@@ -66,7 +67,7 @@ export const inkColors = {
   paper: '#ffffff',
 } as const;
 
-/** Space around the plot of a chart of one operation. Fixed, so that charts can be laid over each other. */
+/** The margins of single-operation charts are fixed, so that the plots line up when charts are compared. */
 export const chartSize = {
   widthPx: 900,
   heightPx: 500,
@@ -78,7 +79,7 @@ export const chartSize = {
 export const theme: ChartConfig = {
   font: fontFamily,
   background: inkColors.paper,
-  // What cannot be drawn (null) breaks a line in two; a gap in the data is a gap in the picture.
+  // A null value breaks the line, so a gap in the data is a gap in the chart.
   mark: { invalid: 'break-paths-show-domains' },
   view: { stroke: null },
   line: { strokeJoin: 'round', strokeCap: 'round', interpolate: 'linear' },

@@ -17,7 +17,7 @@ export const comparisonReportSchema = z.object({
       metrics: z.array(
         z.object({
           metric: z.string(),
-          /** The metric of the baseline, and of this side. */
+          /** `a` is the baseline's value, and `b` is this side's. */
           a: z.number(),
           b: z.number(),
           /** (b - a) / a, or null for a rise from zero. */
@@ -28,7 +28,7 @@ export const comparisonReportSchema = z.object({
       ),
     }),
   ),
-  /** The typical difference between two runs of the baseline, as a share. */
+  /** The typical relative difference between two runs of the baseline. */
   noise: z.array(z.object({ metric: z.string(), typical: z.number() })),
   /** Version 0.1 wrote neither a tolerance nor a conclusion. */
   tolerance: z.number().nullable().optional(),
@@ -37,9 +37,9 @@ export const comparisonReportSchema = z.object({
 export type ComparisonRecord = z.infer<typeof comparisonReportSchema>;
 
 export const searchReportSchema = z.object({
-  /** The service level: thresholds such as `p99 < 2ms`. */
+  /** The SLO, as thresholds such as `p99 < 2ms`. */
   slo: z.array(z.string()),
-  /** Of the interval, for example 0.95. */
+  /** The confidence level of the capacity interval, such as 0.95. */
   confidence: z.number(),
   trials: z.array(
     z.object({
@@ -51,13 +51,13 @@ export const searchReportSchema = z.object({
       p50Ms: z.number().nullable(),
       p99Ms: z.number().nullable(),
       generatorBound: z.boolean(),
-      /** The latencies that the service level bounds; absent in searches of older versions. */
+      /** The latency metrics that the SLO limits. Older versions did not record them. */
       levels: z
         .array(z.object({ metric: z.string(), valueMs: z.number().nullable(), boundMs: z.number() }))
         .optional(),
     }),
   ),
-  /** Why the search ended, the highest rate that holds, and the lowest that does not. */
+  /** Why the search ended, with the highest passing rate and the lowest failing rate. */
   end: z.object({ kind: z.string(), holds: z.number().optional(), fails: z.number().optional() }).optional(),
   /** The rate at which half of the trials pass. */
   capacity: z

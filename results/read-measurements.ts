@@ -1,20 +1,20 @@
-// Reads the curves of the machine and of the load generator from measurements.csv, which may have a million rows of servers
-// beside them: those are skipped.
+// Reads the machine's and the load generator's time series from measurements.csv. The file may also hold a
+// million rows of server metrics, which are skipped.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 
 export interface MachineCurve {
-  /** `cpu`, `rss`, `gc_time`, `event_loop_delay_max`. */
+  /** The metric's name, such as `cpu`, `rss`, `gc_time` or `event_loop_delay_max`. */
   readonly metric: string;
-  /** `machine`, `generator`, or `load-thread` for the busiest of them. */
+  /** One of `machine`, `generator` and `load-thread`. The last is the maximum over all load threads. */
   readonly source: string;
-  /** In the order of time. */
+  /** The points are sorted by time. */
   readonly points: readonly { readonly seconds: number; readonly value: number }[];
 }
 
 const row = /^([\d.]+),(machine|generator|load-thread)(?:-\d+)?,(\w+),[^,]*,([\d.e+-]+)$/;
 
-/** An incomplete last line, as a killed run leaves it, is dropped. */
+/** Ignores the incomplete last line of a killed run. */
 export async function readMachineCurves(path: string): Promise<MachineCurve[]> {
   const curves = new Map<string, { metric: string; source: string; bySecond: Map<number, number> }>();
   for await (const line of createInterface({ input: createReadStream(path), crlfDelay: Infinity })) {
@@ -23,7 +23,7 @@ export async function readMachineCurves(path: string): Promise<MachineCurve[]> {
     const name = `${source} ${metric}`;
     const curve = curves.get(name) ?? { metric, source, bySecond: new Map<number, number>() };
     curves.set(name, curve);
-    // Load threads report at slightly different moments of one window.
+    // Load threads report the same window at slightly different times.
     const second = Math.round(Number(seconds) * 10) / 10;
     curve.bySecond.set(second, Math.max(curve.bySecond.get(second) ?? 0, Number(value)));
   }

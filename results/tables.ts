@@ -1,28 +1,28 @@
-// The CSV files of a run folder: the columns of each, in their order, and the rows that they are read into. bench writes
-// them, charts draw them. The first columns of summary.csv and <label>_latencies.csv are those of basho_bench and stay as
-// they are; new columns go behind them.
-// Load threads import this file too, so it needs no library. results.json is in schema.ts.
+// Defines the CSV files of a run folder: their columns and the rows they are parsed into. The leading columns
+// of summary.csv and <label>_latencies.csv match basho_bench and must not change, so new columns go at the
+// end. Load threads import this file, so it must not import any library. results.json is defined in
+// schema.ts.
 
 /** A CSV file with a column for each field of `Row`. */
 export type Table<Row> = { readonly [Field in keyof Row]-?: Column<Row[Field]> };
 
 export interface Column<Value> {
-  /** In the header. */
+  /** The name in the header row. */
   readonly name: string;
-  /** The value of a field; undefined where the text is not one. */
+  /** Returns the value of a field, or undefined if the text is invalid. */
   readonly parse: (text: string) => Value | undefined;
-  /** What a field must be, for error messages. */
+  /** Describes a valid field, for error messages. */
   readonly expected: string;
   readonly isNumeric?: true;
-  /** The value for files without this column, as older runs left them. Columns without it must be there. */
+  /** The default for older files that lack this column. A column without a default is required. */
   readonly absent?: Value;
 }
 
-/** Counts are units. */
+/** The counts are in units, which equal operations unless the driver reports otherwise. */
 export interface SummaryRow {
   elapsedSeconds: number;
   windowSeconds: number;
-  /** successful + failed. */
+  /** The sum of `successful` and `failed`. */
   total: number;
   successful: number;
   failed: number;
@@ -37,11 +37,11 @@ export const summaryTable = {
 } satisfies Table<SummaryRow>;
 export const summaryColumns = columnsOf(summaryTable);
 
-/** Latencies are those of successful operations; zeros where `n` is 0. */
+/** The latencies cover successful operations only, and are zero if `n` is 0. */
 export interface LatencyRow {
   elapsedSeconds: number;
   windowSeconds: number;
-  /** Units that succeeded in the window. */
+  /** The number of units that succeeded in the window. */
   n: number;
   minUs: number;
   meanUs: number;
@@ -50,11 +50,11 @@ export interface LatencyRow {
   p99Us: number;
   p999Us: number;
   maxUs: number;
-  /** Operations that failed in the window. */
+  /** The number of operations that failed in the window. */
   errors: number;
 }
 
-/** Of <label>_latencies.csv and <label>_service.csv. */
+/** The columns of <label>_latencies.csv and <label>_service.csv. */
 export const latencyTable = {
   elapsedSeconds: number('elapsed'),
   windowSeconds: number('window'),
@@ -93,15 +93,15 @@ export const sampleTable = {
 export interface ScheduleRow {
   elapsedSeconds: number;
   windowSeconds: number;
-  /** Operations that were due in the window. */
+  /** The number of operations scheduled in the window. */
   offered: number;
-  /** Operations that were due and never started. */
+  /** The number of scheduled operations that were dropped without starting. */
   dropped: number;
-  /** Operations that were due and waited for a worker at the window's end. */
+  /** The number of scheduled operations still waiting for a worker at the end of the window. */
   backlog: number;
-  /** The share of the window in which an operation that was due waited for a worker. */
+  /** The share of the window during which a scheduled operation was waiting for a worker. */
   limitedShare: number;
-  /** From the moment when an operation could have started to its start. */
+  /** Lag is the delay between the moment an operation could have started and its actual start. */
   lagMedianUs: number;
   lagP99Us: number;
   lagMaxUs: number;
@@ -120,18 +120,18 @@ export const scheduleTable = {
 } satisfies Table<ScheduleRow>;
 export const scheduleColumns = columnsOf(scheduleTable);
 
-/** Response times count from the moment when an operation was due, service times from its start. */
+/** Response time is measured from an operation's scheduled start, and service time from its actual start. */
 export const latencyTimes = ['response', 'service'] as const;
 export type LatencyTime = (typeof latencyTimes)[number];
 
-/** A percentile of one operation in the measured phase; there are ever more of them towards 100. */
+/** One percentile of one operation in the measured phase. The rows get denser towards 100. */
 export interface PercentileRow {
   operation: string;
   time: LatencyTime;
-  /** 0 to 100; the last row of an operation is 100, its maximum. */
+  /** It ranges from 0 to 100. The last row of an operation is 100, which is its maximum. */
   percentile: number;
   us: number;
-  /** Samples up to here. */
+  /** The cumulative number of samples up to this percentile. */
   count: number;
 }
 
@@ -146,7 +146,7 @@ export const percentileColumns = columnsOf(percentileTable);
 
 /** A wrong read or a lost write that `--verify` found. */
 export interface ViolationRow {
-  /** Since the start of the run; the final audit comes after its end. */
+  /** The time since the start of the run. Violations from the final audit come after the run's end. */
   seconds: number;
   kind: string;
   key: string;
@@ -161,30 +161,30 @@ export const violationTable = {
 } satisfies Table<ViolationRow>;
 export const violationColumns = columnsOf(violationTable);
 
-/** The columns of faults.csv: a row per fault, with empty fields for what was not seen. */
+/** faults.csv has one row per fault. A field is empty if its value was not observed. */
 export const faultColumns = [
   ...['fault', 'kind', 'target', 'state', 'from', 'to', 'before', 'lowest', 'depth', 'errors'],
   ...['first_error', 'worst_latency', 'back'],
 ] as const;
 
-/** The columns of measurements.csv, whose rows are one value each: of the generator, the machine or a server. */
+/** Each row of measurements.csv holds one value from the generator, the machine or a server. */
 export const measurementColumns = ['elapsed', 'source', 'metric', 'unit', 'value'] as const;
 
 /**
- * How a failed operation ended: after the timeout, certainly without effect, or perhaps with one. Each class has latencies
- * of its own in histograms.hlog and results.json.
+ * A failed operation either timed out, definitely had no effect, or may have had one. Each class has its own
+ * latencies in histograms.hlog and results.json.
  */
 export const failureClasses = ['timeout', 'definite', 'indefinite'] as const;
 
 /**
- * An operation's name in file names. As in basho_bench, every character outside of 0-9, A-Z and a-z becomes `-`:
- * `get_own_puts` has the file `get-own-puts_latencies.csv`.
+ * Returns an operation's name as used in file names. As in basho_bench, every character other than 0-9, A-Z
+ * and a-z becomes `-`, so `get_own_puts` is written to `get-own-puts_latencies.csv`.
  */
 export function fileLabel(operation: string): string {
   return operation.replace(/[^0-9A-Za-z]/g, '-');
 }
 
-/** The names of the columns, which also are its type, so that a writer cannot forget one. */
+/** Returns the column names as literal types, so that the compiler notices if a writer omits one. */
 function columnsOf<Name extends string>(table: Record<string, { readonly name: Name }>): readonly Name[] {
   return Object.values(table).map(({ name }) => name);
 }

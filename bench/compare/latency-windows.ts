@@ -1,5 +1,5 @@
-// The latencies of a run, window by window, from histograms.hlog: what the bootstrap within a run draws from. Neighbouring
-// windows are joined as there get more of them, so a run of a day needs the memory of one of a few minutes.
+// Reads a run's latencies per window from histograms.hlog, as input for the within-run bootstrap. Adjacent
+// windows are merged as their number grows, so a day-long run needs no more memory than a short one.
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -8,22 +8,24 @@ import { fileLabel } from '../../results/tables.js';
 import { highestOfCounter, visitCounters } from '../output/index.js';
 import type { Metric } from '../statistics/index.js';
 
-/** One window, or several neighbours together. */
+/** One reporting window, or several adjacent ones merged. */
 export interface RunWindow {
   readonly seconds: number;
-  /** Latencies in microseconds, growing, and the number of samples of each. */
+  /** The distinct latencies in ascending order. `counts` has the number of samples of each. */
   readonly us: ArrayLike<number>;
   readonly counts: ArrayLike<number>;
 }
 
 export type WindowsOf = (metric: Metric) => readonly RunWindow[];
 
-/** A histogram: tag, start and length in seconds, maximum, and the encoded counts. */
+/** A histogram line has a tag, the start and duration in seconds, the maximum, and the encoded counts. */
 const line = /^Tag=([^,]*),([\d.]+),([\d.]+),[\d.]+,(\S+)$/;
 /** Times in the log are whole milliseconds. */
 const roundingSeconds = 0.0015;
 
-/** The windows of the measured phase. Without a log, or for a metric that no window has, there are none. */
+/**
+ * Reads the windows of the measured phase. The result is empty if there is no log or no data for a metric.
+ */
 export async function readLatencyWindows(
   folder: string,
   results: Results,
@@ -45,38 +47,40 @@ export async function readLatencyWindows(
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
-  // Where service times are those of the responses, the log has them once.
+  // If service times equal response times, the log has only the response times.
   return (metric) =>
     tagsOf(metric)
       .map((tag) => series.get(tag)?.all() ?? [])
       .find((windows) => windows.length > 0) ?? [];
 }
 
-/** What the series of a metric is called, the best one first; `*` stands for all operations. */
+/** Returns the series names for a metric in order of preference. `*` means all operations. */
 function tagsOf({ operation, time }: Metric): string[] {
   const name = operation === null ? '*' : fileLabel(operation);
   return time === 'service' ? [`${name}:service`, name] : [name];
 }
 
-/** The series that a line of the log belongs to: that of its operation, and that of all. */
+/** Returns the series that a log line adds to: its operation's, and the total. */
 function seriesOf(tag: string, series: ReadonlyMap<string, JoinedWindows>): JoinedWindows[] {
   const [, operation, time = ''] = /^([^:].*?)(:[a-z-]+)?$/.exec(tag) ?? [];
   if (operation === undefined || !['', ':service'].includes(time)) return [];
   return [`${fileLabel(operation)}${time}`, `*${time}`].flatMap((name) => series.get(name) ?? []);
 }
 
-/** From twice as many rows on, two neighbours become one. */
+/** When there are twice this many rows, adjacent rows are merged in pairs. */
 const rowsMin = 128;
 
-/** Windows in the order of their times; those of several operations that begin together are one. */
+/**
+ * Collects windows in chronological order. Windows of different operations with the same start are merged.
+ */
 export class JoinedWindows {
   #rows: RunWindow[] = [];
   #windowsPerRow = 1;
   #open = { windows: 0, from: Number.NaN, seconds: 0 };
-  /** Samples of the open row, by counter. All histograms of a log have the same counters. */
+  /** The sample counts of the current row, by bucket. All histograms in a log use the same buckets. */
   #counts = new Float64Array(0);
 
-  /** `encoded` is a histogram as the log has it. */
+  /** `encoded` is a histogram in the log's base64 encoding. */
   add(fromSeconds: number, seconds: number, encoded: string): void {
     if (fromSeconds !== this.#open.from) {
       if (this.#open.windows === this.#windowsPerRow) this.#close();
@@ -120,7 +124,7 @@ export class JoinedWindows {
   }
 }
 
-/** Merges two growing lists. */
+/** Merges two windows, keeping the latencies sorted. */
 function joined(a: RunWindow, b: RunWindow): RunWindow {
   const [us, counts]: [number[], number[]] = [[], []];
   for (let i = 0, j = 0; i < a.us.length || j < b.us.length; ) {

@@ -1,5 +1,5 @@
-// The interval of a difference between two single runs, from the variation within each of them. It says nothing of how much
-// two runs of the same thing differ.
+// Estimates an interval for the difference between two single runs from the variation within each. It does
+// not account for run-to-run variation.
 import { Xoshiro128 } from '../random/index.js';
 import { type Interval, type LatencyQuantile, latencyQuantiles, type Metric } from '../statistics/index.js';
 import { unbounded } from '../statistics/significance.js';
@@ -9,10 +9,9 @@ const resamples = 400;
 const windowsMin = 8;
 
 /**
- * The interval of log(b / a) from within one run of each side, by the moving-block bootstrap (Künsch, The Jackknife
- * and the Bootstrap for General Stationary Observations, 1989). It draws blocks of neighbouring windows, since a bad
- * second is seldom alone. It covers the variation within the two runs, not between runs. Unbounded for errors, for
- * minimum and maximum, and for runs of fewer than eight windows.
+ * Returns the interval of log(b / a) using the moving-block bootstrap (Künsch, 1989). It resamples blocks of
+ * adjacent windows, because slow seconds tend to cluster. The interval is unbounded for errors, min and max,
+ * and for runs with fewer than eight windows.
  */
 export function withinRunsInterval(
   a: readonly RunWindow[],
@@ -30,7 +29,7 @@ export function withinRunsInterval(
   return { low: ratios[tail]!, high: ratios[resamples - 1 - tail]! };
 }
 
-/** Each call draws as many windows as there are, in blocks, and returns their metric. */
+/** Returns a function that resamples the windows in blocks and computes the metric of the resample. */
 function resampler(windows: readonly RunWindow[], metric: Metric, seed: number): () => number {
   const statistic = statisticOf(windows, metric);
   const random = new Xoshiro128([seed, windows.length, 1]);
@@ -47,7 +46,7 @@ function resampler(windows: readonly RunWindow[], metric: Metric, seed: number):
   };
 }
 
-/** The metric of a resample, which has window i `times[i]` times. */
+/** Returns a function that computes the metric of a resample in which window i occurs `times[i]` times. */
 function statisticOf(
   windows: readonly RunWindow[],
   { statistic }: Metric,
@@ -69,8 +68,8 @@ function statisticOf(
 }
 
 /**
- * The smallest latency that the given share of a resample's samples do not exceed. It is looked for by halves, with the
- * samples of each window counted once, since there are hundreds of resamples and thousands of latencies.
+ * Returns a function that computes a quantile of a resample. It uses binary search over precomputed
+ * cumulative counts, because there are hundreds of resamples and thousands of distinct latencies.
  */
 function quantiles(
   windows: readonly RunWindow[],
@@ -106,7 +105,7 @@ function quantiles(
   };
 }
 
-/** The first place below `length` from which on the condition holds; `length` if it never does. */
+/** Finds the first index at which a monotonic condition holds, or returns `length` if it never does. */
 function firstWhere(length: number, holds: (at: number) => boolean): number {
   let [low, high] = [0, length];
   while (low < high) {

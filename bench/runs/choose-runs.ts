@@ -1,4 +1,4 @@
-// Which runs are listed, and in which order. Pure.
+// Filters and sorts the runs that `bench runs` lists.
 import {
   checkThreshold,
   isHigherBetter,
@@ -9,19 +9,19 @@ import {
 import type { StoredRun } from './stored-runs.js';
 
 export interface RunChoice {
-  /** Words that a run has somewhere: in its id, name, tags, note, store, commit or verdict, whatever their case. */
+  /** Each word must occur in the run's ID, name, tags, note, store, commit or verdict. Case is ignored. */
   readonly words: readonly string[];
-  /** `*` stands for any text. */
+  /** A pattern in which `*` matches any text. */
   readonly name: string | undefined;
-  /** A run has all of them. */
+  /** A run must have all of these tags. */
   readonly tags: readonly string[];
-  /** A run keeps all of them. */
+  /** A run must pass all of these thresholds. */
   readonly where: readonly Threshold[];
-  /** A metric: the best first. */
+  /** Sorting by a metric puts the best run first. */
   readonly order: 'started' | 'name' | Metric;
 }
 
-/** `runs` are the newest first, and stay so where the order leaves it open. */
+/** `runs` must be sorted newest first. Ties keep that order. */
 export function chooseRuns(runs: readonly StoredRun[], choice: RunChoice): StoredRun[] {
   const { words, tags, where, order } = choice;
   const name = choice.name === undefined ? undefined : patternOf(choice.name);
@@ -39,7 +39,7 @@ export function chooseRuns(runs: readonly StoredRun[], choice: RunChoice): Store
   if (order === 'name')
     return chosen.sort((a, b) => (a.results.run.name ?? '').localeCompare(b.results.run.name ?? '', 'en'));
   const sign = isHigherBetter(order) ? -1 : 1;
-  // A run without the metric stands last.
+  // Runs without the metric come last.
   const rank = ({ results }: StoredRun): number => {
     const value = metricValue(results, order);
     return typeof value === 'number' ? sign * value : Number.POSITIVE_INFINITY;

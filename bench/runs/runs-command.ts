@@ -23,7 +23,7 @@ interface RunsArguments {
 
 export const runsCommand: CommandModule<object, RunsArguments> = {
   command: 'runs [words..]',
-  describe: 'List, filter and sort the runs that have been measured',
+  describe: 'List, filter and sort stored runs',
   builder: (yargs) => options(yargs) as unknown as Argv<RunsArguments>,
   handler: list,
 };
@@ -36,38 +36,35 @@ function options(yargs: Argv): Argv {
       type: 'string',
       array: true,
       default: [],
-      describe: 'Only runs with all of these words in id, name, tags, note, store, commit or verdict',
+      describe: 'List only runs with all of these words in their ID, name, tags, note, store, commit or verdict',
     })
-    .option('results', { ...text, default: runFlags.results.default, describe: 'Folder of the runs' })
-    .option('name', { ...text, describe: 'Only runs of this name; * stands for any text' })
-    .option('tag', { ...list, describe: 'Only runs with this tag; may be repeated' })
+    .option('results', { ...text, default: runFlags.results.default, describe: 'Results folder' }).option('name', { ...text, describe: 'List only runs with this name; * matches any text' }).option('tag', { ...list, describe: 'List only runs with this tag; repeatable' })
     .option('where', {
       ...list,
-      describe: 'Only runs that keep a threshold, for example "p99 < 5ms"; may be repeated',
+      describe: 'List only runs that pass a threshold, such as "p99 < 5ms"; repeatable',
     })
     .option('sort', {
       ...text,
       default: 'started',
-      describe: 'Order: started (the newest first), name, or a metric (the best first)',
+      describe: 'Sort by started (newest first), name, or a metric (best first)',
     })
     .option('metric', {
       ...list,
       default: ['rate', 'p99'],
-      describe: 'Metric to show: rate, p99, get.p50 ...; may be repeated',
+      describe: 'Metric to show, such as rate, p99 or get.p50; repeatable',
     })
     .option('limit', { ...text, default: '25', describe: 'Number of runs to show; 0 for all' })
     .option('all', {
       type: 'boolean',
       default: false,
-      describe: 'Also the runs that comparisons and searches made',
+      describe: 'Include the runs of comparisons and searches',
     })
     .option('json', {
       type: 'boolean',
       default: false,
-      describe: 'Print JSON: the folder of each run, and its run, verdict and total from results.json',
+      describe: "Print each run's folder and a summary of its results.json as JSON",
     })
-    .example('$0 bench runs --name nightly --sort p99', 'the fastest one first')
-    .example('$0 bench runs redis --where "errors < 0.1%"', 'runs on Redis that hardly failed');
+    .example('$0 bench runs --name nightly --sort p99', 'List the nightly runs, lowest p99 first').example('$0 bench runs redis --where "errors < 0.1%"', 'List Redis runs with few errors');
 }
 
 async function list(given: RunsArguments): Promise<void> {
@@ -83,15 +80,15 @@ async function list(given: RunsArguments): Promise<void> {
   const shown = limit === 0 ? chosen : chosen.slice(0, limit);
   console.log(given.json ? JSON.stringify(shown.map(jsonOf), null, 2) : listText(shown, metrics));
   const notes = [
-    ...(runs.length === 0 ? [`There are no runs in ${given.results} yet; rkv bench run makes one.`] : []),
+    ...(runs.length === 0 ? [`There are no runs in ${given.results} yet. Start one with "rkv bench run".`] : []),
     ...(runs.length > 0 && chosen.length === 0
-      ? [`None of the ${formatCount(runs.length)} runs in ${given.results} is so.`]
+      ? [`None of the ${formatCount(runs.length)} runs in ${given.results} matches.`]
       : []),
     ...(shown.length < chosen.length
       ? [`${formatCount(chosen.length - shown.length)} more; --limit 0 shows all.`]
       : []),
     ...reader.unknownOperations(runs),
-    ...damaged.map((message) => `Left out: ${message}`),
+    ...damaged.map((message) => `Skipped: ${message}`),
   ];
   for (const note of notes) console.error(note);
 }

@@ -1,39 +1,43 @@
-// Finds where a series of values changed for good, and not by chance. Pure; chance has a seed, so the same series always gives
-// the same changes.
+// Detects lasting, statistically significant changes in a series. The permutations are seeded, so the same
+// series always gives the same result.
 import { Xoshiro128 } from '../random/index.js';
 
 export interface ChangePoint {
-  /** The first value after the change. */
+  /** The index of the first value after the change. */
   readonly at: number;
-  /** The probability that a series without any change looks at least as much like one. */
+  /** The probability of an equally strong change in a series that has none. */
   readonly pValue: number;
 }
 
-/** Fewer values on one side could be a single bad day. */
+/** A segment needs at least this many values, so that a single bad run is not a change. */
 const sideMin = 2;
 const permutations = 1999;
 
-/** In longer series only every n-th place is tried for the test, so that it takes a second at most. */
-const placesMax = 200;
+/**
+ * In longer series, the test tries only this many evenly spaced boundaries, which keeps it under a second.
+ */
+const boundariesMax = 200;
 
 /**
- * In the order of the series. The stretch whose ranks differ most from those of the rest is one between changes if permuted series
- * seldom have one that differs as much; then its parts are searched in the same way, each at its share of the level (circular
- * binary segmentation, Olshen and others, Biostatistics 5, 2004). So a change that was taken back is found as well, and whatever
- * the distribution of the values, at most a share `level` of the series has a change marked where there is none. Ranks make a
- * single value, however bad, no change. The test takes the values for independent: a machine that is slow for days is a change.
+ * Returns the change points in order, using circular binary segmentation on ranks (Olshen et al.,
+ * Biostatistics 5, 2004). It finds the segment that differs most from the rest and tests it by permutation.
+ * It then recurses into the parts, dividing `level` among them. This also detects a change that was later
+ * reverted.
+ *
+ * For any distribution, a series without a change gets a false positive with probability at most `level`. The
+ * test assumes independent values, so a machine that is slow for several days counts as a change.
  */
 export function changePoints(values: readonly number[], level: number, first = 0): ChangePoint[] {
   if (values.length < 2 * sideMin) return [];
   const ranks = ranksOf(values);
-  const step = Math.ceil(values.length / placesMax);
-  const strongest = stretchFinder(values.length, step);
+  const step = Math.ceil(values.length / boundariesMax);
+  const strongest = segmentFinder(values.length, step);
   const { strength } = strongest(ranks);
   if (strength === 0) return [];
-  const { from, to } = stretchFinder(values.length, 1)(ranks);
+  const { from, to } = segmentFinder(values.length, 1)(ranks);
   const random = new Xoshiro128([values.length, first, 1]);
   let extreme = 1;
-  // No more are needed once the level cannot be kept.
+  // Stop early once the p-value is certain to exceed the level.
   const extremeMax = level * (permutations + 1);
   for (let i = 0; i < permutations && extreme <= extremeMax; i++) {
     shuffle(ranks, random);
@@ -57,7 +61,7 @@ export function changePointValuesMin(level: number): number {
   }
 }
 
-/** Equal values share the mean of their ranks. They are centred, so that all of them add up to zero. */
+/** Returns the ranks, centred so that they sum to zero. Tied values get their mean rank. */
 function ranksOf(values: readonly number[]): Float64Array {
   const order = values.map((_, index) => index).sort((a, b) => values[a]! - values[b]!);
   const ranks = new Float64Array(values.length);
@@ -70,18 +74,18 @@ function ranksOf(values: readonly number[]): Float64Array {
   return ranks;
 }
 
-interface Stretch {
+interface Segment {
   from: number;
   to: number;
-  /** How far its mean rank is from that of the rest, in units of what chance makes of such lengths. */
+  /** The difference between its mean rank and that of the rest, standardized for the segment's length. */
   strength: number;
 }
 
 /**
- * Finds the stretch that differs most in ranks of this length. Neither the stretch nor what is left on a side of it is a single
- * value. It is called thousands of times, so it allocates nothing.
+ * Returns a function that finds the segment that differs most from the rest. Neither the segment nor the part
+ * on either side can be a single value. The function is called thousands of times, so it does not allocate.
  */
-function stretchFinder(length: number, step: number): (ranks: Float64Array) => Stretch {
+function segmentFinder(length: number, step: number): (ranks: Float64Array) => Segment {
   const places = [0];
   for (let place = sideMin; place <= length - sideMin; place += step) places.push(place);
   places.push(length);

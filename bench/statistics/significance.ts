@@ -1,25 +1,24 @@
-// Tests and intervals that separate differences from chance: permutation tests, bootstrap intervals, Student's t, and
-// a test for trends. All random draws are seeded, so the same samples always give the same result.
+// Significance tests and confidence intervals: permutation tests, t intervals, the Wilson interval and a
+// trend test. All randomness is seeded, so the same samples always give the same result.
 import { Xoshiro128 } from '../random/index.js';
 
-/** Maximum number of permutations to enumerate; beyond it, this many are drawn at random. */
-const waysMax = 65_536;
-/** Differences below this share of the largest sum are rounding errors. */
+/** Up to this many permutations are enumerated. If there are more, this many are sampled at random. */
+const permutationsMax = 65_536;
+/** Relative differences below this are treated as rounding errors. */
 const rounding = 1e-12;
 
 /**
- * The two-sided p-value of "the differences within pairs have mean zero", by Fisher's permutation test; 1 without
- * pairs. The test assumes no distribution: if both sides are the same, all signs are equally likely, so at level x at
- * most a share x of the comparisons are false alarms.
+ * Returns the two-sided p-value of Fisher's paired permutation test, or 1 without pairs. The test assumes no
+ * particular distribution: if both sides are the same, each difference is equally likely to have either sign.
  */
 export function signFlipP(differences: readonly number[], seed = 1): number {
   if (differences.length === 0) return 1;
   const seen = Math.abs(sum(differences));
   const slack = differences.reduce((total, one) => total + Math.abs(one), 0) * rounding;
-  const isAll = 2 ** differences.length <= waysMax;
+  const isAll = 2 ** differences.length <= permutationsMax;
   const random = new Xoshiro128([seed, differences.length, 2]);
   let extreme = 0;
-  const ways = isAll ? 2 ** differences.length : waysMax;
+  const ways = isAll ? 2 ** differences.length : permutationsMax;
   for (let way = 0; way < ways; way++) {
     let total = 0;
     for (let i = 0; i < differences.length; i++) {
@@ -31,7 +30,7 @@ export function signFlipP(differences: readonly number[], seed = 1): number {
   return isAll ? extreme / ways : (extreme + 1) / (ways + 1);
 }
 
-/** The two-sided p-value of "both groups have the same distribution", by permuting the groups' labels. */
+/** Returns the two-sided p-value of a permutation test of whether both groups have the same distribution. */
 export function relabelP(a: readonly number[], b: readonly number[], seed = 1): number {
   if (a.length === 0 || b.length === 0) return 1;
   const all = [...a, ...b];
@@ -43,20 +42,19 @@ export function relabelP(a: readonly number[], b: readonly number[], seed = 1): 
     return Math.abs(right / b.length - left / a.length) >= seen - slack;
   };
   const ways = choose(all.length, a.length);
-  if (ways <= waysMax) {
+  if (ways <= permutationsMax) {
     let extreme = 0;
     for (const indexes of combinations(all.length, a.length)) if (isExtreme(indexes)) extreme++;
     return extreme / ways;
   }
   const random = new Xoshiro128([seed, a.length, b.length]);
   let extreme = 0;
-  for (let way = 0; way < waysMax; way++) if (isExtreme(drawSome(all.length, a.length, random))) extreme++;
-  return (extreme + 1) / (waysMax + 1);
+  for (let way = 0; way < permutationsMax; way++) if (isExtreme(pickDistinct(all.length, a.length, random))) extreme++;
+  return (extreme + 1) / (permutationsMax + 1);
 }
 
 /**
- * Adjusts the p-values of several tests, so that the probability of any false alarm among them is that of a single
- * test (Holm, A simple sequentially rejective multiple test procedure, 1979).
+ * Adjusts p-values for multiple tests with Holm's method (1979), which controls the family-wise error rate.
  */
 export function holm(pValues: readonly number[]): number[] {
   const order = pValues.map((_, index) => index).sort((a, b) => pValues[a]! - pValues[b]!);
@@ -91,8 +89,8 @@ function* combinations(n: number, k: number): Generator<readonly number[]> {
   }
 }
 
-/** `k` of the numbers below `n`, by the first steps of a shuffle. */
-function drawSome(n: number, k: number, random: Xoshiro128): number[] {
+/** Picks `k` distinct numbers below `n` with a partial Fisher-Yates shuffle. */
+function pickDistinct(n: number, k: number, random: Xoshiro128): number[] {
   const all = Array.from({ length: n }, (_, i) => i);
   for (let i = 0; i < k; i++) {
     const other = i + Math.floor((random.next() / 2 ** 32) * (n - i));
@@ -113,8 +111,8 @@ export const unbounded: Interval = { low: Number.NEGATIVE_INFINITY, high: Number
 /**
  * Returns Student's t confidence interval for the mean, or an unbounded interval for fewer than two samples.
  *
- * A studentized bootstrap is no alternative here: with four samples, some resamples have almost no variance, and the
- * interval grows by dozens of orders of magnitude.
+ * A studentized bootstrap would not work here: with four samples, some resamples have almost no variance, and
+ * the interval grows by dozens of orders of magnitude.
  */
 export function meanInterval(samples: readonly number[], confidence: number): Interval {
   if (samples.length < 2) return unbounded;
@@ -148,14 +146,13 @@ export function mean(samples: readonly number[]): number {
   return samples.reduce((sum, sample) => sum + sample, 0) / samples.length;
 }
 
-/** The standard error of the mean. */
 export function standardError(samples: readonly number[]): number {
   const center = mean(samples);
   const squares = samples.reduce((sum, sample) => sum + (sample - center) ** 2, 0);
   return Math.sqrt(squares / (samples.length - 1) / samples.length);
 }
 
-/** Steps of the numerical integration of Student's t distribution. */
+/** The number of steps in the numerical integration of Student's t distribution. */
 const steps = 2000;
 
 /** Each quantile takes milliseconds to compute, and a comparison needs the same few again and again. */
@@ -183,8 +180,9 @@ export function normalQuantile(probability: number): number {
 }
 
 /**
- * By Simpson's rule on the angle of t = sqrt(degrees) tan(angle): there the density is a power of the cosine, and
- * the range is finite. The integral over half of it normalizes, so no gamma function is needed.
+ * Computes the CDF with Simpson's rule after substituting t = sqrt(degrees) * tan(angle). That makes the
+ * range finite and the density a power of the cosine. Dividing by the integral over half the range avoids the
+ * gamma function.
  */
 function probabilityUpTo(t: number, degrees: number): number {
   const angle = Math.atan(t / Math.sqrt(degrees));
@@ -202,17 +200,19 @@ function integral(to: number, degrees: number): number {
 }
 
 export interface TrendTest {
-  /** Two-sided: the probability that a series without a trend looks at least as much like one. */
+  /** The two-sided p-value for the hypothesis that there is no trend. */
   pValue: number;
-  /** Per step from one value to the next: the median over all pairs. */
+  /** The median slope over all pairs of values, per step. */
   slope: number;
 }
 
 /**
- * Tests a series of at least three values for a trend (Mann, Econometrica 13, 1945; Kendall, Rank Correlation
- * Methods, 1975), with the slope of Theil and Sen (Sen, JASA 63, 1968). Both only compare pairs of values, so they
- * are robust against outliers, stalls and any distribution. The p-value is approximate, and good from ten values on.
- * Takes n^2 / 2 steps. Example: 1 2 3 4 5 6 7 8 9 10 has S = 45 of 45 pairs, p below 0.0001, and the slope 1.
+ * Runs the Mann-Kendall trend test on at least three values, and returns it with the Theil-Sen slope. Both
+ * only compare pairs of values, so they are robust to outliers and assume no distribution. The p-value is an
+ * approximation that is good from ten values on. It takes O(n²) time.
+ *
+ * @example
+ * mannKendall([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]); // slope 1, p-value below 0.0001
  */
 export function mannKendall(values: readonly number[]): TrendTest {
   const n = values.length;
@@ -227,12 +227,12 @@ export function mannKendall(values: readonly number[]): TrendTest {
     }
   }
   const variance = (n * (n - 1) * (2 * n + 5) - tiesOf(values)) / 18;
-  // A continuity correction, since S is a whole number (every second one without ties).
+  // Apply a continuity correction, because S is discrete.
   const z = s === 0 || variance <= 0 ? 0 : (s - Math.sign(s)) / Math.sqrt(variance);
   return { pValue: twoSided(z), slope: medianOf(slopes) };
 }
 
-/** The part of the variance that equal values take away. */
+/** Returns the tie correction for the variance of S. */
 function tiesOf(values: readonly number[]): number {
   const counts = new Map<number, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
@@ -247,7 +247,7 @@ function medianOf(values: Float64Array): number {
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
-/** Twice the upper tail of the normal distribution; Abramowitz and Stegun 26.2.17, error below 1e-7. */
+/** Returns the two-sided normal tail probability, to within 1e-7 (Abramowitz and Stegun, formula 26.2.17). */
 function twoSided(z: number): number {
   if (z === 0) return 1;
   const x = Math.abs(z);

@@ -1,5 +1,5 @@
-// A made-up run for tests: two operations, a warm-up, a stall in which nothing succeeds, and the slow window
-// after it. Every number is a function of the row, so that pictures of it can be compared byte by byte.
+// A synthetic run for tests: two operations, a warm-up, a stall in which nothing succeeds, and a slow window
+// after it. All values are deterministic, so charts of it can be compared byte for byte.
 
 import {
   type ComparisonRecord,
@@ -20,7 +20,9 @@ import type {
 
 const stall = { from: 5, to: 7 } as const;
 
-/** A window of 1 s that ended at `elapsedSeconds`; `n` = 0 has zeros, as writers leave them. */
+/**
+ * Returns a 1 s window that ends at `elapsedSeconds`. If `n` is 0, the latencies are zero, as in real files.
+ */
 export function latencyRow(elapsedSeconds: number, changes: Partial<LatencyRow> = {}): LatencyRow {
   const row = {
     elapsedSeconds,
@@ -40,7 +42,7 @@ export function latencyRow(elapsedSeconds: number, changes: Partial<LatencyRow> 
   return { ...row, minUs: 0, meanUs: 0, medianUs: 0, p95Us: 0, p99Us: 0, p999Us: 0, maxUs: 0 };
 }
 
-/** An open loop that was due 5,000 a second, whatever the store did. */
+/** Returns an open-loop schedule with a constant 5,000 operations per second. */
 export function scheduleRows(windows = 12): ScheduleRow[] {
   return Array.from({ length: windows }, (_, i) => ({
     elapsedSeconds: i + 1,
@@ -140,7 +142,7 @@ export function sampleResults(changes: Partial<Pick<Results, 'verdict' | 'annota
   });
 }
 
-/** A spectrum of `samples` latencies that grow tenfold with every tenth of what is left above. */
+/** Returns a percentile curve with a long tail: latency grows tenfold for every two nines. */
 export function sampleSpectrum(
   operation: string,
   time: PercentileRow['time'],
@@ -154,7 +156,10 @@ export function sampleSpectrum(
   return [...rows, { operation, time, percentile: 100, us: rows.at(-1)!.us + 500, count: samples }];
 }
 
-/** Two speeds, of which the slower one has a tenth of the operations; nothing in the stall, and all that waited after it. */
+/**
+ * Returns a bimodal distribution in which a tenth of the operations are slow. The stall is empty, and the
+ * window after it holds the operations that waited.
+ */
 export function sampleWindows(windows = 12): HistogramWindow[] {
   return Array.from({ length: windows }, (_, i) => {
     const counts = new Map<number, number>();
@@ -172,7 +177,7 @@ export function sampleWindows(windows = 12): HistogramWindow[] {
   });
 }
 
-/** Of a run of 12 s; the last one was found by the audit after its end. */
+/** The run lasts 12 s, so the last violation comes from the final audit. */
 export const sampleViolations: readonly ViolationRow[] = [
   { seconds: 5.2, kind: 'read-your-writes', key: '7', detail: 'older' },
   { seconds: 6.9, kind: 'monotonic-reads', key: '8', detail: 'older' },
@@ -189,9 +194,9 @@ export function sampleRun(): RunTables {
   };
 }
 
-// A made-up search and a made-up comparison for tests, as they stand in search.json and comparison.json.
+// The functions below return synthetic contents of search.json and comparison.json.
 
-/** A store that serves some 9,000 operations a second, looked for from 1,000 on; the fifth trial does not count. */
+/** The search starts at 1,000 ops/s on a store that can serve about 9,000. The fifth trial is discarded. */
 export function sampleSearch(): SearchRecord {
   const rates = [1_000, 2_000, 4_000, 8_000, 16_000, 16_000, 11_300, 11_300, 9_510, 9_510, 9_510];
   return searchReportSchema.parse({
