@@ -26,7 +26,7 @@ const annotation = fc.record({
 });
 
 describe('annotationLabels', () => {
-  it('lets no label lie over another', () => {
+  it('never overlaps labels', () => {
     fc.assert(
       fc.property(fc.array(annotation, { maxLength: 7 }), (annotations) => {
         const drawn = labelsOf(annotations);
@@ -42,7 +42,7 @@ describe('annotationLabels', () => {
     );
   });
 
-  it('keeps a label at the end of the run inside the picture', () => {
+  it('keeps a label at the end of the run inside the image', () => {
     const [label] = labelsOf([{ kind: 'fault', label: 'kill node3', fromSeconds: 99, toSeconds: 100 }]);
     expect(label!.xPx + textWidth('kill node3', 11)).toBeLessThanOrEqual(axis.widthPx);
   });

@@ -5,7 +5,7 @@ import { belowResolutionUs, countAxis, formatLatency, latencyAxis, timeEnd } fro
 describe('latencyAxis', () => {
   const latencyUs = fc.double({ min: belowResolutionUs, max: 4e9, noNaN: true });
 
-  it('contains every value, spans at least ten to one and has two numbers or more', () => {
+  it('contains every value, spans at least a decade and has at least two labels', () => {
     fc.assert(
       fc.property(fc.array(latencyUs, { minLength: 1, maxLength: 20 }), (values) => {
         const { domainUs, ticks } = latencyAxis(values);
@@ -25,7 +25,7 @@ describe('latencyAxis', () => {
     expect(latencyAxis([1_000]).domainUs).toEqual([500, 5_000]);
   });
 
-  it('has a place for what is shorter than a microsecond', () => {
+  it('has a tick for latencies below a microsecond', () => {
     const { ticks } = latencyAxis([belowResolutionUs, 40]);
     expect(ticks.filter(({ label }) => label !== '').map(({ label }) => label)).toEqual([
       '< 1 µs',
@@ -38,7 +38,7 @@ describe('latencyAxis', () => {
     ]);
   });
 
-  it('writes powers of ten alone on a long axis', () => {
+  it('labels only powers of ten on a long axis', () => {
     const labels = latencyAxis([150, 1_500_000]).ticks.map(({ label }) => label);
     expect(labels.filter((label) => label !== '')).toEqual(['100 µs', '1 ms', '10 ms', '100 ms', '1 s']);
   });
@@ -59,7 +59,7 @@ describe('formatLatency', () => {
 });
 
 describe('countAxis', () => {
-  it('starts at zero, ends at a line at or above the greatest, and wastes less than half', () => {
+  it('starts at zero, covers the maximum, and wastes less than half', () => {
     fc.assert(
       fc.property(
         fc.double({ min: 1e-6, max: 1e12, noNaN: true }),
@@ -76,7 +76,7 @@ describe('countAxis', () => {
     );
   });
 
-  it('writes no number that its line does not have', () => {
+  it('labels each tick with its exact value', () => {
     expect(countAxis(1, 4).ticks.map(({ label }) => label)).toEqual(['0', '0.25', '0.5', '0.75', '1']);
     expect(countAxis(9_000, 4).ticks.map(({ label }) => label)).toEqual([
       '0',
@@ -87,7 +87,7 @@ describe('countAxis', () => {
     ]);
   });
 
-  it('shortens millions, all of an axis alike', () => {
+  it('abbreviates millions consistently along an axis', () => {
     expect(countAxis(1_900_000, 4).ticks.map(({ label }) => label)).toEqual([
       '0',
       '0.5M',

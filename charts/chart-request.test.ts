@@ -3,7 +3,7 @@ import { chartRequest } from './command.js';
 import { ChartError } from './render.js';
 
 describe('chartRequest', () => {
-  it('is every chart of the last run when nothing is said', () => {
+  it('defaults to all charts of the latest run', () => {
     expect(chartRequest([], {})).toEqual({ kind: 'runs', directories: ['results/current'] });
   });
 
@@ -11,7 +11,7 @@ describe('chartRequest', () => {
     expect(chartRequest(['a', './summary'], {})).toEqual({ kind: 'runs', directories: ['a', './summary'] });
   });
 
-  it('is one chart in the words of latency.R and throughput.R', () => {
+  it('accepts the arguments of latency.R and throughput.R', () => {
     expect(chartRequest(['latency', 'get', 'a.csv', 'a.png'], {})).toEqual({
       kind: 'latency',
       operation: 'get',
@@ -21,7 +21,7 @@ describe('chartRequest', () => {
     expect(chartRequest(['throughput', 'get', 'a.csv', 'a.png'], {}).kind).toBe('throughput');
   });
 
-  it('is the summary in the flags of summary.r', () => {
+  it('accepts the flags of summary.r', () => {
     expect(chartRequest(['summary'], {})).toEqual({
       kind: 'summary',
       directory: 'results/current',
@@ -34,7 +34,7 @@ describe('chartRequest', () => {
     });
   });
 
-  it('is two runs over each other in the flags of compare.r, or any number by name', () => {
+  it('accepts the flags of compare.r, or any number of folders', () => {
     const ofTwo = { indir: 'x/a', tag1: 'before', dir2: 'y/b', tag2: 'after', outfile: 'c.png' };
     expect(chartRequest(['compare'], ofTwo)).toEqual({
       kind: 'compare',
@@ -55,19 +55,23 @@ describe('chartRequest', () => {
     });
   });
 
-  it('refuses in one sentence, with exit code 3, what is none of these', () => {
+  it('rejects invalid arguments with one sentence and exit code 3', () => {
     const wrong: [string[], object, string][] = [
       [
         ['latency', 'get'],
         {},
-        '"rkv charts latency" takes an operation, a CSV file and a PNG file, but got 1 word',
+        '"rkv charts latency" takes an operation, a CSV file and a PNG file, but got 1 argument',
       ],
-      [['throughput', 'a', 'b', 'c', 'd'], {}, 'but got 4 words'],
-      [['summary', 'results/a'], {}, '"rkv charts summary" takes its folder by --indir, but got "results/a"'],
-      [['results/a'], { outfile: 'x.png' }, '--outfile belongs to "rkv charts summary"'],
-      [['compare', 'a'], {}, '"rkv charts compare" takes two run folders or more, but got 1'],
-      [['a'], { tag1: 'x' }, '--tag1 belongs to "rkv charts compare"'],
-      [['a', ''], {}, 'folder 2 of 2 is an empty text'],
+      [['throughput', 'a', 'b', 'c', 'd'], {}, 'but got 4 arguments'],
+      [
+        ['summary', 'results/a'],
+        {},
+        '"rkv charts summary" takes its folder from --indir, but got "results/a"',
+      ],
+      [['results/a'], { outfile: 'x.png' }, '--outfile applies only to "rkv charts summary"'],
+      [['compare', 'a'], {}, '"rkv charts compare" takes at least two run folders, but got 1'],
+      [['a'], { tag1: 'x' }, '--tag1 applies only to "rkv charts compare"'],
+      [['a', ''], {}, 'folder 2 of 2 is an empty string'],
     ];
     for (const [words, flags, message] of wrong) {
       let thrown: unknown;

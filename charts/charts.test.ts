@@ -1,4 +1,5 @@
-// What the pictures show, read from their SVG: gaps, lone windows, empty runs, shading, the verdict.
+// Checks what the charts show by reading their SVG: gaps, isolated windows, empty runs, shading and the
+// verdict.
 import { describe, expect, it } from 'vitest';
 import { latencyChart, offeredRate, throughputChart, weightShare } from './operation-chart.js';
 import { percentileChart, percentilePoints } from './percentile-chart.js';
@@ -16,14 +17,14 @@ import {
 } from './testing/samples.js';
 import { inkColors, latencySeries, offeredColor, outcomeColors } from './theme.js';
 
-/** Every path of the picture that is a line in this colour, as its drawing commands. */
+/** Returns the path data of every line in this colour. */
 function linesIn(svg: string, color: string): string[] {
   return [...svg.matchAll(/<path [^>]*? d="([^"]+)"([^>]*)>/g)]
     .filter(([, , rest]) => rest!.includes(`stroke="${color}"`))
     .map(([, commands]) => commands!);
 }
 
-/** Dots in this colour. */
+/** Finds the dots in this colour. */
 function dotsIn(svg: string, color: string): number {
   return [...svg.matchAll(/<path aria-label[^>]*>/g)].filter(
     ([tag]) => tag.includes(`fill="${color}"`) && tag.includes('aria-roledescription="circle"'),
@@ -53,7 +54,7 @@ describe('latencyChart', () => {
     }
   });
 
-  it('draws service times beside response times when it is given them, and only then', async () => {
+  it('draws service times only when they are given', async () => {
     const service = rows.map((row) => ({ ...row, p99Us: 300 }));
     const beside = textsOf(await toSvg(latencyChart({ operation: 'get', rows, service, results: null })));
     expect(beside).toContain('service 99');
@@ -81,19 +82,19 @@ describe('latencyChart', () => {
     }
   });
 
-  it('says that its axis is logarithmic, and writes units at its lines', async () => {
+  it('says that its axis is logarithmic, and labels ticks with units', async () => {
     const texts = textsOf(await toSvg(latencyChart({ operation: 'get', rows, results: null })));
     expect(texts).toContain('Latency per window (logarithmic axis)');
     expect(texts).toEqual(expect.arrayContaining(['200 µs', '1 ms', '5 ms', 'Elapsed time (s)']));
   });
 
-  it('places latencies below a microsecond at the line that says so', async () => {
+  it('draws latencies below a microsecond at their own tick', async () => {
     const fast = [1, 2].map((second) => latencyRow(second, { medianUs: 0, p95Us: 0, p99Us: 1 }));
     const texts = textsOf(await toSvg(latencyChart({ operation: 'get', rows: fast, results: null })));
     expect(texts).toContain('&lt; 1 µs');
   });
 
-  it('loses nothing of the greatest latency of an hour', async () => {
+  it('keeps the maximum latency of an hour-long run', async () => {
     const hour = Array.from({ length: 3_600 }, (_, i) =>
       latencyRow(i + 1, i === 1_234 ? { maxUs: 9_000_000 } : {}),
     );
@@ -124,7 +125,7 @@ describe('latencyChart', () => {
 });
 
 describe('throughputChart', () => {
-  it('draws a stall as zero, for that is what the throughput was', async () => {
+  it('draws a stall as zero throughput', async () => {
     const svg = await toSvg(throughputChart({ operation: 'get', rows: stalled, results: null }));
     const line = linesIn(svg, outcomeColors.ok).find((commands) => countOf(commands, 'L') > 1);
     expect(countOf(line!, 'M')).toBe(1);
@@ -138,7 +139,7 @@ describe('throughputChart', () => {
     expect(texts).not.toContain('40,000');
   });
 
-  it('leaves out a window without length', async () => {
+  it('skips a window of zero length', async () => {
     const rowless = [latencyRow(1, { windowSeconds: 0 })];
     const svg = await toSvg(throughputChart({ operation: 'get', rows: rowless, results: null }));
     expect(svg).not.toMatch(/NaN|Infinity/);
@@ -146,8 +147,8 @@ describe('throughputChart', () => {
   });
 });
 
-describe('what was offered', () => {
-  it('is drawn beside what was done, for an operation by its weight', async () => {
+describe('the offered rate', () => {
+  it('is drawn next to the achieved rate, split by operation weight', async () => {
     const results = sampleResults();
     const share = weightShare(results, 'get');
     expect(share).toBeCloseTo(2 / 3);
@@ -156,7 +157,7 @@ describe('what was offered', () => {
     expect(offered[0]).toEqual({ elapsedSeconds: 0.5, value: expect.closeTo(5_000 * (2 / 3)) });
     const svg = await toSvg(throughputChart({ operation: 'get', rows, offered, results }));
     expect(textsOf(svg)).toContain('offered');
-    // The axis reaches what was offered, far above what was done.
+    // The axis extends to the offered rate, which is far above the achieved rate.
     expect(textsOf(svg)).toContain('3,000');
     expect(linesIn(svg, offeredColor).length).toBeGreaterThan(0);
     const closed = await toSvg(throughputChart({ operation: 'get', rows, results }));
@@ -188,7 +189,7 @@ describe('violations', () => {
     }
   });
 
-  it('hide nothing by their number', async () => {
+  it('do not hide the plot when there are many', async () => {
     const violations = Array.from({ length: 5_000 }, (_, i) => ({
       ...sampleViolations[0]!,
       seconds: (i / 5_000) * 6,
@@ -198,7 +199,7 @@ describe('violations', () => {
     expect(svg).not.toContain('stroke-dasharray="2,3"');
   });
 
-  it('take no room where there are none, and the head says so', async () => {
+  it('take no space if there are none, and the header says so', async () => {
     const clean = { ...results, verification: { ...verification, violations: { corrupt: 0 } } };
     const svg = await toSvg(latencyChart({ operation: 'get', rows, results: clean, violations: [] }));
     expect(textsOf(svg).some((text) => text.includes('verified: no violation'))).toBe(true);
@@ -207,7 +208,7 @@ describe('violations', () => {
 });
 
 describe('percentileChart', () => {
-  it('ends each curve at its greatest sample, one in all of them', () => {
+  it('ends each curve at its maximum, drawn at one in N', () => {
     const spectrum = sampleSpectrum('get', 'response', { fromUs: 100, samples: 1_000 });
     const points = percentilePoints(spectrum);
     expect(points[0]).toEqual({ oneIn: 1, us: 100 });
@@ -228,7 +229,7 @@ describe('percentileChart', () => {
   });
 });
 
-describe('the head of a chart', () => {
+describe('the chart header', () => {
   it('names the operation and the run', async () => {
     const texts = textsOf(await toSvg(latencyChart({ operation: 'get', rows, results: sampleResults() })));
     expect(texts).toContain('get latency');
@@ -294,8 +295,8 @@ describe('summaryChart', () => {
     expect(texts.filter((text) => text === 'get_own_puts')).toHaveLength(4);
   });
 
-  it('gives each operation an axis of its own where a slow one would press the others flat', async () => {
-    const own = 'each operation on an axis of its own';
+  it('gives each operation its own axis if a slow one would flatten the others', async () => {
+    const own = 'each operation has its own axis';
     const alike = { ...sampleRun(), operations: [operationTable('get', 1), operationTable('put', 2)] };
     expect(textsOf(await toSvg(summaryChart(alike)))).not.toContain(own);
     const apart = { ...sampleRun(), operations: [operationTable('get', 1), operationTable('scan', 25)] };

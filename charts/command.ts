@@ -29,7 +29,9 @@ function options(yargs: Argv): Argv {
         'rkv charts summary [-i DIR] [-o FILE]\n' +
         'rkv charts compare DIR DIR.. [-o FILE]\n' +
         'rkv charts compare -i DIR [-j TAG] -k DIR [-l TAG] [-o FILE]\n\n' +
-        'Draws all charts and report.html into each run folder, or the chart of a search or a comparison into its folder. ' + 'The subcommands draw one chart. <csv> is a _latencies.csv or _single.csv file. ' + 'Files from basho_bench and rcl_bench work too.',
+        'Draws all charts and report.html into each run folder, or the chart of a search or a comparison into its folder. ' +
+        'The subcommands draw one chart. <csv> is a _latencies.csv or _single.csv file. ' +
+        'Files from basho_bench and rcl_bench work too.',
     )
     .positional('dir', {
       describe: `Run folders (default: ${defaultDirectory}), or a subcommand and its arguments`,
@@ -45,7 +47,12 @@ function options(yargs: Argv): Argv {
     .option('tag1', { alias: 'j', ...text, describe: 'compare: label of the first run' })
     .option('dir2', { alias: 'k', ...text, describe: 'compare: the second run folder' })
     .option('tag2', { alias: 'l', ...text, describe: 'compare: label of the second run' })
-    .option('outfile', { alias: 'o', ...text, describe: 'summary, compare: output PNG file' }).example('rkv charts', 'Draw the latest run').example('rkv charts results/a results/b', 'Draw two runs').example('rkv charts latency get results/current/get_single.csv get.png', 'Draw one chart').example('rkv charts compare results/a results/b results/c -o abc.png', 'Overlay runs').example('rkv charts summary -i results/current -o before.png', 'Write the summary to another file');
+    .option('outfile', { alias: 'o', ...text, describe: 'summary, compare: output PNG file' })
+    .example('rkv charts', 'Draw the latest run')
+    .example('rkv charts results/a results/b', 'Draw two runs')
+    .example('rkv charts latency get results/current/get_single.csv get.png', 'Draw one chart')
+    .example('rkv charts compare results/a results/b results/c -o abc.png', 'Overlay runs')
+    .example('rkv charts summary -i results/current -o before.png', 'Write the summary to another file');
 }
 
 async function draw(
@@ -106,7 +113,8 @@ export function chartRequest(words: readonly string[], flags: ChartFlags): Chart
   const [first, ...rest] = words;
   if (first === 'compare') return compareRequest(rest, flags);
   const compareFlag = (['tag1', 'dir2', 'tag2'] as const).find((name) => flags[name] !== undefined);
-  if (compareFlag !== undefined) throw new ChartError(`--${compareFlag} applies only to "rkv charts compare"`);
+  if (compareFlag !== undefined)
+    throw new ChartError(`--${compareFlag} applies only to "rkv charts compare"`);
   if (first === 'summary') return summaryRequest(rest, flags);
   if (flags.indir !== undefined || flags.outfile !== undefined) {
     const flag = flags.indir === undefined ? '--outfile' : '--indir';

@@ -9,7 +9,7 @@ describe('describeRun', () => {
     expect(describeRun(results)?.line).toContain('4.3 s of 12 s, shutdown on error');
   });
 
-  it('says how operations were started, for latencies mean something else in each', () => {
+  it('says whether the load was an open or a closed loop', () => {
     const results = sampleResults();
     expect(describeRun(results)?.line).toContain('closed loop');
     results.config.mode = 'rate';
@@ -22,13 +22,13 @@ describe('describeRun', () => {
     expect(describeRun(invalid)?.warning).toEqual({ verdict: 'INVALID', reasons: 'one; two' });
   });
 
-  it('has nothing to say of a run without results.json', () => {
+  it('returns null for a run without results.json', () => {
     expect(describeRun(null)).toBeNull();
   });
 });
 
 describe('formatDuration', () => {
-  it('takes the unit in which people think of the length', () => {
+  it('chooses a natural unit', () => {
     expect([0, 2.25, 60, 179, 180, 3_600, 43_200].map(formatDuration)).toEqual([
       '0 s',
       '2.3 s',

@@ -5,7 +5,7 @@ import { fitText, printable, textWidth, wrapText } from './font.js';
 const style = { sizePx: 12 } as const;
 
 describe('fitText', () => {
-  it('is never wider than its place', () => {
+  it('never exceeds the available width', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.integer({ min: 20, max: 300 }), (text, widthPx) => {
         expect(textWidth(fitText(text, widthPx, style), 12)).toBeLessThanOrEqual(widthPx);
@@ -13,11 +13,11 @@ describe('fitText', () => {
     );
   });
 
-  it('leaves a text alone that fits', () => {
+  it('leaves a text that fits unchanged', () => {
     expect(fitText('get_own_puts', 200, style)).toBe('get_own_puts');
   });
 
-  it('ends in an ellipsis what does not', () => {
+  it('truncates a longer text with an ellipsis', () => {
     expect(fitText('get own puts of everyone', 80, style)).toMatch(/^get own.*…$/);
   });
 });

@@ -16,7 +16,7 @@ function cellsOf(windows: number): Cell[] {
 }
 
 describe('heatChart', () => {
-  it('shows every operation, of a minute and of an hour', () => {
+  it('shows every operation in runs of a minute and of an hour', () => {
     for (const windows of [60, 3_600]) {
       const samples = sampleWindows(windows).flatMap(({ counts }) => [...counts.values()]);
       const total = samples.reduce((sum, count) => sum + count, 0);

@@ -11,7 +11,7 @@ function textsOf(svg: string): string[] {
   return [...svg.matchAll(/<text[^>]*>([^<]+)</g)].map(([, text]) => text!);
 }
 
-it('draws a window at its middle, where the fault is that it shows', () => {
+it('draws a window at its midpoint, aligned with its fault', () => {
   const rows = [latencyRow(1), latencyRow(2), latencyRow(2.5, { windowSeconds: 0.5 })];
   const samples = windowSamples(rows, ({ n }) => n);
   expect(samples.map(({ elapsedSeconds }) => elapsedSeconds)).toEqual([0.5, 1.5, 2.25]);
@@ -32,7 +32,7 @@ it('marks one failed operation among a million', async () => {
   const rows = [1, 2, 3].map((end) => latencyRow(end, { n: 1_000_000, errors: end === 2 ? 1 : 0 }));
   const svg = await toSvg(throughputChart({ operation: 'get', rows, results: null }));
   const strokes = [...svg.matchAll(/<line[^>]*>/g)].filter(([line]) => line.includes(outcomeColors.error));
-  // One for the mark, and one beside the name of the line.
+  // One is the error mark, and the other is in the line's label.
   const heights = strokes.map(([line]) => Math.abs(Number(/ y2="([-\d.]+)"/.exec(line)?.[1] ?? 0)));
   expect(heights.filter((height) => height >= 10)).toHaveLength(1);
   expect(textsOf(svg).join()).toContain('1 in all');
@@ -40,7 +40,7 @@ it('marks one failed operation among a million', async () => {
   expect(errorMarks([{ elapsedSeconds: 1, value: 0 }], time, 100)).toEqual([]);
 });
 
-it('gives each number of a summary its unit, from microseconds to hours', async () => {
+it('labels each summary tick with a unit, from microseconds to hours', async () => {
   for (const [slowness, unit] of [
     [0.002, 'µs'],
     [1, 'ms'],
@@ -54,17 +54,17 @@ it('gives each number of a summary its unit, from microseconds to hours', async 
   }
 });
 
-it('has no two labels on one place of the axis, however long that is', () => {
+it('never overlaps axis labels, however long the axis is', () => {
   const { ticks, domainUs } = latencyAxis([0.5, 50_000_000]);
   const [min, max] = domainUs;
-  // The lowest plot that has this axis.
+  // This is the height of the smallest plot that uses this axis.
   const places = ticks
     .filter(({ label }) => label !== '')
     .map(({ us }) => (210 * Math.log(us / min)) / Math.log(max / min));
   for (const [i, place] of places.slice(1).entries()) expect(place - places[i]!).toBeGreaterThan(13);
 });
 
-it('shows the number of violations whole, however many there are', async () => {
+it('never truncates the violation count', async () => {
   const violations = Array.from({ length: 12_345 }, () => sampleViolations[0]!);
   const rows = operationTable('get', 1).rows;
   const svg = await toSvg(throughputChart({ operation: 'get', rows, violations, results: null }));

@@ -10,7 +10,7 @@ test('rkv charts takes --all', () => {
   expect(parser.strict().fail(false).parseSync()).toMatchObject({ all: true });
 });
 
-test('runs over each other show the dozen operations that are the busiest in all of them', () => {
+test('overlaid runs show the 12 busiest operations overall', () => {
   const runs = ['a', 'b'].map((label, run) => {
     const operations = Array.from({ length: 10 }, (_, i) => operationTable(`${label}${i}`, 1 + 2 * i + run));
     return { label, run: { ...sampleRun(), operations } };

@@ -198,7 +198,9 @@ function plotThroughput({ rows, offered, successesOnly }: OperationSubject, area
 
 function failedText(rows: readonly LatencyRow[]): string {
   const failed = rows.reduce((sum, { errors }) => sum + errors, 0);
-  return failed === 0 ? '' : `; red ticks mark windows with errors (${failed.toLocaleString('en-US')} in total)`;
+  return failed === 0
+    ? ''
+    : `; red ticks mark windows with errors (${failed.toLocaleString('en-US')} in total)`;
 }
 
 /** Returns null for a window of zero length, which has no rate. */

@@ -9,7 +9,8 @@ import {
   serviceColor,
 } from './theme.js';
 
-// How people without one kind of cones see linear RGB: Machado, Oliveira and Fernandes, 2009, full severity.
+// These matrices simulate dichromatic vision on linear RGB (Machado, Oliveira and Fernandes, 2009, full
+// severity).
 const visions = {
   full: [1, 0, 0, 0, 1, 0, 0, 0, 1],
   protanopia: [0.152286, 1.052583, -0.204868, 0.114503, 0.786281, 0.099216, -0.003882, -0.048116, 1.051998],
@@ -33,7 +34,7 @@ function seen([r, g, b]: Triple, matrix: readonly number[]): Triple {
   return [row(0), row(3), row(6)];
 }
 
-/** CIE L*a*b* with the white point D65. */
+/** Converts a colour to CIE L*a*b* with the D65 white point. */
 function lab([r, g, b]: Triple): Triple {
   const f = (t: number) => (t > 216 / 24_389 ? Math.cbrt(t) : (t * 24_389) / 27 / 116 + 16 / 116);
   const x = f((0.4124 * r + 0.3576 * g + 0.1805 * b) / 0.9505);
@@ -48,7 +49,7 @@ function difference(a: string, b: string, matrix: readonly number[]): number {
 }
 
 describe('the palette', () => {
-  // A difference of 2 can just be seen side by side; lines a centimetre apart want several times that.
+  // A difference of 2 is just noticeable side by side. Lines that are further apart need several times that.
   const apartMin = 14;
   const { median, mean, p95, p99, p999, max } = latencySeries;
   const groups = [
@@ -69,7 +70,7 @@ describe('the palette', () => {
     });
   }
 
-  it('stands out from paper: three to one for each line and each cell, as WCAG asks of graphics', () => {
+  it('has the 3:1 contrast that WCAG requires for graphics', () => {
     const lines = Object.values(latencySeries).map(({ color }) => color);
     for (const hex of [
       ...lines,
@@ -83,7 +84,7 @@ describe('the palette', () => {
     }
   });
 
-  it('gets darker from few to many in a heat map, whoever looks, and the lightest stands out from paper', () => {
+  it('darkens with the count for every kind of vision, and starts with enough contrast', () => {
     for (const matrix of Object.values(visions)) {
       const lightness = [inkColors.paper, ...heatColors].map((hex) => lab(seen(linear(hex), matrix))[0]);
       for (const [i, value] of lightness.slice(1).entries())

@@ -94,7 +94,10 @@ function plot(search: SearchRecord, area: FrameArea): FramedPlot {
   const { low, high } = capacity?.interval ?? { low: rates[0] ?? 1, high: rates[0] ?? 1 };
   const across: RateAxis = [Math.min(low, ...rates) / 1.2, Math.max(high, ...rates) * 1.2];
   const x = rateEncoding(across);
-  const [counted, others] = [points.filter(({ isCounted }) => isCounted), points.filter(({ isCounted }) => !isCounted)];
+  const [counted, others] = [
+    points.filter(({ isCounted }) => isCounted),
+    points.filter(({ isCounted }) => !isCounted),
+  ];
   const crossed = others.length === 0 ? '' : ', cross: discarded';
   const title = `Latency per trial (logarithmic axis); filled: met the SLO, hollow: missed it${crossed}`;
   const y = latencyEncoding(axis, title, area);

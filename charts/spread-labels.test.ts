@@ -24,7 +24,7 @@ describe('spreadLabels', () => {
     expect(spreadLabels([300, 20, 100], 16, 400)).toEqual([300, 20, 100]);
   });
 
-  it('puts the first given above when lines end at the same place', () => {
+  it('puts the first label on top when lines end at the same height', () => {
     expect(spreadLabels([100, 100, 100], 16, 400)).toEqual([100, 116, 132]);
     expect(spreadLabels([400, 400], 16, 400)).toEqual([384, 400]);
   });

@@ -9,7 +9,7 @@ function samplesOf(list: readonly (number | null)[]): Sample[] {
 }
 
 describe('thin', () => {
-  it('loses neither an extreme, nor an end, nor the order, and adds nothing', () => {
+  it('keeps the extremes, the ends and the order, and adds no samples', () => {
     fc.assert(
       fc.property(values, fc.integer({ min: 1, max: 60 }), (list, columns) => {
         const samples = samplesOf(list);

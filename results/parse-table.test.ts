@@ -21,7 +21,7 @@ function parse(text: string) {
   return parseTable(text, summaryTable, 'summary.csv');
 }
 
-/** What a writer of basho_bench's format puts out: times as shortest floats, the mean with one decimal. */
+/** Writes basho_bench's format: times as the shortest float, and the mean with one decimal. */
 function writeLatencies(rows: number[][]): string {
   const lines = rows.map((fields) =>
     fields.map((value, i) => (i === 4 ? value.toFixed(1) : String(value))).join(', '),
@@ -104,7 +104,7 @@ describe('parseTable', () => {
     );
   });
 
-  it('names the line, the column and the text that is no number', () => {
+  it('names the line, the column and the text that is not a number', () => {
     const text = `${header}5, 5, 1, 1, 0\n10, 5, one, 1, 0\n15, 5, 1, 1, 0\n`;
     expect(() => parse(text)).toThrow(RunFileError);
     expect(() => parse(text)).toThrow(
@@ -119,14 +119,14 @@ describe('parseTable', () => {
   });
 });
 
-describe('a file with other columns than those of today', () => {
-  it('is read by the names in its header, where a newer version or a fork has more', () => {
+describe('a file with different columns', () => {
+  it('is read by column name if it has extra columns', () => {
     const text =
       'elapsed, window, concurrency, total, successful, failed, note\n5.000034, 5.000034, 8, 12, 10, 2, x\n';
     expect(parse(text)).toEqual([row]);
   });
 
-  it('is read where an older version has fewer: as the neutral value, or without the field', () => {
+  it('uses defaults for columns that an older version lacks', () => {
     interface GrownRow extends SummaryRow {
       retried: number;
       skipped?: number;

@@ -145,7 +145,7 @@ describe('readRun', () => {
   });
 });
 
-describe('the tables that a run need not have', () => {
+describe('optional tables', () => {
   const files = {
     'put_latencies.csv': latencies,
     'put_service.csv': latencies,
@@ -155,7 +155,7 @@ describe('the tables that a run need not have', () => {
     'percentiles.csv': 'operation,time,percentile,us,count\nput,response,100,7,10\n',
   };
 
-  it('are read with the run, and are absent where they are not there', async () => {
+  it('are read with the run if they exist', async () => {
     await write({ ...files, 'summary.csv': summary });
     const { violations, percentiles, schedule } = await readRun(directory);
     expect(violations).toEqual([{ seconds: 0.5, kind: 'corrupt', key: '3', detail: 'torn, it seems' }]);

@@ -1,5 +1,5 @@
-// The entry point of `rkv charts` (charts/command.ts). It is here so that it starts from the bundle of `rkv bench`
-// (bin/bundle.js), which loads faster than single files.
+// Wraps `rkv charts` (charts/command.ts) in the V8 settings that make drawing faster. It is here because
+// charts/ must not import from bench/.
 import { chartsCommand as command } from '../../charts/command.js';
 import { compilingLate } from '../run/draw-charts.js';
 

@@ -15,7 +15,7 @@ function histogramOf(valuesUs: readonly number[]): JsHistogram {
   return histogram as JsHistogram;
 }
 
-/** Samples by latency, over all windows. */
+/** Counts the samples of each latency over all windows. */
 function samples(windows: readonly RunWindow[]): Record<number, number> {
   const sums: Record<number, number> = {};
   for (const { us, counts } of windows)
@@ -23,22 +23,25 @@ function samples(windows: readonly RunWindow[]): Record<number, number> {
   return sums;
 }
 
-test.each([1, 127, 255, 256, 257, 1000, 5003])('%i windows are few rows, and no sample is lost', (count) => {
-  const windows = new JoinedWindows();
-  const expected: Record<number, number> = {};
-  for (let i = 0; i < count; i++) {
-    const values = [100, 1000 + (i % 7)];
-    windows.add(i, 1, encodeIntoCompressedBase64(histogramOf(values)));
-    for (const us of values) expected[us] = (expected[us] ?? 0) + 1;
-  }
-  const rows = windows.all();
-  expect(rows.length).toBeLessThanOrEqual(256);
-  expect(rows.length).toBeGreaterThanOrEqual(Math.min(count, 128));
-  expect(rows.reduce((sum, { seconds }) => sum + seconds, 0)).toBe(count);
-  expect(samples(rows)).toEqual(expected);
-});
+test.each([1, 127, 255, 256, 257, 1000, 5003])(
+  'merges %i windows into few rows without losing a sample',
+  (count) => {
+    const windows = new JoinedWindows();
+    const expected: Record<number, number> = {};
+    for (let i = 0; i < count; i++) {
+      const values = [100, 1000 + (i % 7)];
+      windows.add(i, 1, encodeIntoCompressedBase64(histogramOf(values)));
+      for (const us of values) expected[us] = (expected[us] ?? 0) + 1;
+    }
+    const rows = windows.all();
+    expect(rows.length).toBeLessThanOrEqual(256);
+    expect(rows.length).toBeGreaterThanOrEqual(Math.min(count, 128));
+    expect(rows.reduce((sum, { seconds }) => sum + seconds, 0)).toBe(count);
+    expect(samples(rows)).toEqual(expected);
+  },
+);
 
-test('reads the measured phase, each operation by itself and all of them together', async () => {
+test('reads the measured phase, per operation and in total', async () => {
   await withFolder(async (folder) => {
     const line = (tag: string, from: number, us: number) =>
       `Tag=${tag},${from}.000,1.000,1.0,${encodeIntoCompressedBase64(histogramOf([us]))}\n`;

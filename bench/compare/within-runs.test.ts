@@ -6,7 +6,7 @@ import { withinRunsInterval } from './within-runs.js';
 const rate = parseMetric('rate') as Metric;
 const p99 = parseMetric('p99') as Metric;
 
-/** Windows of a second, each with about a hundred samples of 10 µs and two of `slowUs`. */
+/** Returns 1 s windows, each with about a hundred samples of 10 µs and two of `slowUs`. */
 function windows(count: number, slowUs: number): RunWindow[] {
   return Array.from({ length: count }, (_, index) => ({
     seconds: 1,
@@ -15,7 +15,7 @@ function windows(count: number, slowUs: number): RunWindow[] {
   }));
 }
 
-test('holds the ratio of two runs whose windows are much alike', () => {
+test('covers the ratio of two steady runs', () => {
   const interval = withinRunsInterval(windows(30, 100), windows(30, 200), p99, 0.95);
   expect(interval.low).toBeCloseTo(Math.log(2), 6);
   expect(interval.high).toBeCloseTo(Math.log(2), 6);
@@ -25,7 +25,7 @@ test('holds the ratio of two runs whose windows are much alike', () => {
   expect(rates.high - rates.low).toBeLessThan(0.05);
 });
 
-test('says nothing of runs with few windows, or of what windows do not tell', () => {
+test('is unbounded for few windows, and for metrics that histograms do not hold', () => {
   expect(withinRunsInterval(windows(5, 1), windows(30, 1), p99, 0.95).high).toBe(Number.POSITIVE_INFINITY);
   const errors = parseMetric('errors') as Metric;
   expect(withinRunsInterval(windows(30, 1), windows(30, 1), errors, 0.95).low).toBe(Number.NEGATIVE_INFINITY);

@@ -36,9 +36,12 @@ function options(yargs: Argv): Argv {
       type: 'string',
       array: true,
       default: [],
-      describe: 'List only runs with all of these words in their ID, name, tags, note, store, commit or verdict',
+      describe:
+        'List only runs with all of these words in their ID, name, tags, note, store, commit or verdict',
     })
-    .option('results', { ...text, default: runFlags.results.default, describe: 'Results folder' }).option('name', { ...text, describe: 'List only runs with this name; * matches any text' }).option('tag', { ...list, describe: 'List only runs with this tag; repeatable' })
+    .option('results', { ...text, default: runFlags.results.default, describe: 'Results folder' })
+    .option('name', { ...text, describe: 'List only runs with this name; * matches any text' })
+    .option('tag', { ...list, describe: 'List only runs with this tag; repeatable' })
     .option('where', {
       ...list,
       describe: 'List only runs that pass a threshold, such as "p99 < 5ms"; repeatable',
@@ -64,7 +67,8 @@ function options(yargs: Argv): Argv {
       default: false,
       describe: "Print each run's folder and a summary of its results.json as JSON",
     })
-    .example('$0 bench runs --name nightly --sort p99', 'List the nightly runs, lowest p99 first').example('$0 bench runs redis --where "errors < 0.1%"', 'List Redis runs with few errors');
+    .example('$0 bench runs --name nightly --sort p99', 'List the nightly runs, lowest p99 first')
+    .example('$0 bench runs redis --where "errors < 0.1%"', 'List Redis runs with few errors');
 }
 
 async function list(given: RunsArguments): Promise<void> {
@@ -80,7 +84,9 @@ async function list(given: RunsArguments): Promise<void> {
   const shown = limit === 0 ? chosen : chosen.slice(0, limit);
   console.log(given.json ? JSON.stringify(shown.map(jsonOf), null, 2) : listText(shown, metrics));
   const notes = [
-    ...(runs.length === 0 ? [`There are no runs in ${given.results} yet. Start one with "rkv bench run".`] : []),
+    ...(runs.length === 0
+      ? [`There are no runs in ${given.results} yet. Start one with "rkv bench run".`]
+      : []),
     ...(runs.length > 0 && chosen.length === 0
       ? [`None of the ${formatCount(runs.length)} runs in ${given.results} matches.`]
       : []),

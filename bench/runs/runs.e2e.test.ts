@@ -1,4 +1,4 @@
-// `rkv bench runs`, `show` and `history` on runs that were made a moment before.
+// Tests `rkv bench runs`, `show` and `history` on real runs.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runRkv, withFolder } from '../testing/run-rkv.js';

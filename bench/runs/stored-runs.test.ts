@@ -1,4 +1,4 @@
-// Runs on disk: which are found, chosen and shown, and how.
+// Tests how stored runs are found, filtered and shown.
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -40,7 +40,7 @@ async function store(folder: string, results: Results): Promise<void> {
 
 const noChoice: RunChoice = { words: [], name: undefined, tags: [], where: [], order: 'started' };
 
-test('finds runs by folder, id, beginning of the id, and name', async () => {
+test('finds runs by folder, ID, ID prefix and name', async () => {
   await withFolder(async (base) => {
     await store(join(base, 'ab1'), sample('ab1', { day: 1, rate: 1, name: 'nightly' }));
     await store(join(base, 'ab2'), sample('ab2', { day: 3, rate: 2, name: 'nightly' }));
@@ -67,7 +67,7 @@ test('finds runs by folder, id, beginning of the id, and name', async () => {
   });
 });
 
-test('chooses by words, name, tags and thresholds, and puts the best first', () => {
+test('filters by words, name, tags and thresholds, and sorts the best first', () => {
   const runs = [
     sample('a', { day: 3, rate: 100, name: 'nightly-redis', tags: ['ci', 'x'], note: 'After the Upgrade' }),
     sample('b', { day: 2, rate: 300, name: 'nightly-rkv', tags: ['ci'] }),
@@ -88,14 +88,14 @@ test('chooses by words, name, tags and thresholds, and puts the best first', () 
   expect(chosen({ order: 'name' })).toBe('cab');
 });
 
-test('whatever a text holds, in Markdown it is one piece of code, and in a table one cell', () => {
+test('any text stays one code span in Markdown, and one cell in a table', () => {
   fc.assert(
     fc.property(
       fc.string({ unit: fc.constantFrom('`', '|', '\n', '<', 'a', ' ', '\\', '\u001b') }),
       (text) => {
         const span = codeSpan(text);
         const [, fence] = /^(`+)/.exec(span) ?? [];
-        // Its own backticks are fewer or more in a row than those around it.
+        // No run of backticks inside the span is as long as its delimiter.
         const inner = fence === undefined ? '' : span.slice(fence.length, -fence.length);
         expect(inner.match(/`+/g) ?? []).not.toContain(fence);
         expect(span).not.toMatch(/\p{Cc}/u);
@@ -121,12 +121,12 @@ test('a run as Markdown begins with its name, two numbers and the verdict', () =
   expect(lines.filter((line) => line.startsWith('| `get')).length).toBe(2);
 });
 
-test('prints texts of users without what a terminal would obey', () => {
+test('strips terminal control characters from user text', () => {
   expect(plainText('a\u001b[31mb\nc\u202e')).toBe('a [31mb c');
   expect(plainText('abcdef', 4)).toBe('abc…');
 });
 
-test('a percentile of too few operations stands with their number wherever a run is shown', () => {
+test('a percentile with too few samples shows its sample count everywhere', () => {
   const whole = sample('few', { day: 1, rate: 1 });
   const responseTimeMs = { ...whole.total.responseTimeMs!, count: 22, p99: 1.5 };
   const few = { ...whole, total: { ...whole.total, ok: 1000, responseTimeMs } };
@@ -140,7 +140,7 @@ test('a percentile of too few operations stands with their number wherever a run
   ]);
 });
 
-test('arguments are read as numbers elsewhere are, and an operation that no run has is named', () => {
+test('parses numeric arguments, and reports an operation that no run has', () => {
   const reader = new ArgumentReader();
   expect(reader.number('1k', '--limit', { min: 0, max: 1e9, example: '25' })).toBe(1000);
   reader.metric('gte.p99', '--sort');

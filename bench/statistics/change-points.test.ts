@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Xoshiro128 } from '../random/index.js';
 import { changePoints } from './change-points.js';
 
-/** Heavy tails, as latencies have them: one run in ten is far slower. */
+/** Generates heavy-tailed values like latencies: one run in ten is much slower. */
 function noisy(random: Xoshiro128, length: number): number[] {
   return Array.from({ length }, () => {
     const spread = Math.exp((random.next() / 2 ** 32 - 0.5) * 0.2);
@@ -11,19 +11,19 @@ function noisy(random: Xoshiro128, length: number): number[] {
   });
 }
 
-test.each([10, 40])('marks a change in no more series without one than it says: %i runs', (length) => {
+test.each([10, 40])('keeps the stated false positive rate with %i runs', (length) => {
   const random = new Xoshiro128([length, 2, 3]);
   const [trials, level] = [400, 0.05];
   let alarms = 0;
   for (let trial = 0; trial < trials; trial++)
     if (changePoints(noisy(random, length), level).length > 0) alarms++;
-  // And three standard deviations of that count.
+  // Allow three standard deviations of the count.
   expect(alarms).toBeLessThanOrEqual(level * trials + 3 * Math.sqrt(level * (1 - level) * trials));
-  // It is no test that never speaks.
+  // A test that never detects anything would pass the bound above too.
   expect(alarms).toBeGreaterThan((level * trials) / 3);
 });
 
-test('finds changes that are there, and their places', () => {
+test('finds real changes and their positions', () => {
   const random = new Xoshiro128([7, 8, 9]);
   const trials = 100;
   let found = 0;
@@ -35,7 +35,7 @@ test('finds changes that are there, and their places', () => {
   expect(found).toBeGreaterThan(0.8 * trials);
 });
 
-test('after a change that is there, chance is taken for another one no more often', () => {
+test('a real change does not raise the false positive rate elsewhere', () => {
   const random = new Xoshiro128([11, 12, 13]);
   const [trials, level] = [200, 0.05];
   let alarms = 0;
@@ -46,7 +46,7 @@ test('after a change that is there, chance is taken for another one no more ofte
   expect(alarms).toBeLessThanOrEqual(level * trials + 3 * Math.sqrt(level * (1 - level) * trials));
 });
 
-test('a single bad run is no change, and equal runs have none', () => {
+test('finds no change in a single bad run or in equal runs', () => {
   expect(changePoints([1, 1.1, 0.9, 1, 1.05, 50, 1, 0.95, 1.02, 1.1, 0.97, 1.01], 0.05)).toEqual([]);
   expect(changePoints(new Array(30).fill(7), 0.05)).toEqual([]);
   expect(changePoints([1, 9, 9], 0.5)).toEqual([]);

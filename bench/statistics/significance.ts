@@ -49,7 +49,8 @@ export function relabelP(a: readonly number[], b: readonly number[], seed = 1): 
   }
   const random = new Xoshiro128([seed, a.length, b.length]);
   let extreme = 0;
-  for (let way = 0; way < permutationsMax; way++) if (isExtreme(pickDistinct(all.length, a.length, random))) extreme++;
+  for (let way = 0; way < permutationsMax; way++)
+    if (isExtreme(pickDistinct(all.length, a.length, random))) extreme++;
   return (extreme + 1) / (permutationsMax + 1);
 }
 
@@ -103,8 +104,6 @@ export interface Interval {
   readonly low: number;
   readonly high: number;
 }
-
-export type BootstrapOptions = number;
 
 export const unbounded: Interval = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY };
 
