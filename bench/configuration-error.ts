@@ -1,12 +1,11 @@
-// The error for a wrong configuration, with all of its problems, and the search for the name that a user meant. It is thrown
-// before anything is started; the exit code is 3.
+// The error for an invalid configuration. It lists all problems, and is thrown before anything starts.
 import { RkvError } from '../platform/rkv-error.js';
 
 export interface ConfigurationProblem {
-  /** The key or flag, for example `duration` or `operations.get`. Empty when it concerns the whole. */
+  /** The key or flag, such as `duration` or `operations.get`. Empty if the problem is not specific to one. */
   path: string;
   message: string;
-  /** The value there, a description of right ones, and the most similar known name, where there are any. */
+  /** The given value, a description of valid values, and the closest known name, when available. */
   found?: string;
   expected?: string;
   nearest?: string;

@@ -1,5 +1,5 @@
-// `import { runBench } from 'rkv'`: a run as a function call. It does the same as `rkv bench run`, with the same files, but
-// leaves the process to its caller: it prints nothing, handles no signals, and never ends the process.
+// Implements `import { runBench } from 'rkv'`. It does the same as `rkv bench run`, but prints nothing,
+// handles no signals and never exits the process.
 import { fileURLToPath } from 'node:url';
 import type { Results } from '../results/schema.js';
 import { ConfigurationError } from './configuration-error.js';
@@ -11,36 +11,36 @@ import type { BenchConfigInput } from './schema.js';
 import type { WindowFigures } from './sinks/index.js';
 import { isInOwnNetwork } from './stores/own-network.js';
 
-/** As in a configuration file; the driver may also be the URL of a module, or a `Driver`. */
+/** The same keys as in a configuration file. The driver may also be a module URL or a `Driver` object. */
 export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {
   driver?: string | URL | Driver | undefined;
 };
 
 export interface EmbeddedOptions {
-  /** Aborting it ends the run, with complete files and the results so far. */
+  /** Aborting stops the run. Its files are completed with the results so far. */
   signal?: AbortSignal | undefined;
-  /** Gets the figures of each window (`reportInterval`, a second by default) at its end. */
+  /** Called with the metrics of each window (`reportInterval`, one second by default). */
   onWindow?(figures: WindowFigures): void;
-  /** Gets the progress of the run, a line each. */
+  /** Called with each progress message. */
   onNote?(line: string): void;
-  /** Draw the charts and `report.html`, too. */
+  /** Whether to draw the charts and `report.html`. Defaults to false. */
   charts?: boolean | undefined;
 }
 
 export interface EmbeddedRun {
   /** The content of `results.json`. */
   results: Results;
-  /** The folder of its files. */
+  /** The folder that contains the run's files. */
   folder: string;
 }
 
 /**
- * Runs a benchmark: a configuration, or the path of a file with one. Rejects with ConfigurationError, before anything is
- * started; with an Error when the store refused or a load thread died; with the signal's reason when it was aborted before
- * anything was measured. Whatever way it ends, the servers that it started are gone.
+ * Runs a benchmark from a configuration or a configuration file. Servers that it started are always stopped.
  *
- * A driver that is an object runs in the caller's thread, and shares it with all that happens there; a module gets
- * load threads of its own.
+ * Rejects with a ConfigurationError before anything starts, with an Error if the store is unusable or a load
+ * thread dies, and with the signal's reason if it is aborted before anything was measured.
+ *
+ * A driver object runs in the caller's thread. A driver module gets its own load threads.
  */
 export async function runBench(
   config: EmbeddedConfig | string,
@@ -78,13 +78,13 @@ async function prepare(given: EmbeddedConfig | string) {
   const { threads, agents } = prepared.plan;
   if (threads === 1 && agents === undefined) return checked(prepared);
   const message =
-    'a driver that is an object runs in the thread that made it; pass the path of its module instead';
+    'a driver object can only run in the calling thread; pass the path of its module instead';
   throw new ConfigurationError([{ path: agents === undefined ? 'threads' : 'agents', message }]);
 }
 
 function checked(prepared: Awaited<ReturnType<typeof prepareRun>>) {
   if (!needOwnNetwork(prepared.plan.faults) || isInOwnNetwork()) return prepared;
   const message =
-    'a partition needs a network of its own, which only `rkv bench run` creates; use a pause instead';
+    'a partition needs a network namespace, which only `rkv bench run` creates; use a pause instead';
   throw new ConfigurationError([{ path: 'faults', message }]);
 }

@@ -1,7 +1,7 @@
-// Times, numbers, colours and small bars as people read them, the same on every machine whatever its locale.
+// Formats durations, numbers, colors and sparklines, independently of the locale.
 import pc from 'picocolors';
 
-/** 61500 is "1m 1.5s"; for messages and the live view. */
+/** Formats 61500 as "1m 1.5s". */
 export function formatDurationMs(durationMs: number): string {
   if (durationMs === Number.POSITIVE_INFINITY) return 'unlimited time';
   if (durationMs < 1000) return `${Math.round(durationMs)}ms`;
@@ -15,19 +15,19 @@ export function formatDurationMs(durationMs: number): string {
   return parts.join(' ');
 }
 
-/** 1234567.8 is "1,234,568". */
+/** Formats 1234567.8 as "1,234,568". */
 export function formatCount(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
 }
 
-/** Milliseconds with a fitting unit and three figures: 0.0534 is "53.4 µs", 12.3456 is "12.3 ms". */
+/** Formats with three significant digits: 0.0534 is "53.4 µs" and 12.3456 is "12.3 ms". */
 export function formatLatencyMs(ms: number): string {
   if (ms < 0.9995) return `${threeFigures(ms * 1000)} µs`;
   if (ms < 999.5) return `${threeFigures(ms)} ms`;
   return `${threeFigures(ms / 1000)} s`;
 }
 
-/** The same for a percentile, whose resolution is one microsecond. */
+/** Formats a percentile, which has a resolution of one microsecond. */
 export function formatPercentileMs(ms: number): string {
   return ms <= 0.001 ? '≤1 µs' : formatLatencyMs(ms);
 }
@@ -43,7 +43,7 @@ function threeFigures(value: number): string {
 
 type Colours = ReturnType<typeof pc.createColors>;
 
-/** Colours if the stream is a terminal; for a pipe, a file or a log of CI only with FORCE_COLOR. */
+/** Enables colors on a terminal, or when FORCE_COLOR is set. */
 export function coloursFor(stream: { isTTY?: boolean }): Colours {
   const { NO_COLOR = '', FORCE_COLOR = '', TERM } = process.env;
   const isWanted = FORCE_COLOR !== '' || (stream.isTTY === true && TERM !== 'dumb');
@@ -52,15 +52,15 @@ export function coloursFor(stream: { isTTY?: boolean }): Colours {
 
 const bars = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
-/** Counts as a row of small bars, from zero to the highest: a stall is a gap. */
+/** Draws counts as a sparkline that starts at zero, so a stall shows as a gap. */
 export function countSparkline(values: readonly number[]): string {
   const greatest = Math.max(...values, Number.MIN_VALUE);
   return values.map((value) => barAt(value / greatest)).join('');
 }
 
 /**
- * Latencies, on a logarithmic scale from the least to the greatest, of ten to one at least, so that what is usual stays low. A
- * value that is not there is a blank.
+ * Draws latencies as a sparkline on a log scale. The scale covers at least a factor of ten, so normal
+ * variation stays flat. A missing value is blank.
  */
 export function latencySparkline(valuesMs: readonly (number | undefined)[]): string {
   const known = valuesMs.filter((value) => value !== undefined);
@@ -75,7 +75,7 @@ function barAt(share: number): string {
   return bars[Math.min(bars.length - 1, Math.floor(share * bars.length))]!;
 }
 
-/** Where a store listens; a unix socket or an embedded store has a path and the port 0. */
+/** Formats `host:port`. Port 0 means that `host` is the path of a Unix socket or an embedded store. */
 export function formatEndpoint({ host, port }: { host: string; port: number }): string {
   if (port === 0) return host;
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

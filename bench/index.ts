@@ -1,4 +1,4 @@
-// What `import ... from 'rkv'` gives: a run as a function, and what a configuration or a driver is written with.
+// The public API of the `rkv` package.
 import type { runBench as run } from './embedding.js';
 
 export type { Results } from '../results/schema.js';
@@ -19,8 +19,12 @@ export { type BenchConfigInput, defineBench } from './schema.js';
 export type { OperationFigures, WindowFigures } from './sinks/index.js';
 
 /**
- * Runs a benchmark and resolves with its results and the folder of its files: see "From a program" in bench/README.md.
- * What it needs is loaded with the first run, since every driver module imports this file.
+ * Runs a benchmark and resolves with its results and the folder of its files. The implementation is loaded on
+ * first use, because every driver module imports this file.
+ *
+ * @example
+ * const { results } = await runBench({ driver: 'redis', duration: '10s', thresholds: ['p99 < 5ms'] });
+ * console.log(results.conclusion?.headline, results.total.opsPerSecond);
  */
 export const runBench: typeof run = async (config, options) =>
   (await import('./embedding.js')).runBench(config, options);

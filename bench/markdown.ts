@@ -1,24 +1,24 @@
-// Markdown for pull requests and tickets, in which nothing that users or stores wrote can be markup.
+// Markdown helpers that escape text from users and stores.
 
-/** The first row is the heading; all columns but the first stand to the right. */
+/** The first row is the header. All columns except the first are right-aligned. */
 export function markdownTable([heading = [], ...rows]: readonly (readonly string[])[]): string[] {
   const line = (cells: readonly string[]): string =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
   return [line(heading), line(heading.map((_, column) => (column === 0 ? ':--' : '--:'))), ...rows.map(line)];
 }
 
-/** Sentences, with all that could be markup or call people taken as text. */
+/** Escapes markup and @-mentions. */
 export function markdownText(text: string): string {
   return onOneLine(text)
     .replace(/[\\`*_[\]<>~|&]/g, '\\$&')
     .replace(/@(?=\w)/g, '@<!-- -->');
 }
 
-/** A text as it is, on one line, whatever it holds. */
+/** Wraps any text in an inline code span. */
 export function codeSpan(text: string): string {
   const plain = onOneLine(text);
   if (plain === '') return '–';
-  // A longer row of backticks than the text has encloses it.
+  // The fence must be longer than any run of backticks in the text.
   const longest = Math.max(0, ...(plain.match(/`+/g) ?? []).map((ticks) => ticks.length));
   const fence = '`'.repeat(longest + 1);
   const room = longest > 0 ? ' ' : '';

@@ -1,5 +1,5 @@
-// The schema of a benchmark's configuration: of configuration files, of a driver's defaults, and of the flags. A setting
-// whose flag has another name is a key under both names; flags.ts says which belong together.
+// The schema of a benchmark configuration, shared by configuration files, driver defaults and flags. A
+// setting is accepted under both its own name and its flag's name; flags.ts defines the mapping.
 import * as z from 'zod';
 import { outcomeKinds } from './commands/outcomes.js';
 import { faultKinds, parseFaultText } from './faults/index.js';
@@ -8,8 +8,8 @@ import { durationMs, mode, modeByFlag, phaseMs } from './time-schema.js';
 import { expectations } from './verify/index.js';
 
 /**
- * Name and parameters, `['uniform_int', 100000]`; or parameters by name, `{ type: 'uniform_int', max: 100000 }`; or a
- * text, `uniform_int:100000`. bench/generators/ checks names and parameters.
+ * A generator as a list (`['uniform_int', 100000]`), an object (`{ type: 'uniform_int', max: 100000 }`) or a
+ * string (`uniform_int:100000`). bench/generators validates names and parameters.
  */
 const generator = z.union([
   z.string().min(1),
@@ -18,48 +18,54 @@ const generator = z.union([
 ]);
 const weight = z.number().nonnegative();
 const name = z.string().min(1);
-/** One line: it stands in folders, legends and tables. */
+/** A label is a single line, because it appears in folder names, legends and tables. */
 const label = z
   .string()
   .min(1)
   .max(100)
   .regex(/^[^\p{Cc}]*$/u, 'must be one line of text');
-/** Pause of a worker: constant, or exponential with this mean. */
+/** A worker's pause: constant, or exponentially distributed with this mean. */
 const thinkTime = z.union([durationMs, z.strictObject({ exponential: durationMs })]);
-/** `HSET user:{key} seen {value}`, its words, or a list of commands that are sent together; see bench/README.md. */
+/**
+ * A command as a string (`HSET user:{key} seen {value}`), as a list of arguments, or as a list of commands
+ * sent together.
+ */
 const command = z.union([z.string().min(1), z.array(z.string()).min(1), z.array(z.array(z.string())).min(1)]);
-/** Commands by the names of operations, or pairs of both. */
+/** Commands keyed by operation name, as an object or as pairs. */
 const commands = z.union([
   z.record(name, command),
   z.array(z.tuple([name, command])).transform((pairs) => Object.fromEntries(pairs)),
 ]);
-/** Commands to run one after the other: each is a text, or its words. */
+/** Commands to run in order. Each is a string or a list of arguments. */
 const commandList = z
   .union([z.string().min(1), z.array(z.union([z.string().min(1), z.array(z.string()).min(1)])).max(1000)])
   .transform((given) => [given].flat());
-/** What replies count as: `{ http_409: 'ok', missing: 'failed' }`; see bench/COMMANDS.md. */
+/** Overrides how replies are classified: `{ http_409: 'ok', missing: 'failed' }`. */
 const outcomes = z.record(name, z.enum(outcomeKinds));
-/** One operation with settings of its own; `name` is for reports, `operation` is the driver's. */
+/** An operation with its own settings. `name` appears in reports, and `operation` is passed to the driver. */
 const operation = z.strictObject({
   name,
   weight: weight.optional(),
   operation: name.optional(),
-  /** A command of the store in its place. */
+  /** A store command to send instead of a driver operation. */
   command: command.optional(),
-  /** What its replies count as; these override the run's `outcomes`. */
+  /** Overrides the run's `outcomes` for this operation. */
   outcomes: outcomes.optional(),
   keyGenerator: generator.optional(),
   valueGenerator: generator.optional(),
-  /** Operations that run one after the other on one key, with waits between them; counted as one operation. */
+  /** Steps that run in order on one key, with optional waits. They count as one operation. */
   steps: z
     .array(z.union([name, z.strictObject({ wait: durationMs })]))
     .min(1)
     .max(32)
     .optional(),
-  /** Closed loop: pause of the worker after it, in place of the run's `thinkTime`. */
+  /** Closed loop: overrides the run's `thinkTime` after this operation. */
   thinkTime: thinkTime.optional(),
 });
-/** `[['put', 10], ['read', 'get', 2]]` as in the tutorial, or `{ put: 10, get: 2 }`, or objects. */
+/**
+ * Operations as `[['put', 10], ['read', 'get', 2]]` (the tutorial's form), `{ put: 10, get: 2 }`, or a list
+ * of objects.
+ */
 const operations = z.union([
   z.array(z.union([z.tuple([name, weight]), z.tuple([name, name, weight]), operation])),
   z.record(name, weight),
@@ -73,28 +79,28 @@ const keyPrefix = z
 const node = z.union([name, count]);
 const words = z.array(name).min(1).max(256);
 /**
- * Something done to the store in the middle of the run: `{ at: 10s, kind: pause, target: node2, duration: 2s }` on the
- * bundled cluster, `{ at: 10s, command: [redis-cli, shutdown] }` anywhere.
+ * A fault to inject: `{ at: 10s, kind: pause, target: node2, duration: 2s }` on the bundled cluster, or `{
+ * at: 10s, command: [redis-cli, shutdown] }` on any store.
  */
 const fault = z.strictObject({
-  /** From the start of the run, warm-up included. */
+  /** The start time, counted from the start of the run including the warm-up. */
   at: durationMs,
   kind: z.enum(faultKinds).optional(),
-  /** `node2`, `2`, or several of them. */
+  /** A node such as `node2` or `2`, or a list of nodes. */
   target: z.union([node, z.array(node).min(1)]).optional(),
-  /** After it the fault is undone: the server continues, starts again or is reachable again; `undo` runs. */
+  /** After this duration the server is resumed, restarted or reconnected, or `undo` runs. */
   duration: durationMs.optional(),
-  /** A program and its arguments; its output is kept in the results folder. */
+  /** A program and its arguments. Its output is saved in the results folder. */
   command: words.optional(),
-  /** Runs after the duration or at the end of the run, however that ends. */
+  /** A command that runs after the duration, or when the run ends for any reason. */
   undo: words.optional(),
-  /** For the command, and for its undo (default 30s). */
+  /** The timeout for `command` and for `undo` (default 30s). */
   timeout: durationMs.optional(),
-  /** Its name in charts and reports. */
+  /** The fault's name in charts and reports. */
   label: name.optional(),
 });
 
-/** The same in one line, as `--fault` takes it: `10s pause node2 2s`. */
+/** A fault in the one-line form of `--fault`: `10s pause node2 2s`. */
 const faultText = z.string().transform((text, context): z.input<typeof fault> => {
   const parsed = parseFaultText(text);
   if (typeof parsed !== 'string') return parsed;
@@ -102,25 +108,28 @@ const faultText = z.string().transform((text, context): z.input<typeof fault> =>
   return z.NEVER;
 });
 
-/** More would not be distinguishable in reports and charts. */
+/** More faults could not be told apart in reports and charts. */
 const faultsMax = 100;
-/** Named by the bundled server, which load threads do not import. */
+/** These repeat the server's definitions, so that load threads do not have to import the server. */
 export const consistencies = ['sloppy', 'strict', 'atomic'] as const;
 export const durabilities = ['sync', 'batch', 'os'] as const;
 
 const clusterSettings = {
   nodes: count.max(64).optional(),
-  /** Partitions: a power of two from 8 to 1024. */
+  /** The number of partitions, a power of two from 8 to 1024. */
   ringSize: count.optional(),
-  /** Replicas of a key, and how many of them must reply to a read (r) and a write (w). */
+  /** The number of replicas (n), and how many must reply to a read (r) and to a write (w). */
   n: count.optional(),
   r: count.optional(),
   w: count.optional(),
-  /** Of plain requests (default sloppy): see server/ARCHITECTURE.md. */
+  /** The consistency of requests that do not specify one (default sloppy). */
   consistency: z.enum(consistencies).optional(),
-  /** Node i keeps its data below it, in node<i>, beyond the end of the run. Default: in memory. */
+  /** Node i stores its data in the subfolder node<i>, which remains after the run. Default: in memory. */
   dataDir: name.optional(),
-  /** With dataDir, an acknowledged write survives a power loss (sync, the default) or a killed process (os). */
+  /**
+   * With dataDir, whether an acknowledged write survives a power loss (sync, the default) or only a killed
+   * process (os).
+   */
   durability: z.enum(durabilities).optional(),
 };
 
@@ -129,14 +138,14 @@ const loginSettings = {
   passwordFile: name.optional(),
 };
 
-/** Files in PEM. */
+/** All files are in PEM format. */
 const tlsSettings = {
-  /** Authorities to trust (default: those of Node.js). */
+  /** The certificate authorities to trust (default: Node.js's built-in list). */
   ca: name.optional(),
-  /** Client certificate, and its private key. */
+  /** The client certificate and its private key. */
   cert: name.optional(),
   key: name.optional(),
-  /** Name in the store's certificate, where it is not the host. */
+  /** The name in the store's certificate, if it differs from the host. */
   serverName: name.optional(),
 };
 
@@ -144,42 +153,46 @@ const settings = {
   /** A built-in driver's name, or the path of a driver module (.ts, .js, .mjs). */
   driver: z.string().min(1).optional(),
   /**
-   * `max`: each worker starts its next operation when the last has ended (a closed loop). Otherwise a schedule says when
-   * operations start (an open loop): `{ rate: 1000 }` for all workers together, `['rate', 100]` for each of them, or
-   * `{ stages: [{ duration, rate }, { duration, rampTo }] }`, `{ steps }`, `{ spikes }`, `{ sine }`.
+   * `max` is a closed loop: each worker starts an operation when its previous one ends. Anything else is an
+   * open loop: `{ rate: 1000 }` in total, `['rate', 100]` per worker, `{ stages: [{ duration, rate }, {
+   * duration, rampTo }] }`, `{ steps }`, `{ spikes }` or `{ sine }`.
    */
   mode: mode.optional(),
-  /** Open loop: distribution of the starts at a given rate. */
+  /** Open loop: the distribution of arrival times. */
   arrival: z.enum(arrivalModels).optional(),
-  /** Open loop: treatment of an operation that is due while all workers are busy. */
+  /** Open loop: what to do with an operation that is due while all workers are busy. */
   atLimit: z.enum(limitPolicies).optional(),
   /** With `skip-late`: delay after which an operation is skipped. */
   lateAfter: durationMs.optional(),
-  /** Closed loop: pause of a worker between operations. */
+  /** Closed loop: the pause between a worker's operations. */
   thinkTime: thinkTime.optional(),
-  /** Closed loop: the workers start one by one over this time, which should lie within the warm-up. */
+  /** Closed loop: starts the workers one by one over this duration, which should fit into the warm-up. */
   rampUp: durationMs.optional(),
-  /** Length of the same load before the measured phase, which is in no statistics. */
+  /** The duration of unmeasured load before the measurement. */
   warmUp: phaseMs.optional(),
-  /** Length of the same load after the measured phase. */
+  /** The duration of unmeasured load after the measurement. */
   coolDown: phaseMs.optional(),
-  /** The run ends after this number of operations, or with its duration. */
+  /** Ends the run after this many operations, unless the duration ends first. */
   maxOperations: count.optional(),
-  /** Immediate retries of a failed operation, and the failures that are retried. */
+  /** How often to retry a failed operation, without delay, and which failures to retry. */
   retries: z.number().int().nonnegative().max(1000).optional(),
   retryOn: z.enum(['definite', 'any']).optional(),
-  /** URLs of Prometheus metrics of servers, recorded in measurements.csv. */
+  /** URLs of Prometheus metrics to record in measurements.csv. */
   serverMetrics: z.array(z.url()).optional(),
-  /** `prometheus:9464`, `otlp:http://127.0.0.1:4318`, `jsonl:windows.jsonl`; see bench/sinks/. */
+  /**
+   * Destinations for live metrics: `prometheus:9464`, `otlp:http://127.0.0.1:4318` or `jsonl:windows.jsonl`.
+   */
   sinks: z.array(z.string()).max(16).optional(),
   concurrentWorkers: count.max(65_536).optional(),
-  /** Length of the measured phase; with `infinity`, only the operations end it. */
+  /** The length of the measured phase. With `infinity`, only the operation count or the keys end it. */
   duration: z.union([z.literal('infinity').transform(() => Number.POSITIVE_INFINITY), durationMs]).optional(),
-  /** A workload by name, `ycsb-a` or `ycsb-a:1000000` with the number of records; other keys override it. */
+  /**
+   * A predefined workload such as `ycsb-a`, or `ycsb-a:1000000` with a record count. Other keys override it.
+   */
   workload: z.string().min(1).optional(),
   /**
-   * Records to put before the run, unmeasured: one for each key of the generator, or with `true`, one for each key that the
-   * run can draw. A `command` of the store may take the place of the put.
+   * Records to write before the measurement: one per key of the generator, or with `true`, one per key that
+   * the run can read. A custom `command` can replace the put.
    */
   preload: z
     .union([
@@ -191,15 +204,17 @@ const settings = {
       }),
     ])
     .optional(),
-  /** Commands of the store to run once, before the records are loaded and after the run: `['FLUSHDB', 'CONFIG RESETSTAT']`. */
+  /**
+   * Store commands that run once, before the preload and after the run: `['FLUSHDB', 'CONFIG RESETSTAT']`.
+   */
   setup: commandList.optional(),
   teardown: commandList.optional(),
-  /** After the run, delete every key that begins with `keyPrefix`; refused where such a key is there before it. */
+  /** Deletes every key under `keyPrefix` after the run. The run is rejected if such a key already exists. */
   cleanUp: z.boolean().optional(),
   operations: operations.optional(),
-  /** Commands of the store by the names of operations: `{ visit: 'HSET user:{key} seen {value}' }`. */
+  /** Custom commands keyed by operation name: `{ visit: 'HSET user:{key} seen {value}' }`. */
   commands: commands.optional(),
-  /** What replies count as, by an error's code, `missing` or `zero`: `{ http_409: 'ok', missing: 'failed' }`. */
+  /** Overrides how replies are classified, keyed by error code, `missing` or `zero`: `{ http_409: 'ok' }`. */
   outcomes: z
     .union([
       outcomes,
@@ -207,8 +222,9 @@ const settings = {
     ])
     .optional(),
   /**
-   * Choice of a worker's next operation: `random` (default) by weight; `even` by weight without chance, in exact shares;
-   * `sequence` as listed; `{ transitions: { browse: { browse: 8, buy: 1 } } }` by weights that depend on the last one.
+   * How a worker picks its next operation: `random` by weight (default), `even` in exact shares, `sequence`
+   * as listed, or `{ transitions: { browse: { browse: 8, buy: 1 } } }` with weights that depend on the
+   * previous operation.
    */
   order: z
     .union([
@@ -216,36 +232,42 @@ const settings = {
       z.strictObject({ transitions: z.record(name, z.record(name, weight)) }),
     ])
     .optional(),
-  /** Name of the run. Runs of one name form a history. */
+  /** The run's name. Runs with the same name form a history. */
   name: label.optional(),
   /** Tags to find the run by. */
   tags: z.array(label).max(100).optional(),
-  /** Remark on the run. */
+  /** A free-form note. */
   note: z.string().max(10_000).optional(),
-  /** Folder for the results; each run gets a folder in it. */
+  /** The results folder. Each run gets a subfolder. */
   testDir: z.string().min(1).optional(),
   keyGenerator: generator.optional(),
-  /** Every key of the run begins with it, also those of `preload`, of traces, and of `{key}` in commands. */
+  /** A prefix for every key, including those of `preload`, traces and `{key}` in commands. */
   keyPrefix: keyPrefix.optional(),
   valueGenerator: generator.optional(),
-  /** File from which values are cut, in place of random bytes. */
+  /** Takes values from slices of this file instead of random bytes. */
   valueGeneratorBlobFile: z.string().min(1).optional(),
-  /** Random bytes from which values are cut (default 1 MiB); with more, values repeat later. */
+  /**
+   * The size of the random pool that values are sliced from (default 1 MiB). A larger pool repeats less
+   * often.
+   */
   valueGeneratorSourceSize: count.max(2 ** 30).optional(),
-  /** Folder in which sequential generators keep their position, to continue in the next run. */
+  /** A folder where sequential generators save their position, so that the next run continues from it. */
   sequentialIntStateDir: z.string().min(1).optional(),
   randomAlgorithm: z.string().optional(),
   randomSeed: z.tuple([z.number().int(), z.number().int(), z.number().int()]).optional(),
-  /** End the run at the first failed operation, or after this number, with exit code 1 (2 if the driver threw). */
+  /**
+   * Stops the run at the first failed operation, or after this many, with exit code 1 (2 if the driver
+   * threw).
+   */
   shutdownOnError: z.union([z.boolean(), count]).optional(),
-  /** Poll for replies without sleeping while few operations are in flight in a closed loop; built-in drivers only. */
+  /** In a closed loop, built-in drivers busy-poll when few operations are in flight. */
   busyPoll: z.boolean().optional(),
   reportInterval: durationMs.optional(),
-  /** Load threads, which share the workers evenly. */
+  /** The number of load threads. Workers are spread evenly over them. */
   threads: count.max(64).optional(),
   /**
-   * Number of machines that make the load, each with `rkv agent`; `threads` is for each. `nats` is the URL of the server
-   * where they are found (default NATS_URL).
+   * The number of remote machines, each running `rkv agent` with `threads` threads. `nats` is the URL of the
+   * NATS server that connects them (default NATS_URL).
    */
   agents: z
     .union([
@@ -259,43 +281,46 @@ const settings = {
     })
     .optional(),
   endpoints: z.array(z.string().min(1)).optional(),
-  /** Bounds on results, as `get.p99 < 5ms`; exit code 4 if one is exceeded. */
+  /** Bounds on metrics, such as `get.p99 < 5ms`. See docs/reference/thresholds.md. */
   thresholds: z.array(z.string()).optional(),
   /**
-   * Checks every read: see bench/VERIFYING.md. `expect` has the guarantees of the store (default integrity and
-   * no-lost-writes); exit code 4 if one is broken.
+   * Checks every read. `expect` lists the required guarantees (default integrity and no-lost-writes). See
+   * docs/guides/verify.md.
    */
   verify: z
     .union([
       z.boolean(),
       z.strictObject({
-        /** Operations to keep for the check (default 10,000,000), at up to 100 bytes each. Beyond that, keys are sampled and a guarantee cannot pass. */
+        /**
+         * The maximum size of the history (default 10,000,000 operations). Beyond it, keys are sampled and no
+         * guarantee passes.
+         */
         operationsMax: count.min(1000).max(20_000_000).optional(),
-        /** Share of the reads whose whole value is compared (default 1); of the others, the header is. */
+        /** The share of reads whose whole value is compared (default 1). The header is always checked. */
         bodyShare: z.number().min(0).max(1).optional(),
         expect: z.union([z.enum(expectations), z.array(z.enum(expectations))]).optional(),
       }),
     ])
     .optional(),
-  /** Faults during the run; see bench/FAULTS.md. */
+  /** Faults to inject. See docs/guides/test-failover.md. */
   faults: z.array(fault).max(faultsMax).optional(),
   /** An operation that takes longer fails with the code `timeout`. */
   timeout: durationMs.optional(),
-  /** Also write <op>_single.csv with a row per successful operation. */
+  /** Writes <op>_single.csv with one row per successful operation (default: on for the bundled cluster). */
   raw: z.boolean().optional(),
-  /** Also write operations.trace, which `rkv bench replay` runs again with the same timing. */
+  /** Records operations.trace, which `rkv bench replay` repeats with the same timing. */
   record: z.boolean().optional(),
   /** The cluster that rkv starts itself when the driver is `rkv` and no endpoint is set. */
   cluster: z.strictObject(clusterSettings).optional(),
-  /** For drivers that log in. */
+  /** Credentials, for drivers that authenticate. */
   login: z.strictObject(loginSettings).optional(),
-  /** Connect with TLS: `true`, or its files; for drivers that log in. */
+  /** Connects with TLS: `true`, or the certificate files. */
   tls: z.union([z.boolean(), z.strictObject(tlsSettings)]).optional(),
-  /** Passed to the driver as they are. */
+  /** Options that are passed to the driver unchanged. */
   driverOptions: z.record(z.string(), z.unknown()).optional(),
 };
 
-/** Settings whose flag has another name, under that name. A list may be one element alone. */
+/** Aliases named after flags. Where a list is expected, a single element is accepted too. */
 const settingsByFlag = {
   workers: settings.concurrentWorkers,
   results: settings.testDir,
@@ -318,14 +343,19 @@ const settingsByFlag = {
 
 export const benchConfigSchema = z.strictObject({ ...settings, ...settingsByFlag });
 
-/** A configuration as a person writes it; everything is optional. */
+/** A benchmark configuration. Every key is optional. */
 export type BenchConfigInput = z.input<typeof benchConfigSchema>;
-/** The same after reading, with durations in milliseconds. */
+/** A parsed configuration, with durations in milliseconds. */
 export type WrittenConfig = z.output<typeof benchConfigSchema>;
-/** The same with each setting under one name. */
+/** A parsed configuration with its aliases resolved. */
 export type BenchConfig = Omit<WrittenConfig, keyof typeof settingsByFlag>;
 
-/** Checks a configuration at compile time and returns it: `export default defineBench({ ... })`. */
+/**
+ * Returns the configuration unchanged, so that TypeScript checks it.
+ *
+ * @example
+ * export default defineBench({ driver: 'redis', workers: 50, operations: { get: 9, put: 1 } });
+ */
 export function defineBench(config: BenchConfigInput): BenchConfigInput {
   return config;
 }

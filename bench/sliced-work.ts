@@ -1,6 +1,6 @@
-// Does the main thread's periodic work in short slices, with a pause after each. A load thread or a store that wakes on
-// the same processor often waits until the running thread sleeps. Work of 5 ms in one piece, once a second, so delays
-// nearly 1 % of the operations of an open loop, and becomes its p99.
+// Runs the main thread's periodic work in short slices with pauses between them. A load thread or store on
+// the same core often has to wait until this thread sleeps. So 5 ms of uninterrupted work per second would
+// delay nearly 1% of an open loop's operations and become its p99.
 
 /** Work that may pause wherever it yields. */
 export type Steps = Generator<void, void, void>;
@@ -18,14 +18,16 @@ export class SlicedWork {
     this.#nowMs = nowMs;
   }
 
-  /** Begins after a pause. Earlier work is finished first, so work keeps its order and never piles up. */
+  /**
+   * Starts `steps` after a pause. Earlier work is finished first, so work stays in order and never piles up.
+   */
   begin(steps: Steps): void {
     this.finish();
     this.#steps = steps;
     this.#timer = setTimeout(() => this.#work(sliceMs), this.#pauseMs);
   }
 
-  /** Does all that is left at once. */
+  /** Runs all remaining work immediately. */
   finish(): void {
     clearTimeout(this.#timer);
     this.#work(Number.POSITIVE_INFINITY);

@@ -1,12 +1,12 @@
-// Where an error was thrown, for the reports of users whose own driver or module fails: they need the line of their file.
+// Finds the line in a user's driver or module that threw an error.
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const frame = /^\s*at (?:async )?(?:.*? \()?((?:file:\/\/|\/|[A-Za-z]:[\\/]).*?):(\d+):(\d+)\)?$/;
 
 /**
- * `my-driver.ts:12:7`, relative to the current folder; undefined if the error does not tell. The first place outside of
- * installed packages counts, since a mistake in a call shows up inside of them.
+ * Returns a location such as `my-driver.ts:12:7`, relative to the current folder, or undefined if the stack
+ * has none. Frames in installed packages are skipped, because the cause is usually in their caller.
  */
 export function thrownAt(error: unknown): string | undefined {
   if (!(error instanceof Error) || typeof error.stack !== 'string') return undefined;

@@ -1,17 +1,17 @@
-// The schema of times in a configuration: spans of time, and `mode`, which decides when operations start.
+// The schemas of durations and of `mode`, which sets the schedule of operations.
 import * as z from 'zod';
 import { parseDurationMs, readRate } from '../platform/numbers.js';
 import type { RateProfile, RateSpan } from './schedule/index.js';
 
-/** "500ms", "5s", "1m30s", "1h"; a bare number is minutes, as in the tutorial. */
+/** Accepts "500ms", "5s", "1m30s" or "1h". A bare number means minutes, as in the tutorial. */
 const writtenDuration = z
   .union([z.number(), z.string()])
   .describe('500ms, 5s, 10m or 1h; a number without a unit is minutes, as in basho_bench: 5 is five minutes');
 
-/** A span of time, in milliseconds after reading. */
+/** A positive duration, parsed to milliseconds. */
 export const durationMs = spanMs({ mayBeZero: false });
 
-/** The length of a phase that a run may do without. */
+/** The duration of an optional phase, which may be zero. */
 export const phaseMs = spanMs({ mayBeZero: true });
 
 function spanMs({ mayBeZero }: { mayBeZero: boolean }) {
@@ -29,24 +29,24 @@ function spanMs({ mayBeZero }: { mayBeZero: boolean }) {
 
 const rate = z.number().nonnegative().max(10_000_000);
 const positiveRate = z.number().positive().max(10_000_000);
-/** The rate of all workers together (the default), or of each. */
+/** Whether a rate is the total (default) or applies to each worker. */
 const per = z.enum(['run', 'worker']).optional();
 
-/** A span at one rate, or a straight line from the last rate (or 0 at the beginning) to another. */
+/** A stage holds a rate, or ramps linearly from the previous rate (initially 0) to a new one. */
 const stage = z.union([
   z.strictObject({ duration: durationMs, rate }),
   z.strictObject({ duration: durationMs, rampTo: rate }),
 ]);
 type Stage = z.input<typeof stage>;
 
-/** `mode` after reading: a closed loop, or a profile of the offered rate. */
+/** The parsed `mode`: a closed loop, or a rate profile. */
 type ModeConfig =
   | { kind: 'max' }
   | {
       kind: 'rate';
       profile: RateProfile;
       per: 'run' | 'worker';
-      /** Length of the profile; null when it has no end. */
+      /** The length of the profile, or null if it never ends. */
       profileMs: number | null;
     };
 
@@ -56,7 +56,7 @@ const max = z
   .union([z.literal('max'), z.tuple([z.literal('rate'), z.literal('max')])])
   .transform(() => closedLoop);
 
-/** As in basho_bench, `['rate', N]` is N operations a second of each worker. */
+/** As in basho_bench, `['rate', N]` means N operations per second for each worker. */
 const ratePerWorker = z
   .tuple([z.literal('rate'), positiveRate])
   .transform(([, perSecond]) => endless([hold(perSecond)], 'worker'));
@@ -69,7 +69,7 @@ const stages = z
   .strictObject({ stages: z.array(stage).min(1), per })
   .transform((given, context) => finite(spansOf(given.stages), given.per, context));
 
-/** From one rate to another by equal steps, each `every` long. */
+/** Changes the rate in equal steps, each lasting `every`. */
 const steps = z
   .strictObject({
     steps: z.strictObject({ from: positiveRate, to: positiveRate, by: positiveRate, every: durationMs }),
@@ -80,7 +80,7 @@ const steps = z
     if (count > 10_000) {
       context.addIssue({
         code: 'custom',
-        message: `makes ${count} steps, and at most 10000 are possible; use a larger "by"`,
+        message: `makes ${count} steps; the limit is 10000; use a larger "by"`,
       });
       return z.NEVER;
     }
@@ -92,7 +92,7 @@ const steps = z
     );
   });
 
-/** At the rate `base`, and once per `every` at `peak`, `for` a while. */
+/** Runs at `base`, and rises to `peak` for the duration `for` once per `every`. */
 const spikes = z
   .strictObject({
     spikes: z.strictObject({ base: rate, peak: positiveRate, every: durationMs, for: durationMs }),
@@ -107,7 +107,7 @@ const spikes = z
     return endless([calm, { ...hold(peak), seconds: lasting / 1000 }], of);
   });
 
-/** mean + amplitude * sin(2 pi t / period). */
+/** The rate is mean + amplitude * sin(2 pi t / period). */
 const sine = z
   .strictObject({ sine: z.strictObject({ mean: positiveRate, amplitude: rate, period: durationMs }), per })
   .transform(({ sine: { mean, amplitude, period }, per: of }, context) => {
@@ -124,7 +124,10 @@ export const mode = z.union([max, ratePerWorker, constantRate, stages, steps, sp
     "is not a mode; for example 'max', { rate: 1000 } or ['rate', 100], { stages: [{ duration: '30s', rampTo: 1000 }] }, { steps: ... }, { spikes: ... } or { sine: ... }",
 });
 
-/** `30s@1k` holds a rate; `30s@..1000` changes it in a straight line. Commas join stages, and may group the digits of a rate. */
+/**
+ * Parses comma-separated stages: `30s@1k` holds a rate and `30s@..1000` ramps to it. A comma may also group
+ * digits.
+ */
 const stagesText = z.string().transform((text, context) =>
   text.split(/,(?!\d{3}[^@,]*(?:,|$))/).map((part): Stage => {
     const [, duration = '', ramp, written = ''] = /^([^@]+)@(\.\.)?([^@]+)$/.exec(part.trim()) ?? [];
@@ -138,18 +141,18 @@ const stagesText = z.string().transform((text, context) =>
   }),
 );
 
-/** `mode` under the names of the flags that set it. */
+/** Aliases of `mode` that are named after flags. */
 export const modeByFlag = {
-  /** `mode: { rate }`. */
+  /** Shorthand for `mode: { rate }`. */
   rate: z
     .union([z.literal('max'), positiveRate], {
       error: 'is not a number of operations per second above 0, or max',
     })
     .transform((given) => (given === 'max' ? closedLoop : endless([hold(given)])))
     .optional(),
-  /** `mode: ['rate', N]`. */
+  /** Shorthand for `mode: ['rate', N]`. */
   ratePerWorker: positiveRate.transform((given) => endless([hold(given)], 'worker')).optional(),
-  /** `mode: { stages }`. */
+  /** Shorthand for `mode: { stages }`. */
   stages: z
     .union([stagesText.pipe(z.array(stage).min(1)), z.array(stage).min(1)])
     .transform((given, context) => finite(spansOf(given), 'run', context))

@@ -178,7 +178,7 @@ describe('a configuration with mistakes', () => {
     [{ operations: [['get', 1, 1, 1]] }, /expected at most 3 elements/],
     [{ operations: 5 }, /expected a list, or a record; for example/],
     [[], /./],
-    [{ testDir: '' }, /a text that is not empty/],
+    [{ testDir: '' }, /a non-empty string/],
   ])('%j', (config, message) => {
     expect(
       problemsOf(config)

@@ -1,5 +1,6 @@
-// From what was asked for to a complete plan: the tutorial's defaults, under the driver's own, under the
-// configuration module, under the flags. Every problem is found here, before anything is started.
+// Resolves the configuration into a complete plan. Flags override the configuration file, which overrides the
+// driver's defaults, which override the tutorial's. All configuration errors are found here, before anything
+// starts.
 
 import { isDeepStrictEqual } from 'node:util';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
@@ -40,25 +41,25 @@ export type { PlannedCluster };
 export interface BenchPlan extends PlannedData, PlannedConnections {
   driver: string;
   concurrentWorkers: number;
-  /** Of all agents together, where there are any. */
+  /** The total number of load threads across all agents. */
   threads: number;
-  /** The machines that load comes from; undefined when it is this one. */
+  /** Remote load generators. Undefined when this machine generates the load. */
   agents: { count: number; nats?: string | undefined } | undefined;
   mode: LoadMode;
-  /** Of the measured phase; Infinity when only the number of operations ends it. */
+  /** The length of the measured phase. Infinity when only an operation count ends the run. */
   durationMs: number;
   warmUpMs: number;
-  /** Servers that rkv starts get the same load before the run, until their speed is steady. */
+  /** Whether to warm up the bundled servers with the same load until their throughput is steady. */
   warmsUntilSteady?: boolean;
   coolDownMs: number;
   /** Infinity for no limit. */
   operationsMax: number;
   retries: { max: number; on: 'definite' | 'any' };
   serverMetrics: readonly string[];
-  /** Where figures go while the run lasts. */
+  /** Destinations for live metrics. */
   sinks: readonly SinkSpec[];
   operations: PlannedOperation[];
-  /** What replies count as, unless an operation has a rule of its own. */
+  /** Overrides how replies are classified. An operation's own rules take precedence. */
   outcomes?: Outcomes | undefined;
   order: OperationOrder;
   testDir: string;
@@ -76,32 +77,35 @@ export interface BenchPlan extends PlannedData, PlannedConnections {
   raw: boolean;
   record: boolean;
   thresholds: readonly Threshold[];
-  /** The workload that this plan came from, as it was named. */
+  /** The name of the predefined workload, if one was used. */
   workload: string | undefined;
-  /** The cluster to start for this run, or undefined when the driver goes elsewhere. */
+  /** The bundled cluster to start. Undefined when the driver connects to another store. */
   cluster: PlannedCluster | undefined;
-  /** What is done to the store meanwhile, in the order of its times. */
+  /** Faults to inject, sorted by start time. */
   faults: readonly PlannedFault[];
-  /** What is recorded and checked; undefined for nothing. */
+  /** Undefined unless the run is verified. */
   verify: PlannedVerification | undefined;
   driverOptions: Record<string, unknown>;
-  /** What people call this run, and find it by. */
+  /** The user's name for this run. */
   name?: string | undefined;
   tags?: readonly string[] | undefined;
   note?: string | undefined;
-  /** Operations, keys, sizes and moments of a trace, in place of what generators and a schedule would give. */
+  /**
+   * A trace that supplies the operations, keys, sizes and start times instead of the generators and the
+   * schedule.
+   */
   trace?: PlannedTrace | undefined;
 }
 
-/** All layers together. */
+/** The result of merging all configuration layers. */
 type Settings = Omit<BenchConfig, DefaultedSetting> & {
   [Name in DefaultedSetting]: NonNullable<BenchConfig[Name]>;
 };
 
-/** More rows in a CSV file would be of no use to anybody. */
+/** Limits the number of rows in each CSV file. */
 const windowsMax = 1_000_000;
 
-/** The name of the driver that these layers (later ones win) select, by itself or by the URL of a store. */
+/** Returns the driver that the layers select, by name or through a store URL. Later layers win. */
 export function driverNameOf(...layers: (BenchConfigInput | undefined)[]): string {
   return layers.reduce<string>((name, layer) => {
     if (typeof layer?.driver === 'string') return layer.driver;
@@ -110,7 +114,10 @@ export function driverNameOf(...layers: (BenchConfigInput | undefined)[]): strin
   }, runFlags.driver.default);
 }
 
-/** Later layers win; the defaults of the flags and of the driver lie below all. Throws ConfigurationError with every problem. */
+/**
+ * Merges the layers over the flag and driver defaults; later layers win. Throws a ConfigurationError that
+ * lists every problem.
+ */
 export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | undefined)[]): BenchPlan {
   const problems: ConfigurationProblem[] = [];
   const settings = mergeLayers(driver, layers, problems);
@@ -189,7 +196,7 @@ function mergeLayers(
   };
   for (const config of given) {
     const cluster = config.cluster && { ...merged.cluster, ...config.cluster };
-    // Commands alone are the whole load.
+    // If a layer defines commands but no operations, its commands make up the whole load.
     const names = config.operations === undefined ? Object.keys(config.commands ?? {}) : [];
     const operations = names.length > 0 ? { operations: names.map((name) => [name, 1]) } : {};
     Object.assign(
@@ -203,7 +210,7 @@ function mergeLayers(
   return merged as Settings;
 }
 
-/** How many workers start operations when, from where, and for how long. */
+/** Plans the workers, threads, schedule and duration. */
 function planLoad(settings: Settings, freshServers: boolean, problems: ConfigurationProblem[]) {
   const { concurrentWorkers, threads, agents } = settings;
   const spans = resolveSpans(settings, freshServers);
@@ -217,10 +224,10 @@ function planLoad(settings: Settings, freshServers: boolean, problems: Configura
   };
 }
 
-/** Which operations there are, on which keys and values, by which random numbers. */
+/** Plans the operations and the key, value and random number generators. */
 function planData(settings: Settings, operations: PlannedOperation[], problems: ConfigurationProblem[]) {
   const { keyGenerator, valueGenerator, valueGeneratorBlobFile: file } = settings;
-  // basho_bench's setting of a file that values are slices of.
+  // basho_bench has a separate setting for taking values from a file.
   const values = file === undefined ? valueGenerator : ['blob_file', file, valueGenerator];
   return {
     operations,
@@ -245,7 +252,7 @@ function readSinks(texts: readonly string[], problems: ConfigurationProblem[]): 
   });
 }
 
-/** The addresses, and the driver's settings that stand in their URLs, which must be the same in all of them. */
+/** Parses the endpoints and the driver settings in their URLs. All URLs must have the same settings. */
 function readEndpoints(
   given: readonly string[] | undefined,
   driver: Driver,
@@ -263,7 +270,7 @@ function readEndpoints(
     if (typeof address === 'string') return refuse(address);
     if ('settings' in address) {
       first ??= address;
-      // A path alone names no driver.
+      // A bare socket path does not select a driver.
       const drivers = new Set([first.driver, address.driver].filter(Boolean));
       if (drivers.size > 1 || !isDeepStrictEqual(first.settings, address.settings))
         return refuse(
@@ -275,7 +282,7 @@ function readEndpoints(
   return { endpoints, settings: first?.settings ?? {} };
 }
 
-/** The endpoint in `host:port`, with IPv6 in brackets; or a message that says what is wrong with the text. */
+/** Parses `host:port`, with IPv6 addresses in brackets. Returns an error message if the text is invalid. */
 export function parseEndpoint(text: string): { host: string; port: number } | string {
   const match = /^(\[[0-9a-fA-F:.]+\]|[^:\s]+):(\d{1,5})$/.exec(text.trim());
   const shown = withoutPassword(text);
@@ -329,7 +336,7 @@ function readDriverOptions(
   return { ...driverOptions, ...login, ...(tls === undefined ? {} : { tls }) };
 }
 
-/** What cannot be spread over several machines. */
+/** Rejects settings that do not work with remote agents. */
 function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
   if (plan.agents === undefined) return [];
   const { count } = plan.agents;
@@ -343,15 +350,15 @@ function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
       `${count} agents need at least as many workers, and there are ${plan.concurrentWorkers}; raise --workers`,
     );
   if (plan.sequentialIntStateDir !== undefined)
-    messages.push('agents keep no files, so sequences cannot be continued; remove sequentialIntStateDir');
+    messages.push('agents do not save state, so sequences cannot be continued; remove sequentialIntStateDir');
   return messages.map((message) => ({ path: 'agents', message }));
 }
 
-/** A recording has keys and sizes alone, so its replay would run the driver's own operations in place of commands. */
+/** A recording stores only keys and sizes, so it cannot reproduce custom commands. */
 function recordProblems({ record, operations }: BenchPlan): ConfigurationProblem[] {
   if (!record || operations.every(({ command }) => command === undefined)) return [];
   const message =
-    'cannot keep commands of your own; leave it out, and rkv bench replay repeats them from the seed';
+    'cannot record custom commands; remove it (rkv bench replay regenerates them from the seed)';
   return [{ path: 'record', message }];
 }
 
@@ -367,5 +374,5 @@ function intervalProblems({ reportIntervalMs, durationMs }: BenchPlan): Configur
   const path = 'reportInterval';
   if (reportIntervalMs < 10) return [{ path, message: 'must be at least 10ms' }];
   if (!Number.isFinite(durationMs) || durationMs / reportIntervalMs <= windowsMax) return [];
-  return [{ path, message: `makes more than ${windowsMax} windows of this duration; use a longer one` }];
+  return [{ path, message: `makes more than ${windowsMax} reporting windows; use a longer interval` }];
 }

@@ -1,6 +1,6 @@
-// One layer of the configuration (a driver's defaults, a file, or the flags): checks it against the schema and brings
-// every setting under one name. All that is wrong comes back as problems; what is right is used further, so that its
-// contradictions are found in the same go.
+// Validates one configuration layer (a driver's defaults, a file, or the flags) and normalizes aliases.
+// Invalid settings become problems. Valid ones are kept, so that conflicts between them are reported in the
+// same pass.
 import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
 import type { ConfigurationProblem } from '../configuration-error.js';
@@ -14,7 +14,7 @@ interface ConfigLayer {
   problems: ConfigurationProblem[];
 }
 
-/** The layer of a driver or a file. `origin` says in messages where it stands; it may be empty. */
+/** Reads a driver's defaults or a file. `origin` names the layer in error messages and may be empty. */
 export function readLayer(input: unknown, origin: string): ConfigLayer {
   const { config: named, problems } = withKnownNames(input);
   const { config, parsed, issues } = parseConfig(named);
@@ -30,7 +30,7 @@ export function readLayer(input: unknown, origin: string): ConfigLayer {
   return { config: settings.config, problems: placed };
 }
 
-/** The layer of the flags, to be read like any other, without those that are wrong; each of them is a problem. */
+/** Converts flags to a configuration layer. Invalid flags are left out and reported as problems. */
 export function readFlags(flags: BenchFlags): { config: BenchConfigInput; problems: ConfigurationProblem[] } {
   const problems: ConfigurationProblem[] = [];
   let config: Record<string, unknown> = {};
@@ -57,7 +57,7 @@ export function readFlags(flags: BenchFlags): { config: BenchConfigInput; proble
   return { config, problems };
 }
 
-/** By the schema, with numbers that are texts read as such. */
+/** Validates against the schema, accepting numbers that are written as strings. */
 function parseConfig(config: unknown) {
   const parsed = benchConfigSchema.safeParse(config);
   const read = parsed.success ? config : withNumbersRead(config, parsed.error.issues);
@@ -66,8 +66,8 @@ function parseConfig(config: unknown) {
 }
 
 /**
- * Each setting under its own name, also where it was given under that of its flag. A setting with two values is a problem
- * that names both places, as `nameOf` calls them.
+ * Moves settings that were given under their flag's name to their canonical key. A setting given twice is a
+ * problem, and `nameOf` names both places in the message.
  */
 function underOneName(written: WrittenConfig, nameOf: (key: string) => string): ConfigLayer {
   const config: Record<string, unknown> = {};
@@ -103,7 +103,7 @@ function underOneName(written: WrittenConfig, nameOf: (key: string) => string): 
 }
 
 function conflictWith(other: string): string {
-  return `cannot be combined with ${other}, which sets the same; use one of them`;
+  return `cannot be combined with ${other}, which sets the same option; use only one`;
 }
 
 function withoutWrongKeys(config: unknown, issues: readonly z.core.$ZodIssue[]): unknown {
@@ -119,15 +119,15 @@ function withoutWrongKeys(config: unknown, issues: readonly z.core.$ZodIssue[]):
 
 const keys = Object.keys(benchConfigSchema.shape);
 
-/** Keys of basho_bench that are no spelling of ours. */
+/** basho_bench keys whose names differ from rkv's. */
 const bashoNames: Readonly<Record<string, string>> = {
   concurrent: 'concurrentWorkers',
   rng_seed: 'randomSeed',
 };
 
 /**
- * Every key may be written with underscores, as in basho_bench and rcl_bench. Where those mean another unit, their spelling
- * keeps it: `report_interval` counts seconds.
+ * Accepts snake_case keys, as in basho_bench and rcl_bench. Those keep their original units:
+ * `report_interval` is in seconds.
  */
 function withKnownNames(input: unknown): { config: unknown; problems: ConfigurationProblem[] } {
   if (typeof input !== 'object' || input === null || Array.isArray(input))
@@ -136,7 +136,7 @@ function withKnownNames(input: unknown): { config: unknown; problems: Configurat
   const writtenAs = new Map<string, string>();
   const problems: ConfigurationProblem[] = [];
   for (const [key, written] of Object.entries(input)) {
-    if (key === '$schema') continue; // For editors.
+    if (key === '$schema') continue; // Only editors use this key.
     const known = knownName(key);
     const value = key === 'report_interval' && typeof written === 'number' ? `${written}s` : written;
     const before = writtenAs.get(known);

@@ -1,4 +1,4 @@
-// Declares the flags of `rkv bench run` to yargs, for `run` and for the commands that share them.
+// Registers the `rkv bench run` flags with yargs, for `run` and the commands that share them.
 import { isDeepStrictEqual } from 'node:util';
 import type { Argv, Options } from 'yargs';
 import { ConfigurationError } from '../configuration-error.js';
@@ -14,15 +14,15 @@ import {
 } from './flags.js';
 
 interface DeclareOptions {
-  /** The flags that the command has; all of them by default. */
+  /** The flags to register. Defaults to all. */
   only?: readonly FlagName[];
-  /** Common flags that most people do not need with this command. */
+  /** Common flags to hide from this command's short help. */
   hidden?: readonly FlagName[];
-  /** Help texts in place of those above. */
+  /** Overrides for the default help texts. */
   help?: Partial<Record<FlagName, string>>;
 }
 
-/** Declares the flags to yargs, with their other names. */
+/** Registers the flags and their aliases. */
 export function declareFlags(yargs: Argv, { only, hidden = [], help }: DeclareOptions = {}): Argv {
   const names = only ?? flagNames;
   let declared = only === undefined ? yargs.showHidden('help-all', 'Show help for all flags') : yargs;
@@ -33,7 +33,8 @@ export function declareFlags(yargs: Argv, { only, hidden = [], help }: DeclareOp
       ...(only === undefined ? { group: groups[group] } : {}),
       hidden: only === undefined && (common !== true || hidden.includes(name)),
       describe: help?.[name] ?? `${text}${typeof value === 'string' ? ` (default ${value})` : ''}`,
-      // Defaults of settings must not override the configuration, so bench-plan.ts applies them.
+      // A yargs default would override the configuration file, so bench-plan.ts applies these defaults
+      // instead.
       ...(key === null && value !== undefined ? { default: value } : {}),
     });
   }
@@ -56,8 +57,8 @@ function yargsType(type: Flag['type']): Options {
 }
 
 /**
- * Moves a value from the other name of a flag to the flag itself. If both have one and they differ, they stay, and readFlags
- * refuses them. Throws a ConfigurationError for a repeated flag that takes one value.
+ * Moves a value from a flag's alias to the flag. Conflicting values stay in place for `readFlags` to reject.
+ * Throws a ConfigurationError if a single-value flag is repeated.
  */
 function settleNames(given: Record<string, unknown>, names: readonly FlagName[]): void {
   const repeated = names.flatMap((name) => {

@@ -1,5 +1,5 @@
-// What zod finds wrong with a configuration, as problems for people: the place, the value there, a right value, and the
-// nearest known name.
+// Turns zod issues into readable problems, with the path, the given value, an example and the closest known
+// name.
 
 import type { z } from 'zod';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
@@ -8,7 +8,7 @@ import { benchConfigSchema } from '../schema.js';
 
 type Issue = z.core.$ZodIssue;
 
-/** An example of a right value, by key. */
+/** An example of a valid value for each key. */
 const examples: Readonly<Record<string, string>> = {
   driver: 'redis, or "null" in quotes',
   mode: '"max", { "rate": 1000 } or ["rate", 100]',
@@ -30,10 +30,10 @@ const examples: Readonly<Record<string, string>> = {
   faults: '[{ "at": "10s", "kind": "pause", "target": "node2", "duration": "2s" }]',
 };
 
-/** zod's message for a union that has none of its own. */
+/** zod's default message for a union. */
 const unionMessage = 'Invalid input';
 
-/** The problems of one issue in `config`; several where a value of several parts has several mistakes. */
+/** Returns one problem per error in the issue. A nested value can have several. */
 export function describeIssue(issue: Issue, config: unknown): ConfigurationProblem[] {
   const path = issue.path.map(String).join('.');
   if (issue.code === 'unrecognized_keys')
@@ -42,7 +42,7 @@ export function describeIssue(issue: Issue, config: unknown): ConfigurationProbl
   const found = shown(value);
   const example = examples[String(issue.path[0])];
   if (issue.code === 'invalid_union') {
-    // A single value gets the message of the whole union; one with parts gets that of the part that is wrong.
+    // A scalar gets the union's message. An object or list gets the message of its invalid part.
     if (typeof value !== 'object' && issue.message !== unionMessage)
       return [{ path, message: `${found} ${issue.message}`, found, expected: example ?? issue.message }];
     const best = bestBranch(issue.errors);
@@ -77,7 +77,7 @@ function unknownKey(path: readonly PropertyKey[], known: readonly string[]): Con
   };
 }
 
-/** The keys that the schema has at a path of the configuration. */
+/** Returns the keys that the schema allows at a path. */
 function knownIn(path: readonly PropertyKey[]): readonly string[] {
   let objects = objectsOf(benchConfigSchema);
   for (const key of path)
@@ -85,7 +85,7 @@ function knownIn(path: readonly PropertyKey[]): readonly string[] {
   return [...new Set(objects.flatMap(({ shape }) => Object.keys(shape)))];
 }
 
-/** The objects that a value of this schema may be, or be a list of. */
+/** Returns the object schemas that this schema accepts, directly or as list elements. */
 function objectsOf(schema: z.core.$ZodType | undefined): { shape: Record<string, z.core.$ZodType> }[] {
   const { def } = (schema as z.core.$ZodTypes | undefined)?._zod ?? {};
   switch (def?.type) {
@@ -104,10 +104,10 @@ function objectsOf(schema: z.core.$ZodType | undefined): { shape: Record<string,
   }
 }
 
-/** The alternative that came furthest into the value; undefined when none got past the first look. */
+/** Returns the union branch that matched most deeply, or undefined if none matched at the top level. */
 function bestBranch(branches: readonly (readonly Issue[])[]): readonly Issue[] | undefined {
   const depth = (issues: readonly Issue[]) => Math.max(...issues.map(({ path }) => path.length));
-  // A message of the schema's own says more than that a value is no such constant.
+  // A custom message is more useful than "does not equal this literal".
   const isSaid = (issues: readonly Issue[]) => issues.some(({ code }) => code === 'custom');
   const entered = branches.filter(
     (issues) =>
@@ -127,7 +127,7 @@ function expectationOf(issue: Issue): string {
     case 'invalid_format':
       return issue.format === 'url' ? 'a URL, for example http://127.0.0.1:9100/metrics' : issue.message;
     case 'too_small':
-      if (issue.origin === 'string') return 'a text that is not empty';
+      if (issue.origin === 'string') return 'a non-empty string';
       return `${issue.inclusive ? 'at least' : 'more than'} ${issue.minimum}${elements(issue.origin)}`;
     case 'too_big':
       return `${issue.inclusive ? 'at most' : 'less than'} ${issue.maximum}${elements(issue.origin)}`;

@@ -1,10 +1,10 @@
-// The load of a plan in words, for the first line of a run and for `rkv bench check`.
+// Describes a plan's load for the start of a run and for `rkv bench check`.
 import { formatDurationMs } from '../formats.js';
 import type { OperationOrder } from '../generators/index.js';
 import { isConstant, type LoadMode } from '../schedule/index.js';
 import type { BenchPlan } from './bench-plan.js';
 
-/** `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
+/** Returns text such as `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */
 export function describeLoad(plan: BenchPlan): string {
   const workers = describeWorkers(plan);
   const mix = plan.operations.map((one) => describeOperation(one, plan)).join(' / ');
@@ -17,7 +17,7 @@ export function describeLoad(plan: BenchPlan): string {
   return `${workers}, ${describeMode(plan.mode)}, ${describePhases(plan)}, ${mix}`;
 }
 
-/** `10 workers`, and how many of them start, if the run ends within its ramp-up. */
+/** Returns text such as `10 workers`. If the run ends during ramp-up, it says how many workers start. */
 export function describeWorkers({
   concurrentWorkers: all,
   mode,
@@ -31,7 +31,7 @@ export function describeWorkers({
   return all === 1 ? '1 worker' : `${all} workers`;
 }
 
-/** `add 3 (http_409 is ok)`. */
+/** Returns text such as `add 3 (http_409 is ok)`. */
 function describeOperation(
   { name, weight, outcomes }: BenchPlan['operations'][number],
   plan: BenchPlan,
@@ -67,12 +67,12 @@ export function describeMode(mode: LoadMode): string {
   return `${what}${per === 'worker' ? ' per worker' : ''}, ${arrival} arrivals`;
 }
 
-/** A row of a matrix as `browse to browse 8, buy 1`. */
+/** Formats each row of a transition matrix like `browse to browse 8, buy 1`. */
 export function describeOrder(order: OperationOrder): string {
   if (typeof order === 'string') return order;
   const rows = Object.entries(order.transitions).map(([from, row]) => {
     const next = Object.entries(row).map(([name, weight]) => `${name} ${weight}`);
     return `${from} to ${next.join(', ')}`;
   });
-  return `${rows.join('; ')}; the first of a session by the weights above`;
+  return `${rows.join('; ')}; each session starts by the weights above`;
 }

@@ -1,11 +1,12 @@
-// Flags of other load generators, and what does the same here. A flag is only listed where its name leads nowhere near ours.
+// Maps flags of other load generators to rkv's equivalents. Flags that spelling suggestions already cover are
+// omitted.
 
 const workers = '--workers';
 const maxOperations = '--max-operations';
 const rate = '--rate';
 const endpoint = '--endpoint HOST:PORT';
 
-/** By the name without dashes: the flag of `rkv bench run` in its place. */
+/** Keyed by the other tool's flag name without dashes. */
 export const flagsElsewhere: Readonly<Record<string, string>> = {
   c: workers,
   clients: workers,

@@ -1,41 +1,41 @@
-// The flags of `rkv bench run`, one declaration each. All else follows from it: types, help texts, reading, defaults, the same
-// flags of `check`, `replay`, `search` and `compare`, and the settings that a configuration takes under a flag's name. A new
-// flag is an entry here, and its setting one in bench/schema.ts.
+// Declares each flag of `rkv bench run` once. Types, help, parsing, defaults and configuration aliases are
+// derived from this table, and other `bench` commands share it. A new flag needs an entry here and a setting
+// in bench/schema.ts.
 import { readNumber } from '../../platform/numbers.js';
 import type { BenchConfig, BenchConfigInput } from '../schema.js';
 import { endpointsOf } from './endpoint-list.js';
 
-/** Headings of `--help-all`, in its order. */
+/** The section headings of `--help-all`, in order. */
 export const groups = {
   store: 'Store:',
   load: 'Load:',
-  start: 'Start of operations (by default, a worker starts the next when the last has ended):',
+  start: 'Schedule (by default, each worker starts an operation when its previous one ends):',
   cluster: 'Bundled cluster (driver rkv without --endpoint):',
   faults: 'Faults:',
   results: 'Results:',
   exitCode: 'Exit code:',
-  otherNames: 'Other names, as in a configuration:',
+  otherNames: 'Aliases (configuration key names):',
 } as const;
 
 type GroupedSetting = 'cluster' | 'login' | 'tls' | 'agents';
-/** `cluster.nodes`. */
+/** A nested setting such as `cluster.nodes`. */
 type Nested<Key extends GroupedSetting> = Key extends GroupedSetting
   ? `${Key}.${keyof Extract<BenchConfig[Key], object> & string}`
   : never;
 type SettingPath = keyof BenchConfig | Nested<GroupedSetting>;
 
 export interface Flag {
-  /** `json`: text, or JSON of a list or an object. `list`: may be repeated. `optional`: text, or no value. */
+  /** `json` accepts text or JSON, `list` can be repeated, and `optional` can be given without a value. */
   type: 'text' | 'number' | 'json' | 'list' | 'optional' | 'switch';
-  /** Turns the text into what a configuration has there, if the type does not say how; `refuse` takes what is wrong. */
+  /** A custom parser that returns the configuration value. It reports errors through `refuse`. */
   read?: (text: string, refuse: (message: string) => void) => unknown;
-  /** Its setting in a configuration, where that has another name; null for none. */
+  /** The configuration key, if it differs from the flag name. Null if the flag has no key. */
   key?: SettingPath | null;
   group: keyof typeof groups;
-  /** Most people need it: `--help` shows it. `--help-all` shows the others, too. */
+  /** Shows the flag in `--help`. Other flags appear only in `--help-all`. */
   common?: true;
   help: string;
-  /** What applies when neither the flag nor a configuration nor the driver sets it. */
+  /** The value to use when no flag, configuration or driver sets one. */
   default?: string | boolean | readonly [];
 }
 
@@ -45,7 +45,7 @@ export const runFlags = {
     key: null,
     group: 'store',
     common: true,
-    help: 'Configuration file: .ts, .js, .yaml, .json, or .config of basho_bench; flags override it',
+    help: 'Configuration file (.ts, .js, .yaml, .json, or a basho_bench .config); flags override it',
   },
   driver: {
     type: 'text',
@@ -66,7 +66,7 @@ export const runFlags = {
     type: 'text',
     key: 'login.user',
     group: 'store',
-    help: 'User to log in as; the password comes from --password-file or the store’s own variable, such as REDISCLI_AUTH or PGPASSWORD',
+    help: 'User name; the password comes from --password-file or the store’s usual variable, such as REDISCLI_AUTH or PGPASSWORD',
   },
   passwordFile: { type: 'text', key: 'login.passwordFile', group: 'store', help: 'File with the password' },
   tls: { type: 'switch', group: 'store', help: 'Connect with TLS (implied by the other --tls-* flags)' },
@@ -74,7 +74,7 @@ export const runFlags = {
     type: 'text',
     key: 'tls.ca',
     group: 'store',
-    help: 'PEM file with the certificate authorities to trust (default: those of Node.js)',
+    help: 'PEM file with the certificate authorities to trust (default: Node.js’s built-in list)',
   },
   tlsCert: { type: 'text', key: 'tls.cert', group: 'store', help: 'PEM file with the client certificate' },
   tlsKey: { type: 'text', key: 'tls.key', group: 'store', help: 'PEM file with its private key' },
@@ -87,19 +87,19 @@ export const runFlags = {
   connections: {
     type: 'text',
     group: 'store',
-    help: 'Connections of a load thread to each server: shared (one), a number, or per-worker',
+    help: 'Connections per load thread and server: shared (one), a number, or per-worker',
     default: 'shared',
   },
   timeout: {
     type: 'text',
     group: 'store',
-    help: 'Time after which an operation has failed',
+    help: 'Timeout for each operation',
     default: '5s',
   },
   busyPoll: {
     type: 'switch',
     group: 'store',
-    help: 'Poll for replies without sleeping while few are pending, in a closed loop (the default; --no-busy-poll saves CPU time)',
+    help: 'In a closed loop, busy-poll when few replies are pending (default: on; --no-busy-poll saves CPU time)',
     default: true,
   },
   serverMetrics: {
@@ -111,7 +111,7 @@ export const runFlags = {
   workload: {
     type: 'text',
     group: 'load',
-    help: 'Named workload, ycsb-a to ycsb-f, with its number of records: ycsb-a:1000000. Loads the records first',
+    help: 'Predefined workload, ycsb-a to ycsb-f, with an optional record count: ycsb-a:1000000. Preloads the records',
   },
   workers: {
     type: 'number',
@@ -121,7 +121,7 @@ export const runFlags = {
     help: 'Concurrent workers, each with one operation in flight',
     default: '2',
   },
-  threads: { type: 'number', group: 'load', help: 'Load threads that share the workers', default: '1' },
+  threads: { type: 'number', group: 'load', help: 'Number of threads that run the workers', default: '1' },
   duration: {
     type: 'text',
     group: 'load',
@@ -132,9 +132,9 @@ export const runFlags = {
   warmUp: {
     type: 'text',
     group: 'load',
-    help: 'Length of the same load before the measured phase (default: until the servers are steady if rkv starts them and you set no --duration, --stages, --max-operations or --fault; otherwise none)',
+    help: 'Duration of unmeasured load before the measurement (default: none, except that the bundled cluster warms up until steady if --duration, --stages, --max-operations and --fault are all unset)',
   },
-  coolDown: { type: 'text', group: 'load', help: 'Length of the same load after the measured phase' },
+  coolDown: { type: 'text', group: 'load', help: 'Duration of unmeasured load after the measurement' },
   operations: {
     type: 'text',
     read: readWeights,
@@ -148,59 +148,59 @@ export const runFlags = {
     key: 'commands',
     read: readCommand,
     group: 'load',
-    help: 'Operation that is a command of the store, as NAME=COMMAND: "visit=HSET user:{key} seen {value}"; may be repeated',
+    help: 'Custom operation as NAME=COMMAND, such as "visit=HSET user:{key} seen {value}"; may be repeated',
   },
   outcome: {
     type: 'list',
     key: 'outcomes',
     read: readOutcome,
     group: 'load',
-    help: 'What a reply counts as, as REPLY=ok, missing or failed: http_409=ok, missing=failed, zero=missing; may be repeated',
+    help: 'Count a reply as ok, missing or failed: http_409=ok, missing=failed, zero=missing; may be repeated',
   },
   order: {
     type: 'text',
     group: 'load',
-    help: 'Choice of the next operation: random by weight, even (the same shares without chance), or sequence (as listed)',
+    help: 'Order of operations: random (by weight), even (exact shares, no randomness), or sequence (as listed)',
     default: 'random',
   },
   keyGenerator: {
     type: 'json',
     group: 'load',
     common: true,
-    help: 'Keys; see rkv bench list keys',
+    help: 'Key generator; see rkv bench list keys',
     default: 'uniform_int:100000',
   },
   keyPrefix: {
     type: 'text',
     group: 'load',
-    help: 'Text that every key of the run begins with, such as bench:',
+    help: 'Prefix for every key, such as bench:',
   },
   preload: {
     type: 'optional',
     read: readPreloadFlag,
     group: 'load',
-    help: 'Write the keys that the run reads first, unmeasured. May take a generator of other keys, or a command with {key} that writes each',
+    help: 'Before measuring, write the keys that the run reads. Optionally takes a key generator, or a command with {key}',
   },
   setup: {
     type: 'list',
     group: 'load',
-    help: 'Command of the store to run once before the load, such as FLUSHDB; may be repeated',
+    help: 'Store command to run once before the load, such as FLUSHDB; may be repeated',
   },
   teardown: {
     type: 'list',
     group: 'load',
-    help: 'Command of the store to run once after the load; may be repeated',
+    help: 'Store command to run once after the load; may be repeated',
   },
   cleanUp: {
     type: 'switch',
     group: 'load',
-    help: 'After the run, delete its keys, which begin with --key-prefix; refused if there are such keys before it',
+    help: 'Delete the keys under --key-prefix after the run; rejected if such keys already exist',
   },
   valueGenerator: {
     type: 'json',
     group: 'load',
     common: true,
-    help: 'Values; see rkv bench list values',
+    help: 'Value generator; see rkv bench list values',
     default: 'fixed_bin:100',
   },
   randomAlgorithm: {
@@ -219,7 +219,7 @@ export const runFlags = {
   agents: {
     type: 'number',
     group: 'load',
-    help: 'Number of other machines that make the load, each with rkv agent; --threads is for each',
+    help: 'Number of remote machines (each running rkv agent) that generate the load; --threads applies to each',
   },
   nats: {
     type: 'text',
@@ -232,30 +232,30 @@ export const runFlags = {
     key: 'mode',
     group: 'start',
     common: true,
-    help: 'Open loop: start this number of operations per second, over all workers',
+    help: 'Open loop: operations per second in total. Avoids coordinated omission',
   },
   ratePerWorker: {
     type: 'number',
     key: 'mode',
     group: 'start',
-    help: 'Open loop: start this number of operations per second in each worker',
+    help: 'Open loop: operations per second for each worker',
   },
   stages: {
     type: 'text',
     key: 'mode',
     group: 'start',
-    help: 'Open loop with a changing rate: 10s@100 holds 100 per second, 30s@..1000 ramps to 1000; joined by commas',
+    help: 'Open loop with comma-separated stages: 10s@100 holds 100 per second, 30s@..1000 ramps to 1000',
   },
   mode: {
     type: 'json',
     group: 'start',
-    help: 'Any mode of a configuration, as JSON: \'{ "steps": ... }\', \'{ "sine": ... }\'; max is a closed loop',
+    help: 'Load mode as JSON, such as \'{ "steps": ... }\' or \'{ "sine": ... }\'; max is a closed loop',
     default: 'max',
   },
   arrival: {
     type: 'text',
     group: 'start',
-    help: 'Open loop: distribution of the starts, constant, poisson or uniform',
+    help: 'Open loop: arrival distribution (constant, poisson or uniform)',
     default: 'constant',
   },
   atLimit: {
@@ -279,7 +279,7 @@ export const runFlags = {
     type: 'text',
     read: readThinkTime,
     group: 'start',
-    help: 'Closed loop: pause of a worker between operations, 10ms or exponential:10ms (default: none)',
+    help: 'Closed loop: pause between a worker’s operations, 10ms or exponential:10ms (default: none)',
   },
   retries: { type: 'number', group: 'start', help: 'Retries of a failed operation', default: '0' },
   retryOn: {
@@ -293,7 +293,7 @@ export const runFlags = {
     type: 'number',
     key: 'cluster.ringSize',
     group: 'cluster',
-    help: 'Partitions, a power of two',
+    help: 'Number of partitions, a power of two',
     default: '64',
   },
   n: { type: 'number', key: 'cluster.n', group: 'cluster', help: 'Replicas of a key', default: '3' },
@@ -328,7 +328,7 @@ export const runFlags = {
     type: 'text',
     key: 'cluster.durability',
     group: 'cluster',
-    help: 'With --data-dir, what acknowledged writes survive: a power loss (sync), a power loss but for the last 100 ms (batch), or a killed process (os)',
+    help: 'With --data-dir, what acknowledged writes survive: sync (power loss), batch (power loss, except the last 100 ms), or os (a killed process)',
     default: 'sync',
   },
   fault: {
@@ -343,13 +343,13 @@ export const runFlags = {
     key: 'testDir',
     group: 'results',
     common: true,
-    help: 'Folder for the results; each run gets a folder in it',
+    help: 'Results folder; each run gets a subfolder',
     default: 'results',
   },
   name: {
     type: 'text',
     group: 'results',
-    help: 'Name of the run: in its folder, its charts and rkv bench runs; runs of one name form a history',
+    help: 'Run name, used in its folder, charts and rkv bench runs; runs with the same name form a history',
   },
   tag: {
     type: 'list',
@@ -357,18 +357,18 @@ export const runFlags = {
     group: 'results',
     help: 'Tag to find the run by, such as redis-7 or ci; may be repeated',
   },
-  note: { type: 'text', group: 'results', help: 'Remark on the run, kept in results.json' },
+  note: { type: 'text', group: 'results', help: 'Free-form note, stored in results.json' },
   reportInterval: {
     type: 'text',
     group: 'results',
-    help: 'Length of a window, which is a row of the CSV files',
+    help: 'Duration of a reporting window (one row in the CSV files)',
     default: '1s',
   },
   sink: {
     type: 'list',
     key: 'sinks',
     group: 'results',
-    help: 'Send each window’s figures elsewhere: prometheus:9464, otlp:http://127.0.0.1:4318 or jsonl:FILE; may be repeated',
+    help: 'Publish live metrics to prometheus:9464, otlp:http://127.0.0.1:4318 or jsonl:FILE; may be repeated',
     default: [],
   },
   raw: {
@@ -379,14 +379,14 @@ export const runFlags = {
   record: {
     type: 'switch',
     group: 'results',
-    help: 'Write operations.trace, too, which rkv bench replay runs again with the same timing',
+    help: 'Record operations.trace, which rkv bench replay repeats with the same timing',
     default: false,
   },
   charts: {
     type: 'switch',
     key: null,
     group: 'results',
-    help: 'Draw charts (the default; --no-charts for none)',
+    help: 'Draw charts and report.html (default: on; --no-charts turns it off)',
     default: true,
   },
   json: {
@@ -400,29 +400,29 @@ export const runFlags = {
     type: 'text',
     key: null,
     group: 'results',
-    help: 'Write thresholds and verdict to this file, too, as JUnit XML',
+    help: 'Write the checks to this file as JUnit XML',
   },
   ui: {
     type: 'optional',
     key: null,
     group: 'results',
     common: true,
-    help: 'Show the run on a page in the browser while it lasts, on this port of 127.0.0.1 (default: any free one)',
+    help: 'Show the run live in a browser, optionally on this port of 127.0.0.1 (default: a free port)',
   },
-  quiet: { type: 'switch', key: null, group: 'results', help: 'Print no progress', default: false },
+  quiet: { type: 'switch', key: null, group: 'results', help: 'Do not print progress', default: false },
   threshold: {
     type: 'list',
     key: 'thresholds',
     group: 'exitCode',
     common: true,
-    help: 'Bound on a result, for example "get.p99 < 5ms"; exit code 4 if it is exceeded; may be repeated',
+    help: 'Bound on a metric, such as "get.p99 < 5ms"; exit code 4 if it fails, 5 if inconclusive; may be repeated',
     default: [],
   },
   verify: {
     type: 'optional',
     read: readGuarantees,
     group: 'exitCode',
-    help: 'Check every read; exit code 4 if a guarantee is broken. Guarantees, joined by commas: integrity, no-lost-writes (these two by default), read-your-writes, monotonic-reads, linearizable; or nothing, to report only',
+    help: 'Check every read; exit code 4 on a violation, 5 if inconclusive. Optionally takes comma-separated guarantees: integrity, no-lost-writes (both by default), read-your-writes, monotonic-reads, linearizable, or nothing (report only)',
   },
   shutdownOnError: {
     type: 'switch',
@@ -434,7 +434,7 @@ export const runFlags = {
     type: 'switch',
     key: null,
     group: 'exitCode',
-    help: 'Exit code 5 unless the verdict is VALID',
+    help: 'Exit with code 5 unless the verdict is VALID',
     default: false,
   },
 } as const satisfies Partial<Record<keyof BenchConfigInput, Flag>> & Record<string, Flag>;
@@ -449,7 +449,7 @@ type Given<Name extends FlagName> = Table[Name]['type'] extends 'switch'
     ? readonly string[]
     : string;
 
-/** The flags that are settings of a configuration, as yargs gives them. */
+/** The flags that map to configuration settings, as yargs parses them. */
 export type BenchFlags = { [Name in SettingFlag]?: Given<Name> | undefined };
 /** All flags of `rkv bench run`. */
 export type RunArguments = BenchFlags & {
@@ -459,7 +459,7 @@ export type RunArguments = BenchFlags & {
 };
 
 type Setting<Name extends SettingFlag> = Table[Name] extends { key: infer Path } ? Path : Name;
-/** Settings that are never undefined, since their flags have a default. */
+/** Settings that are always defined because their flags have a default. */
 export type DefaultedSetting = Extract<
   { [Name in SettingFlag]: Table[Name] extends { default: unknown } ? Setting<Name> : never }[SettingFlag],
   keyof BenchConfig
@@ -473,18 +473,18 @@ export function flagOf(name: FlagName): Flag {
   return flags[name];
 }
 
-/** The setting of a flag, as a path in a configuration: `cluster.nodes` of `nodes`. */
+/** Returns a flag's configuration path, such as `cluster.nodes` for `nodes`. */
 export function settingOf(name: SettingFlag): SettingPath {
   return flags[name].key ?? (name as SettingPath);
 }
 
-/** `concurrentWorkers` of `workers`: a flag is also taken under the name of its key. */
+/** Returns a flag's alias, which is its configuration key: `concurrentWorkers` for `workers`. */
 export function otherNameOf(name: FlagName): string | undefined {
   const { key } = flags[name];
   return key == null || key.includes('.') || Object.hasOwn(runFlags, key) ? undefined : key;
 }
 
-/** `--key-generator` of `keyGenerator`. */
+/** Converts `keyGenerator` to `--key-generator`. */
 export function flagText(name: string): string {
   return `--${dashed(name)}`;
 }
@@ -493,7 +493,7 @@ export function dashed(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** The value of a flag as a configuration has it; the schema checks it. */
+/** Converts a flag's value to its configuration form, which the schema validates later. */
 export function readFlag(name: SettingFlag, given: unknown, refuse: (message: string) => void): unknown {
   const { type, read } = flags[name];
   if (Array.isArray(given) && read !== undefined) return given.flatMap((text) => read(text, refuse));
@@ -503,12 +503,12 @@ export function readFlag(name: SettingFlag, given: unknown, refuse: (message: st
   return given;
 }
 
-/** The default of every setting, as if it had been given. */
+/** Returns every default as if it had been given on the command line. */
 export function defaultFlags(): BenchFlags {
   return Object.fromEntries(settingFlags.map((name) => [name, flags[name].default]));
 }
 
-/** The flags that decide when operations start; some commands do that themselves. */
+/** The flags that set the schedule. Some commands choose the schedule themselves and reject these. */
 export const modeFlags = [
   'rate',
   'ratePerWorker',
@@ -524,7 +524,7 @@ function parsedJson(text: string, refuse: (message: string) => void): unknown {
   }
 }
 
-/** `get=1,put=10`, also `get:90,put:10` and `get=90%`; a name alone has the weight 1. */
+/** Parses `get=1,put=10`, `get:90,put:10` or `get=90%`. A name without a weight gets weight 1. */
 function readWeights(text: string, refuse: (message: string) => void): [string, number][] {
   return text.split(',').map((part): [string, number] => {
     const [, name = '', written = '1'] =
@@ -536,7 +536,7 @@ function readWeights(text: string, refuse: (message: string) => void): [string, 
   });
 }
 
-/** `visit=HSET user:{key} seen {value}` */
+/** Parses `NAME=COMMAND`, such as `visit=HSET user:{key} seen {value}`. */
 function readCommand(text: string, refuse: (message: string) => void): [string, string][] {
   const [, name = '', command = ''] = /^\s*([^=\s]+)=\s*(\S.*)$/s.exec(text) ?? [];
   if (name === '') refuse(`"${text}" is not NAME=COMMAND; for example "visit=HSET user:{key} seen {value}"`);
@@ -550,7 +550,7 @@ function readOutcome(text: string, refuse: (message: string) => void): [string, 
   return [[reply, kind]];
 }
 
-/** Nothing, a command, or a generator of keys. */
+/** Parses an empty value, a command, or a key generator. */
 function readPreloadFlag(text: string, refuse: (message: string) => void): BenchConfigInput['preload'] {
   if (text === '') return true;
   if (text.includes('{key}')) return { command: text };
@@ -566,13 +566,13 @@ function readSeed(text: string, refuse: (message: string) => void): number[] {
   return numbers;
 }
 
-/** `10ms`, or `exponential:10ms`. */
+/** Parses `10ms` or `exponential:10ms`. */
 function readThinkTime(text: string): BenchConfigInput['thinkTime'] {
   const exponential = /^exponential:(.*)$/.exec(text)?.[1];
   return exponential === undefined ? text : { exponential };
 }
 
-/** No value, or guarantees: `linearizable`, `integrity,read-your-writes`. */
+/** Parses an empty value or a comma-separated list of guarantees. */
 function readGuarantees(text: string): unknown {
   return text === '' ? true : { expect: text.split(',') };
 }

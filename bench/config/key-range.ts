@@ -1,5 +1,5 @@
-// The keys that a generator draws, where they are whole numbers between two bounds: to load all of them before a run, and to
-// tell people which keys it will write.
+// Computes the range of integer keys that a generator produces, for preloading them and for announcing
+// writes.
 import { findDefinition, type GeneratorSpec } from '../generators/index.js';
 
 interface KeyRange {
@@ -10,12 +10,11 @@ interface KeyRange {
 const upTo = (max: number): KeyRange => ({ first: 0, count: max + 1 });
 const fromOne = (max: number): KeyRange => ({ first: 1, count: max });
 const below = (count: number): KeyRange => ({ first: 0, count });
-/** `max`, or `first` and `count`. */
 const startAndCount = (first: number, count: number): KeyRange => ({ first, count });
 const shared = (start: number, count?: number): KeyRange =>
   count === undefined ? below(start) : startAndCount(start, count);
 
-/** By name; generators without bounds, such as pareto_int, have none. */
+/** Keyed by generator name. Unbounded generators such as pareto_int are absent. */
 const ranges: Readonly<Record<string, (one: number, ...others: (number | undefined)[]) => KeyRange>> = {
   uniform_int: (max, count) => (count === undefined ? fromOne(max) : startAndCount(max, count)),
   eightytwenty_int: fromOne,
@@ -32,7 +31,10 @@ const ranges: Readonly<Record<string, (one: number, ...others: (number | undefin
   cyclic_int: shared,
 };
 
-/** Of the integers, whatever they are converted to; undefined where there are none, or no end of them. */
+/**
+ * Returns the range of integers before any conversion, or undefined if the keys are unbounded or not
+ * integers.
+ */
 export function keyRangeOf(spec: GeneratorSpec): KeyRange | undefined {
   const inner = innerOf(spec);
   if (inner === undefined) return undefined;
@@ -44,7 +46,10 @@ export function keyRangeOf(spec: GeneratorSpec): KeyRange | undefined {
     : undefined;
 }
 
-/** Each key that the generator can draw, once, in the same form; undefined where they have no list. */
+/**
+ * Returns a generator that yields each key of `spec` once, with the same encoding. Undefined if they cannot
+ * be listed.
+ */
 export function everyKeyOf(spec: GeneratorSpec): GeneratorSpec | undefined {
   const range = keyRangeOf(spec);
   if (range === undefined) return undefined;
@@ -54,7 +59,10 @@ export function everyKeyOf(spec: GeneratorSpec): GeneratorSpec | undefined {
   return [name, ...parameters.map((one) => (one === inner ? everyKeyOf(inner)! : one))];
 }
 
-/** The generator inside of a converter, or a plain one itself; undefined for keys that are made of several. */
+/**
+ * Unwraps one converter. Returns `spec` itself if it is not a converter, and undefined if it combines several
+ * generators.
+ */
 function innerOf(spec: GeneratorSpec): GeneratorSpec | undefined {
   const nested = spec.filter((part) => typeof part === 'object');
   return nested.length > 1 ? undefined : (nested[0] ?? spec);

@@ -1,5 +1,5 @@
-// Reads a configuration file: a module with a configuration as its default export, JSON, YAML, or Erlang terms of
-// basho_bench. The content is checked later, together with the flags.
+// Reads a configuration file: a module with a default export, JSON, YAML, or basho_bench's Erlang terms. The
+// content is validated later, together with the flags.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { decodeText, TextEncodingError } from '../../platform/decode-text.js';
@@ -8,7 +8,6 @@ import type { BenchConfigInput } from '../schema.js';
 import { readBashoConfig } from './basho-config.js';
 import { importUserModule, moduleExtensions } from './import-user-module.js';
 
-/** Larger than any configuration. */
 const configBytesMax = 16 * 1024 * 1024;
 type Reader = (text: string, file: string) => LoadedConfig | Promise<LoadedConfig>;
 const readers: Readonly<Record<string, Reader>> = {
@@ -19,14 +18,17 @@ const readers: Readonly<Record<string, Reader>> = {
 };
 
 export interface LoadedConfig {
-  /** As written, not checked. */
+  /** The content as written, not yet validated. */
   config: BenchConfigInput;
-  /** Parts of it that have no effect, for people. */
+  /** Messages about settings that have no effect. */
   notes: string[];
   problems: ConfigurationProblem[];
 }
 
-/** Rejects with ConfigurationError if the file cannot be read; syntax errors in it are among the problems. */
+/**
+ * Rejects with a ConfigurationError if the file cannot be read. YAML and Erlang syntax errors are returned as
+ * problems.
+ */
 export async function loadConfig(file: string): Promise<LoadedConfig> {
   const path = resolve(file);
   if (!existsSync(path)) refuse(`there is no file "${file}" (${path})`);
@@ -35,7 +37,7 @@ export async function loadConfig(file: string): Promise<LoadedConfig> {
   const reader = readers[extension];
   if (reader !== undefined) {
     if (!statSync(path).isFile()) refuse(`"${file}" is not a file`);
-    if (size > configBytesMax) refuse(`"${file}" has ${size} bytes, and at most ${configBytesMax} are read`);
+    if (size > configBytesMax) refuse(`"${file}" has ${size} bytes; the limit is ${configBytesMax}`);
     return withUnitNotes(await reader(readText(path, file), file));
   }
   if (!moduleExtensions.includes(extension)) {
@@ -59,11 +61,11 @@ function readText(path: string, file: string): string {
   }
 }
 
-/** Spans that nobody wants to last for many minutes, and that other tools take in milliseconds. */
+/** Durations that are normally short, and that other tools take in milliseconds. */
 const shortSpans = ['timeout', 'lateAfter', 'late_after', 'reportInterval'];
 const likelyMinutesMax = 10;
 
-/** Says what a number without a unit means where it was likely meant otherwise. */
+/** A bare number means minutes. Adds a note where the user probably meant milliseconds. */
 function withUnitNotes({ config, notes, problems }: LoadedConfig): LoadedConfig {
   const said = Object.entries(config ?? {}).flatMap(([key, value]) =>
     shortSpans.includes(key) && typeof value === 'number' && value > likelyMinutesMax

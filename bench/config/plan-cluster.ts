@@ -13,14 +13,14 @@ export interface PlannedCluster {
   n: number;
   r: number;
   w: number;
-  /** Of plain requests. */
+  /** The consistency of requests that do not specify one. */
   consistency: (typeof consistencies)[number];
-  /** Undefined for memory. */
+  /** Undefined when data is kept in memory. */
   dataDir: string | undefined;
   durability: (typeof durabilities)[number];
 }
 
-/** The cluster that rkv starts itself; undefined when the driver connects elsewhere. */
+/** Returns the bundled cluster to start, or undefined when the driver connects to another store. */
 export function readCluster(
   { cluster: given, endpoints = [] }: Pick<BenchConfig, 'cluster' | 'endpoints'>,
   driver: Driver,
@@ -45,11 +45,11 @@ export function readCluster(
   if (ringSize < 8 || ringSize > 1024 || !Number.isInteger(Math.log2(ringSize)))
     refuse('ringSize', `${ringSize} is not a power of two from 8 to 1024; for example 64`);
   if (durability !== undefined && dataDir === undefined)
-    refuse('durability', 'has no effect on data in memory; name a dataDir (--data-dir), too');
+    refuse('durability', 'has no effect on in-memory data; also set --data-dir');
   return { nodes, ringSize, n, r, w, consistency, dataDir, durability: durability ?? 'sync' };
 }
 
-/** Other tools take the number of operations as -n, which is that of replicas here. */
+/** In other tools -n is the number of operations, but here it is the number of replicas. */
 function operationsHint(n = 0): string {
   return n > nodesMax ? `; for the number of operations, write --max-operations ${n}` : '';
 }
@@ -72,7 +72,7 @@ export function faultContext(
   };
 }
 
-/** Why this run has no bundled cluster. */
+/** Explains why this run has no bundled cluster. */
 function withoutCluster(driver: Driver): string {
   return driver.bundledCluster === true ? 'an endpoint is set' : `the driver is "${driver.name}"`;
 }

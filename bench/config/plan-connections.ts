@@ -1,10 +1,10 @@
-// `connections` of a configuration: `shared`, `per-worker`, or a number of shared connections to each server.
+// Resolves the `connections` setting: `shared`, `per-worker`, or a number of shared connections per server.
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 
 export interface PlannedConnections {
   connections: 'shared' | 'per-worker';
-  /** Shared connections of a load thread to each server, where they are more than one. */
+  /** Shared connections per load thread and server. Omitted when there is one. */
   connectionsPerServer?: number;
 }
 
@@ -20,7 +20,7 @@ export function connectionsProblems(
   const { connectionsPerServer: count, concurrentWorkers, threads } = plan;
   if (count === undefined) return [];
   if (driver.takesConnectionCount !== true) {
-    const message = `the driver ${driver.name} takes no number of connections; remove it, and set --workers ${count}`;
+    const message = `the driver ${driver.name} does not accept a connection count; remove it and set --workers ${count}`;
     return [{ path: 'connections', message }];
   }
   if (concurrentWorkers >= count * threads) return [];

@@ -38,7 +38,7 @@ describe('the records to load', () => {
 
   test('must have an end', () => {
     expect(() => planOf({ preload: true, keyGenerator: 'uuid_v4' })).toThrow(
-      /nobody can list the keys of uuid_v4/,
+      /cannot enumerate the keys of uuid_v4/,
     );
   });
 

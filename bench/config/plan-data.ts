@@ -1,5 +1,5 @@
-// What a plan does to the store before and after the load: its own commands, the records to load, and the clean-up. Whatever
-// the driver or the rest of the plan does not allow becomes a problem; bench-plan.ts collects them.
+// Plans and validates what happens to the store before and after the load: setup, preload, teardown and
+// cleanup.
 
 import { commandText, keySlot, type StoreCommand } from '../commands/command-template.js';
 import { isSqlDialect } from '../commands/sql-text.js';
@@ -24,17 +24,16 @@ import {
 export interface PlannedPreload {
   keyGenerator: GeneratorSpec;
   valueGenerator: GeneratorSpec;
-  /** In place of a put. */
+  /** A custom command that replaces the put. */
   command?: PlannedCommand;
 }
 
-/** The part of a plan that is about the data in the store. */
+/** The part of a plan that concerns the data in the store. */
 export interface PlannedData {
-  /** Every key begins with it. */
   keyPrefix?: string;
-  /** What is put before the run begins; not measured. */
+  /** Records to write before the run. Writing them is not measured. */
   preload: PlannedPreload | undefined;
-  /** Run once on the store, before the records are put and after the run. */
+  /** Commands that run once, before the preload and after the run. */
   setup?: PlannedCommand[];
   teardown?: PlannedCommand[];
   /** Delete all keys of `keyPrefix` after the run. */
@@ -43,13 +42,13 @@ export interface PlannedData {
 
 interface WholePlan extends PlannedData {
   operations: readonly PlannedOperation[];
-  /** That rkv starts. */
+  /** The bundled cluster, if rkv starts one. */
   cluster: { dataDir: string | undefined } | undefined;
 }
 
 type Problems = ConfigurationProblem[];
 
-/** `true` loads each key that the run can read. */
+/** Resolves the `preload` setting. `true` loads every key that the run can read. */
 export function readPreload(
   { preload }: Pick<BenchConfig, 'preload'>,
   ofRun: Pick<PlannedPreload, 'keyGenerator' | 'valueGenerator'> & Pick<WholePlan, 'operations'>,
@@ -61,7 +60,7 @@ export function readPreload(
   const read = keysOfReads(ofRun.operations) ?? ofRun.keyGenerator;
   const everyKey = everyKeyOf(read);
   if (keyGenerator === undefined && everyKey === undefined) {
-    const message = `nobody can list the keys of ${describeSpec(read)}; name those to load, for example partitioned_sequential_int:100000`;
+    const message = `cannot enumerate the keys of ${describeSpec(read)}; specify the keys to load, for example partitioned_sequential_int:100000`;
     problems.push({ path: 'preload', message });
     return undefined;
   }
@@ -80,7 +79,7 @@ export function readPreload(
   return planned;
 }
 
-/** Where each read has a generator of its own: the first whose keys can be listed. */
+/** If every read has its own key generator, returns the first one whose keys can be listed. */
 function keysOfReads(operations: readonly PlannedOperation[]): GeneratorSpec | undefined {
   const generators = operations
     .filter((one) => (one.command === undefined ? askedOf(one).includes('get') : onlyReads(one.command)))
@@ -90,7 +89,7 @@ function keysOfReads(operations: readonly PlannedOperation[]): GeneratorSpec | u
     : generators.find((one) => everyKeyOf(one!) !== undefined);
 }
 
-/** Commands to run one after the other. */
+/** Parses the setup or teardown commands, which run in order. */
 export function readCommands(
   path: 'setup' | 'teardown',
   { [path]: given }: Pick<BenchConfig, 'setup' | 'teardown'>,
@@ -113,7 +112,7 @@ export function setupNotes({ setup = [] }: WholePlan, { takesCommands }: Driver)
   return warning === undefined ? [] : [`${warning.message}.`];
 }
 
-/** Why the store cannot be cleaned up after the run, or not be reached by then. */
+/** Rejects a cleanup or teardown that cannot work. */
 export function cleanUpProblems(plan: WholePlan, driver: Driver): ConfigurationProblem[] {
   const problems: Problems = [];
   if (plan.cleanUp === true) {
@@ -121,13 +120,13 @@ export function cleanUpProblems(plan: WholePlan, driver: Driver): ConfigurationP
     if (message !== undefined) problems.push({ path: 'cleanUp', message });
   }
   if (plan.teardown !== undefined && plan.cluster !== undefined) {
-    const message = 'the cluster that rkv starts ends with the run; name a store with --endpoint';
+    const message = 'the bundled cluster stops when the run ends; use --endpoint to test another store';
     problems.push({ path: 'teardown', message });
   }
   return problems;
 }
 
-/** What a user of a prefix may not expect: keys that no `{key}` names are left as they are. */
+/** Warns about command keys that do not get the prefix because they are not written as `{key}`. */
 export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
   const { keyPrefix, operations, preload, cleanUp } = plan;
   if (keyPrefix === undefined || driver.takesCommands !== true) return [];
@@ -139,19 +138,21 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
       const mayWrite = commands.some((words) => hasOthers(words) && writtenWords(words)?.length !== 0);
       const left = cleanUp === true && mayWrite ? ' --clean-up leaves them; use --teardown.' : '';
       const shown = textWithoutSecrets(commandText(written));
-      return `--key-prefix begins only the keys that are written as {key}, and "${shown}" has others.${left}`;
+      return `--key-prefix applies only to keys written as {key}, and "${shown}" uses other keys.${left}`;
     });
 }
 
 function hasOtherKeys(words: StoreCommand, prefix: string): boolean {
   const hasPrefix = (word: StoreCommand[number]): boolean =>
     word.includes(keySlot) || (typeof word[0] === 'string' && word[0].startsWith(prefix));
-  // A command of one word, such as PING, has no key.
+  // A one-word command such as PING has no key.
   if (words.length > 1 && !words.slice(1).some(hasPrefix)) return true;
   return writtenWords(words)?.every(hasPrefix) === false;
 }
 
-/** What a user of `http://host/api` may not expect: the path is that of the built-in operations. */
+/**
+ * Warns that the path in `http://host/api` applies only to the built-in operations, not to custom commands.
+ */
 export function pathNotes({
   driver,
   driverOptions,
@@ -168,12 +169,12 @@ export function pathNotes({
 function cleanUpProblem(plan: WholePlan, driver: Driver): string | undefined {
   const { keyPrefix, cluster, operations, preload } = plan;
   if (keyPrefix === undefined)
-    return 'needs a prefix that only the keys of this run have; add for example --key-prefix bench:';
+    return 'needs a key prefix that only this run uses; add for example --key-prefix bench:';
   if (cluster !== undefined)
     return cluster.dataDir === undefined
-      ? 'the cluster that rkv starts is gone after the run, with all its keys; remove --clean-up'
-      : `the cluster that rkv starts ends with the run; delete ${cluster.dataDir} in place of --clean-up`;
+      ? 'the bundled cluster and its keys are discarded after the run; remove --clean-up'
+      : `the bundled cluster stops when the run ends; delete ${cluster.dataDir} instead of using --clean-up`;
   const own = [...operations, preload].find((one) => one?.command !== undefined);
   if (own === undefined || driver.takesCommands === true) return undefined;
-  return `driver "${driver.name}" cannot know what a command of your own writes; delete that with --teardown, and remove --clean-up`;
+  return `driver "${driver.name}" cannot tell which keys a custom command writes; use --teardown instead of --clean-up`;
 }

@@ -1,27 +1,30 @@
-// The phases of a run (warm-up, measured phase, cool-down), and when operations start in them.
+// Plans the phases of a run (warm-up, measurement, cool-down) and the schedule of its operations.
 import type { ConfigurationProblem } from '../configuration-error.js';
 import { type LoadMode, type ThinkTime, withLead } from '../schedule/index.js';
 import type { BenchConfig } from '../schema.js';
 
-/** The tutorial's. */
+/** The tutorial runs for one minute. */
 const defaultDurationMs = 60_000;
 
-/** After new servers have become steady, for the load threads and their connections, which are new then. */
+/** Once the servers are steady, the run's new load threads and connections still need a short warm-up. */
 const warmServersWarmUpMs = 2000;
 
 interface PlannedSpans {
   durationMs: number;
   warmUpMs: number;
-  /** New servers get the same load before the run until their speed is steady, since they are slow at first. */
+  /**
+   * New servers are slow until V8 has compiled their code, so they get the same load until their throughput
+   * is steady.
+   */
   warmsUntilSteady?: true;
   coolDownMs: number;
   operationsMax: number;
 }
 
 /**
- * Without a duration the run lasts as long as its stages, or until its operations are done, or a minute. `freshServers` are
- * warmed up before that minute. A configured duration gets no warm-up of its own accord, and neither do faults, whose
- * times count from the start of the run.
+ * Without a duration, the run lasts until its stages or operations end, or else for a minute. Only that
+ * default minute gets an automatic warm-up of `freshServers`. Runs with faults get none, because fault times
+ * count from the start of the run.
  */
 export function resolveSpans(config: Partial<BenchConfig>, freshServers: boolean): PlannedSpans {
   const operationsMax = config.maxOperations ?? Number.POSITIVE_INFINITY;
@@ -33,14 +36,14 @@ export function resolveSpans(config: Partial<BenchConfig>, freshServers: boolean
   return {
     durationMs: namedMs ?? defaultDurationMs,
     warmUpMs: config.warmUp ?? (warmsUntilSteady ? warmServersWarmUpMs : 0),
-    // Absent otherwise: searches are continued by a hash of the plan.
+    // Omitted when false, so the plan hash that `--resume` uses stays stable.
     ...(warmsUntilSteady ? { warmsUntilSteady } : {}),
     coolDownMs: config.coolDown ?? 0,
     operationsMax,
   };
 }
 
-/** The profile begins with the measured phase; the warm-up has its first rate. */
+/** The rate profile starts with the measured phase. The warm-up uses the profile's first rate. */
 export function resolveLoadMode(
   { mode, arrival, atLimit, lateAfter, thinkTime, rampUp }: Partial<BenchConfig>,
   warmUpMs: number,

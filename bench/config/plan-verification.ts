@@ -22,15 +22,15 @@ interface VerifiedPlan {
 }
 
 export interface PlannedVerification {
-  /** Operations that are kept for the check; about 100 bytes of memory for each while it runs. */
+  /** The maximum number of operations in the history. Each takes about 100 bytes during the check. */
   operationsMax: number;
-  /** Share of the reads whose whole value is compared, not the header alone. */
+  /** The share of reads whose whole value is compared, rather than only the header. */
   bodyShare: number;
-  /** Keys are distinguished by their bytes, where there is no integer that would do. */
+  /** Whether keys are identified by their bytes instead of an integer. */
   keysAreBytes: boolean;
-  /** Reads that find nothing report after which delete, where the driver knows. */
+  /** Whether the load deletes keys. Drivers then report which delete a miss saw, if they can. */
   hasDeletes: boolean;
-  /** What the store must guarantee; exit code 4 if it does not. */
+  /** The guarantees that the store must meet. */
   expect: readonly Expectation[];
   /** Set when the run starts. */
   scope?: ValueScope;
@@ -39,7 +39,7 @@ export interface PlannedVerification {
 export const operationsMaxDefault = 10_000_000;
 const expectDefault: readonly Expectation[] = ['integrity', 'no-lost-writes'];
 const operationsKnown = ['get', 'put', 'delete', 'get_own_puts'];
-/** One more number is the auditor's. */
+/** Worker numbers have 16 bits, and the final reads use the last one. */
 const workersMax = 65_535;
 
 export function planVerification(
@@ -70,7 +70,7 @@ function areBytes({ operations, keyGenerator, preload }: KeysOfPlan): boolean {
   return kinds.includes('bytes') || (kinds.includes('encoded') && (own.length > 0 || hasOwnPreload));
 }
 
-/** Why this plan cannot be verified; nothing when it is not to be. */
+/** Rejects operations and settings that cannot be verified. */
 export function verificationProblems(plan: VerifiedPlan, driver: Driver): ConfigurationProblem[] {
   if (plan.verify === undefined) return [];
   const isOwn = ({ command }: PlannedOperation): boolean => command !== undefined;

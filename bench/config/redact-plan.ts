@@ -1,5 +1,5 @@
-// What results.json and the other files keep of a plan: the configuration in force, without the secrets that it may have in
-// options, headers, paths and commands.
+// Converts a plan to the configuration stored in result files, redacting credentials in options, headers,
+// paths and commands.
 import type { Results } from '../../results/schema.js';
 import { commandText } from '../commands/command-template.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
@@ -10,7 +10,7 @@ import type { BenchPlan } from './bench-plan.js';
 import type { PlannedCommand } from './plan-operations.js';
 import { withoutSecrets } from './secret-options.js';
 
-/** The plan in force, as results.json has it. */
+/** Returns the effective configuration for results.json. */
 export function configOf(plan: BenchPlan): Results['config'] {
   const { mode, operationsMax } = plan;
   return {
@@ -78,14 +78,17 @@ export function planWithoutSecrets(plan: BenchPlan): object {
   };
 }
 
-/** The parsed form of a command has its secret in pieces, so only the written form is shown then. */
+/**
+ * Parsing splits a secret into pieces that cannot be redacted, so such a command is shown only in its written
+ * form.
+ */
 function shownCommand(command: PlannedCommand, written: WrittenCommand = ''): object {
   return JSON.stringify(written).includes(notKept) ? { written } : command;
 }
 
 type WrittenCommand = NonNullable<PlannedCommand['written']>;
 
-/** A command as its user wrote it, from which a replay makes it again. */
+/** Replaces a parsed command with its redacted source text, which a replay parses again. */
 export function withWrittenCommand<T extends { command?: PlannedCommand }>({
   command,
   ...one
@@ -94,12 +97,12 @@ export function withWrittenCommand<T extends { command?: PlannedCommand }>({
   return { ...one, command: textsWithoutSecrets(command.written) as WrittenCommand };
 }
 
-/** A command of the store as one text, in which a word behind AUTH and the like is left out. */
+/** Joins a store command into one string and redacts the arguments of AUTH and similar commands. */
 export function withoutSecretWords(written: WrittenCommand): string {
   return commandWithoutSecrets(commandText(written).split(' ')).join(' ');
 }
 
-/** A fault that took place, for all that is written about it. */
+/** Redacts a fault's command and message before they are stored or printed. */
 export function outcomeWithoutSecrets(outcome: FaultOutcome): FaultOutcome {
   const { fault, message } = outcome;
   return {
@@ -109,7 +112,7 @@ export function outcomeWithoutSecrets(outcome: FaultOutcome): FaultOutcome {
   };
 }
 
-/** A command may have a password among its words, and the label is made of them. */
+/** A fault's command may contain a password, and its default label repeats the command. */
 function faultWithoutSecrets(fault: PlannedFault): PlannedFault {
   const label = textWithoutSecrets(fault.label);
   if (fault.kind !== 'command') return { ...fault, label };
@@ -122,7 +125,7 @@ function faultWithoutSecrets(fault: PlannedFault): PlannedFault {
   };
 }
 
-/** Such as a path with a token in its query, or a header that is known to its server alone. */
+/** Redacts secrets inside strings, such as a token in a URL's query. */
 function textsWithoutSecrets(value: unknown): unknown {
   if (typeof value === 'string') return textWithoutSecrets(value);
   if (Array.isArray(value)) return value.map(textsWithoutSecrets);

@@ -1,9 +1,9 @@
-// Removes secrets from a driver's options before they go into results.json: results are published, and kept for years.
+// Redacts a driver's options before they go into results.json, because results are shared and archived.
 import { isSecretName, notKept } from '../output/index.js';
 
 type Options = Record<string, unknown>;
 
-/** The options with the value of each secret replaced, at any depth. */
+/** Returns the options with every secret value replaced, at any depth. */
 export function withoutSecrets(options: Options): Options {
   return Object.fromEntries(
     Object.entries(options).map(([name, value]) => [
@@ -18,12 +18,15 @@ function valueWithoutSecrets(value: unknown): unknown {
   return isOptions(value) ? withoutSecrets(value) : value;
 }
 
-/** The options that are left in the result of `withoutSecrets`, and the paths of those that a user must set again. */
+/**
+ * Splits redacted options into those that are still usable and the paths of those that the user must set
+ * again.
+ */
 export function keptOptions(options: Options, within = ''): { kept: Options; missing: string[] } {
   const kept: Options = {};
   const missing: string[] = [];
   for (const [name, value] of Object.entries(options)) {
-    // Within a text, a part may be gone: `/kv/{key}?token=(not kept)`.
+    // A string may be partly redacted, as in `/kv/{key}?token=(not kept)`.
     if (!isOptions(value) && JSON.stringify(value ?? null).includes(notKept))
       missing.push(`${within}${name}`);
     else if (isOptions(value)) {

@@ -1,12 +1,12 @@
-// The hash of a workload: two runs with the same hash had the same operations, keys and values, worker by worker, whatever
-// the store was and however fast it replied.
+// Two runs with the same workload hash generated the same operations, keys and values in each worker,
+// regardless of the store and its speed.
 import { createHash } from 'node:crypto';
 import type { BenchPlan } from './bench-plan.js';
 
-/** SHA-256 in hexadecimal. `fileDigests` are those of the files that generators read, by path. */
+/** Returns a hexadecimal SHA-256. `fileDigests` maps each file that a generator reads to its digest. */
 export function workloadHash(plan: BenchPlan, fileDigests: Readonly<Record<string, string>>): string {
   const deciding = {
-    // Think times change when a worker does something, and outcomes how it counts, not what it does.
+    // Think times and outcome rules do not change which operations are generated.
     operations: plan.operations.map(({ thinkTime: _, outcomes: __, ...operation }) => operation),
     order: plan.order === 'random' ? undefined : plan.order,
     keyGenerator: plan.keyGenerator,
@@ -23,7 +23,7 @@ export function workloadHash(plan: BenchPlan, fileDigests: Readonly<Record<strin
   return createHash('sha256').update(canonical(deciding)).digest('hex');
 }
 
-/** JSON with the keys of every object in order. */
+/** Serializes to JSON with sorted object keys. */
 function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

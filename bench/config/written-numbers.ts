@@ -1,15 +1,14 @@
-// Numbers that a configuration has as texts, such as `10k`, `"50"` or `1,000/s`: replaces them where the schema wants a
-// number, and leaves every other text alone.
+// Converts strings such as `10k`, `"50"` or `1,000/s` to numbers wherever the schema expects a number.
 import type { z } from 'zod';
 import { readNumber, readRate } from '../../platform/numbers.js';
 
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];
 
-/** Settings whose numbers are operations per second. */
+/** Settings that are in operations per second. */
 const rates: readonly unknown[] = ['rate', 'ratePerWorker', 'mode', 'stages'];
 
-/** The configuration with those texts read; the same object when there is none. `issues` are what the schema found. */
+/** Converts the strings that caused the schema's `issues`. Returns the same object if there are none. */
 export function withNumbersRead(config: unknown, issues: readonly Issue[]): unknown {
   let read = config;
   for (const path of numberPaths(issues, [])) {
@@ -24,7 +23,7 @@ export function withNumbersRead(config: unknown, issues: readonly Issue[]): unkn
   return read;
 }
 
-/** Where the schema, or an alternative in it, wants a number and found something else. */
+/** Returns the paths at which the schema, or one of its union branches, expected a number. */
 function numberPaths(issues: readonly Issue[], at: Path): Path[] {
   return issues.flatMap((issue) => {
     const path = [...at, ...issue.path];

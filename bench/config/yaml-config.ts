@@ -1,4 +1,4 @@
-// Reads a configuration in YAML. It is loaded only for such a file, since the parser is large.
+// Reads a YAML configuration. This module is loaded on demand because the parser is large.
 import { type Document, isScalar, parseDocument } from 'yaml';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
@@ -9,7 +9,7 @@ interface YamlConfig {
 }
 
 export function readYamlConfig(written: string, file: string): YamlConfig {
-  // YAML ends a line with CR alone, too, and the parser does not.
+  // YAML allows a bare CR as a line ending, but the parser does not.
   const text = written.replace(/\r\n?/g, '\n');
   const document = parseDocument(text, { prettyErrors: true, merge: true });
   const problems = document.errors.map(({ message, linePos }) => ({
@@ -17,7 +17,7 @@ export function readYamlConfig(written: string, file: string): YamlConfig {
     message: `invalid YAML: ${yamlHint(text, linePos?.[0].line) ?? message.split('\n')[0]}`,
   }));
   if (problems.length > 0) return { config: {}, problems };
-  // The limit refuses aliases that expand to a huge configuration.
+  // The limit rejects aliases that expand to a huge configuration.
   const config = (document.toJS({ maxAliasCount: 100 }) ?? {}) as BenchConfigInput;
   return {
     config: namesNullDriver(document) ? { ...config, driver: 'null' } : config,
@@ -25,15 +25,15 @@ export function readYamlConfig(written: string, file: string): YamlConfig {
   };
 }
 
-/** Blanks that look right and are not, as in texts that were copied from a web page, are the cause of an error beside them. */
+/** Points out invisible causes of syntax errors, such as a no-break space copied from a web page. */
 function yamlHint(text: string, line = 0): string | undefined {
   const lines = text.split('\n');
   const copied = lines.findIndex((one) => one.includes('\u00a0')) + 1;
-  if (copied > 0) return `line ${copied} has a no-break space; write a plain one`;
-  return /^ *\t/.test(lines[line - 1] ?? '') ? 'a tab begins the line; indent it with spaces' : undefined;
+  if (copied > 0) return `line ${copied} has a no-break space; replace it with a normal space`;
+  return /^ *\t/.test(lines[line - 1] ?? '') ? 'the line starts with a tab; indent it with spaces' : undefined;
 }
 
-/** `driver: null` is the driver of that name; `driver:` alone is a mistake. */
+/** `driver: null` selects the null driver, whereas an empty `driver:` is an error. */
 function namesNullDriver(document: Document): boolean {
   const driver = document.get('driver', true);
   return isScalar(driver) && driver.value === null && driver.source === 'null';
