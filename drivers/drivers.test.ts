@@ -1,26 +1,35 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { runBench } from '../bench/index.js';
+import { withFolder } from '../bench/testing/run-rkv.js';
 import { redisMissing, startRedis, type TestRedis } from '../bench/testing/stores.js';
 import { driverConformance, openDriver } from './conformance.js';
 import { builtInDriver, builtInDriverNames } from './index.js';
 import { memoryDriver } from './memory.js';
+import { nullDriver } from './null.js';
 import { redisDriver } from './redis.js';
 import template from './template.js';
 
-describe('the drivers that come with rkv', () => {
-  test.each(builtInDriverNames)('%s is found under its name and says what it does', async (name) => {
+describe('built-in drivers', () => {
+  test.each(builtInDriverNames)('%s is found by name and has a description', async (name) => {
     const driver = (await builtInDriver(name))!;
     expect(driver.name).toBe(name);
     expect(driver.description).toBeTruthy();
-    expect(driver.operations).toContain('get');
+    expect(driver.operations ?? ['get']).toContain('get');
   });
 
-  test('stand in the table of the README, with their operations', async () => {
-    const readme = readFileSync(new URL('./README.md', import.meta.url), 'utf8');
-    const rows = [...readme.matchAll(/^\| `(\w+)` \| [^|]+ \| ([`\w ]+) \|/gm)];
+  test('are listed in the reference with their operations', async () => {
+    const page = readFileSync(new URL('../docs/reference/drivers.md', import.meta.url), 'utf8');
+    const rows = [...page.matchAll(/^\| \[`(\w+)`\]\S+ \| [^|]+ \| ([`\w ]+) \|/gm)];
     const listed = rows.map(([, name, operations]) => [name, operations!.replaceAll('`', '').split(' ')]);
     const drivers = await Promise.all(builtInDriverNames.map(async (name) => (await builtInDriver(name))!));
-    expect(listed).toEqual(drivers.map(({ name, operations }) => [name, [...operations!]]));
+    expect(listed).toEqual(drivers.map(({ name, operations }) => [name, [...(operations ?? ['any'])]]));
+  });
+
+  test('null accepts any operation name', async () => {
+    const load = { driver: nullDriver, operations: { absolutely_nothing: 1 }, maxOperations: 10 };
+    const { results } = await withFolder((testDir) => runBench({ ...load, testDir }));
+    expect(results.operations.absolutely_nothing).toMatchObject({ ok: 10 });
   });
 
   test('are not found under other names', async () => {
@@ -32,7 +41,7 @@ describe('an operation that a driver does not implement', () => {
   test.each([
     [memoryDriver, 'driver memory does not implement operation "incr"'],
     [template, 'unknown operation incr'],
-  ])('fails by its name, and never runs as a get: $name', async (driver, message) => {
+  ])('is rejected by name, and never runs as a get: $name', async (driver, message) => {
     const { run, close } = await openDriver(driver, []);
     onTestFinished(close);
     await expect(run('incr', 1)).rejects.toThrow(message);
