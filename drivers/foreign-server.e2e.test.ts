@@ -179,7 +179,7 @@ describe('a server that wants a login', () => {
     await withServer(
       answering(() => `HTTP/1.1 400 Bad Request\r\nContent-Length: ${body.length}\r\n\r\n${body}`),
       (endpoints) =>
-        expect(openDriver(etcdDriver, endpoints)).rejects.toThrow(/wants a login; name the user with --user/),
+        expect(openDriver(etcdDriver, endpoints)).rejects.toThrow(/requires authentication; pass --user/),
     );
   });
 });

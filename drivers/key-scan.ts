@@ -1,10 +1,9 @@
-// Finds and deletes the keys of a prefix on servers that have SCAN, before and after the load. It opens sessions of the driver
-// itself, so that logins, encryption and the way to each key are those of the load.
+// Finds and deletes the keys under a prefix with SCAN, before and after the load. It uses a session of the
+// driver itself, so credentials, TLS and routing are the same as for the load.
 //
-// SCAN goes through the whole store, and not through the names that the run may have drawn: random keys, users' functions and
-// commands have no such list, and only a look at every key shows that nobody else uses the prefix. It is safe on a large store
-// of somebody else: a page of it takes a server less than a millisecond, the next one is asked for when it has come, and the
-// other clients are served in between. More keys only take longer.
+// It scans the whole keyspace, because random keys and custom commands cannot be enumerated, and because only
+// a full scan proves that nobody else uses the prefix. This is safe on a large shared store: a page takes the
+// server less than a millisecond, and only one is requested at a time.
 import {
   type ByteSlots,
   type Driver,
@@ -19,22 +18,25 @@ import { foundKeysMax } from './key-value.js';
 import { askServer, NoAnswerError, type ServerAccess } from './resp/ask-server.js';
 import { ErrorReply } from './resp/reply-value.js';
 
-/** Keys that a server looks at for one page. */
+/** The COUNT argument of SCAN. */
 const pageKeys = 1000;
-/** Deletes that are sent together. */
+/** Maximum number of deletes per batch. */
 const deletesAtOnce = 128;
-/** A lost connection may still write for a moment, so keys are looked for until there are none, at most so often. */
+/**
+ * Writes from a lost connection may still arrive, so the scan repeats until it finds nothing, up to this many
+ * times.
+ */
 const passesMax = 10;
 
-const rightsHint = '--clean-up needs the rights to SCAN and UNLINK';
+const rightsHint = '--clean-up needs permission to run SCAN and UNLINK';
 
 const scan = 0;
 const unlink = 1;
 const keyspace = 2;
-/** Numbers are places in `slots`: the key, the cursor and the pattern. */
+/** The numbers are indexes into `slots`: 0 is the key, 1 the cursor and 2 the pattern. */
 const commands = [
   [['SCAN'], [1], ['MATCH'], [2], ['COUNT'], [String(pageKeys)]],
-  // The memory of large values is freed in the background.
+  // Unlike DEL, UNLINK frees large values in the background.
   [['UNLINK'], [0]],
   [['INFO'], ['keyspace']],
 ];
@@ -42,11 +44,14 @@ const commands = [
 interface ScanOptions {
   openTicketed: NonNullable<Driver['openTicketed']>;
   options: DriverOptions;
-  /** The database that the keys are in; undefined for a server without databases. */
+  /** The database number, or undefined for a server without databases. */
   database?: number | undefined;
 }
 
-/** The keys of one server, or of a cluster whose nodes answer SCAN for all of it. Without a database, it counts none. */
+/**
+ * Opens one server, or a cluster in which any node can scan all keys. `countKeys` is available only with a
+ * `database`.
+ */
 export async function openKeyScan({
   openTicketed,
   options,
@@ -98,7 +103,7 @@ function countedIn(database: number, sender: CommandSender): Pick<StoreMaintenan
   };
 }
 
-/** Several servers that share the keys, as one. */
+/** Combines the shards of a cluster into one store. */
 export function together(servers: readonly StoreMaintenance[]): StoreMaintenance {
   const sum = async (each: (server: StoreMaintenance) => Promise<number | undefined>): Promise<number> =>
     (await Promise.all(servers.map(each))).reduce<number>((total, count = 0) => total + count, 0);
@@ -119,18 +124,18 @@ async function* pagesOf(sender: CommandSender, prefix: Buffer): AsyncGenerator<r
   let cursor: Buffer = Buffer.from('0');
   do {
     const [next, ...keys] = await sender.send(scan, [undefined, cursor, pattern]);
-    if (next === undefined) throw new Error('the server replies to SCAN without a cursor');
+    if (next === undefined) throw new Error('the reply to SCAN has no cursor');
     yield keys;
     cursor = next;
   } while (String(cursor) !== '0');
 }
 
-/** The glob of everything that begins with these bytes. */
+/** Returns a glob pattern that matches every key with this prefix. */
 function patternOf(prefix: Buffer): Buffer {
   return Buffer.from(`${prefix.toString('latin1').replace(/[*?[\]\\]/g, '\\$&')}*`, 'latin1');
 }
 
-/** The context of a session that has no load: sends single commands, and gives the texts of their replies. */
+/** A session context that sends individual commands, and collects the strings in their replies. */
 class CommandSender implements TicketedContext {
   readonly options: DriverOptions;
   readonly workers = deletesAtOnce;
@@ -158,7 +163,7 @@ class CommandSender implements TicketedContext {
     this.#session = session;
   }
 
-  /** `given` fills the slots. Rejects with the server's error, or when it does not reply in time. */
+  /** `given` fills the slots. Rejects on an error reply or a timeout. */
   async send(command: number, given: readonly (Buffer | undefined)[]): Promise<readonly Buffer[]> {
     const reply = this.#submit(0, command, given);
     this.#session!.flush();

@@ -1,5 +1,5 @@
 // The memcached driver on real servers: with either login, with commands of users, and with many workers on one connection.
-import { type SpawnOptions, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -8,27 +8,22 @@ import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
-import { freePort, missingProgram, startStore, type TestStore } from '../bench/testing/stores.js';
+import type { TestStore } from '../bench/testing/stores.js';
 import type { Results } from '../results/schema.js';
 import { createAuthority, opensslMissing } from '../server/testing/certificates.js';
 import { driverConformance, openDriver } from './conformance.js';
 import { requestMagic } from './memcached/binary-packet.js';
+import {
+  askMemcached as ask,
+  memcachedMissing as missing,
+  startMemcached as start,
+} from './memcached/testing/start-memcached.js';
 import { memcachedDriver } from './memcached.js';
 
-const missing = missingProgram('memcached', '-V');
 /** The tools of SASL, and its login PLAIN, which is a package of its own. */
 const hasSasl = /\bPLAIN\b/.test(String(spawnSync('saslpluginviewer', ['-s']).stdout));
 const saslMissing = missing ?? (hasSasl ? undefined : 'sasl2-bin or libsasl2-modules is not installed');
 const hasTls = String(spawnSync('memcached', ['-h']).stdout).includes('--enable-ssl');
-
-/** It refuses to be root's. */
-const runsAs = process.getuid?.() === 0 ? ['-u', 'nobody'] : [];
-
-async function start(flags: readonly string[] = [], options: SpawnOptions = {}): Promise<TestStore> {
-  const port = await freePort();
-  const own = ['-p', String(port), '-l', '127.0.0.1', '-U', '0', ...runsAs];
-  return startStore(port, 'memcached', [...own, ...flags], options);
-}
 
 /** The results of 900 operations on the server. */
 async function runLoad(url: string, folder: string, workers: number, ...words: string[]): Promise<Results> {
@@ -37,15 +32,6 @@ async function runLoad(url: string, folder: string, workers: number, ...words: s
   const { stdout, stderr } = await runRkv(['bench', 'run', ...load, ...flags, ...words], folder);
   expect(stderr).toBe('');
   return JSON.parse(stdout) as Results;
-}
-
-/** What the server replies to one command. */
-async function ask(port: number, command: string): Promise<string> {
-  const socket = connect(port, '127.0.0.1');
-  socket.write(`${command}\r\n`);
-  const [reply] = await once(socket, 'data');
-  socket.destroy();
-  return String(reply).trimEnd();
 }
 
 describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', () => {
@@ -77,7 +63,9 @@ describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', ()
   });
 
   test('refuses others, and the message says what to set', async () => {
-    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(/requires credentials; set --user/);
+    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(
+      /requires credentials; set --user/,
+    );
     const wrong = { user: 'app', passwordFile: file('wrong') };
     await expect(openDriver(memcachedDriver, endpoints(), wrong)).rejects.toThrow(/another password/);
     const spaced = { user: 'app', password: 'open sesame' };
@@ -123,7 +111,9 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
   driverConformance('the driver', memcachedDriver, { endpoints, settings: login });
 
   test('refuses others, and the message says what to set', async () => {
-    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(/requires credentials; set --user/);
+    await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(
+      /requires credentials; set --user/,
+    );
     const wrong = [
       { user: 'app', password: 'sesame' },
       { user: 'nobody', password: 'open sesame' },

@@ -1,9 +1,9 @@
-// The memcached driver: get, set and delete, and any other command that a user writes, in the text protocol or the binary one.
-// Semantics: a cache may drop any value, so a get that finds nothing is `missing`, and an own put may be missing too.
-// CLIENT_ERROR and ERROR are definite failures. SERVER_ERROR and a lost connection leave open whether the command took
-// effect: a server that refuses a set has dropped the old value, and a proxy may have passed the command on. Keys have 1 to
-// 250 bytes without spaces or control characters; other keys fail as `bad_key` without being sent, and values that are too
-// large for the server as `too_large`.
+// The memcached driver: get, set, delete and custom commands, over the text or binary protocol. A cache may
+// evict any value, so a get that finds nothing is `missing`, even after the worker's own put.
+//
+// CLIENT_ERROR and ERROR are definite failures. SERVER_ERROR is not: a server that rejects a set drops the
+// old value, and a proxy may have forwarded the command. Invalid keys fail as `bad_key` and oversized values
+// as `too_large`, without being sent.
 import type { z } from 'zod';
 import { defineDriver, type TicketedContext, type TicketedSession } from '../bench/driver.js';
 import { readSettings } from './key-value.js';
@@ -34,7 +34,7 @@ async function openTicketed(context: TicketedContext): Promise<TicketedSession> 
   });
 }
 
-/** Only for a user who was named: a password in the environment may be meant for another server. */
+/** Reads RKV_PASSWORD only if a user is set, because the variable may be meant for another server. */
 async function credentialsOf(settings: z.output<typeof loginSettings>): Promise<Login | undefined> {
   if (settings.user !== undefined) return loginOf(settings, { password: 'RKV_PASSWORD' });
   if (settings.password === undefined && settings.passwordFile === undefined) return undefined;

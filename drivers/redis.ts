@@ -1,7 +1,6 @@
-// The redis driver: GET, SET and DEL on any server that speaks RESP, and on a Redis Cluster, which it recognises by itself.
-// Semantics: `+OK` to SET is a successful put; a null reply to GET is `missing`. An error reply is a failure with its first
-// word as the code: a definite one if a Redis server has refused the command. Errors of proxies, which may have passed the
-// command on, and a lost connection leave open whether it took effect.
+// The redis driver: GET, SET, DEL and custom commands on any RESP server. It detects a Redis Cluster
+// automatically. A null reply to GET counts as `missing`. An error reply is a failure whose code is its first
+// word; error-effects.ts decides whether it is definite.
 import * as z from 'zod';
 import {
   type DriverOptions,
@@ -23,13 +22,13 @@ import { connectionCount } from './wire/session.js';
 
 const redisSettings = loginSettings.extend({
   database: z.number().int().nonnegative().optional(),
-  /** Who serves the reads of a cluster: its masters, or their replicas, which may not have the last writes yet. */
+  /** Which nodes of a cluster serve reads. Replicas may lag behind their masters. */
   readFrom: z.enum(['masters', 'replicas']).optional(),
 });
 
 export const redisDriver = defineDriver({
   name: 'redis',
-  description: 'GET, SET and DEL on a Redis server, or any that speaks its protocol',
+  description: 'GET, SET and DEL on Redis, Redis Cluster or any RESP server',
   operations: respOperations,
   defaultEndpoint: '127.0.0.1:6379',
   logsIn: true,
@@ -45,7 +44,8 @@ export const redisDriver = defineDriver({
     if (cluster !== undefined) {
       const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch(
         (error) => {
-          // A tunnel to a cluster of one master, which announces an address behind it, is as good as one server.
+          // A single-master cluster behind a tunnel announces an unreachable address, but works as a plain
+          // server.
           const isOne = cluster.shards.length === 1 && error instanceof UnreachableMasterError;
           if (!isOne || readsFromReplicas) throw error;
         },
@@ -54,12 +54,12 @@ export const redisDriver = defineDriver({
     }
     if (readsFromReplicas)
       throw new Error(
-        `readFrom: replicas is for a Redis Cluster, and ${placeOf(endpoints[0]!)} is no node of one; name the replica itself with --endpoint`,
+        `readFrom: replicas needs a Redis Cluster, and ${placeOf(endpoints[0]!)} is not a cluster node; pass the replica's address with --endpoint`,
       );
     const count = connectionCount(context);
     return openRespSession({
       ...common,
-      // Worker i has endpoint i modulo their number, as in basho_bench.
+      // Workers are assigned to endpoints round-robin, as in basho_bench.
       endpoints: Array.from({ length: count }, (_, i) => endpoints[i % endpoints.length]!),
       route: (ticket) => ticket % count,
     });
@@ -106,7 +106,7 @@ async function settingsOf(options: DriverOptions): Promise<RedisSettings> {
   return { database, readFrom, login, secure: await secureOptionsOf(settings.tls) };
 }
 
-/** Rejects with the first error, and leaves none open then. */
+/** Opens all stores. If one fails, closes the others and rejects with the first error. */
 async function allOrNone(opening: readonly Promise<StoreMaintenance>[]): Promise<StoreMaintenance[]> {
   try {
     return await Promise.all(opening);
@@ -120,6 +120,6 @@ async function allOrNone(opening: readonly Promise<StoreMaintenance>[]): Promise
 function checkReplicaReads({ observe }: TicketedContext): void {
   if (observe === undefined) return;
   throw new Error(
-    'readFrom: replicas cannot be verified: a replica may not have the last write yet, which would count as lost; leave out --verify or readFrom',
+    'readFrom: replicas cannot be verified, because replication lag would be reported as lost writes; remove --verify or readFrom',
   );
 }

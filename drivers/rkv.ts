@@ -1,7 +1,7 @@
-// The rkv driver: an rkv cluster through its Redis protocol, each operation sent to the node that owns its key.
-// Semantics: the cluster's own n, r and w. The error reply `UNCERTAIN` leaves open whether a write took effect; every
-// other one is a definite failure. While a node is down, its keys go to the next node that is up, which coordinates as
-// well as the owner. Members that join or leave are noticed within a quarter of a second.
+// The rkv driver: sends each operation over RESP to the node that owns its key, with the cluster's own n, r
+// and w. While a node is down, its keys go to the next live node, since any node can coordinate. Membership
+// changes are picked up within 250 ms. `UNCERTAIN`, and any error code that the driver does not know, means
+// that a write may have taken effect.
 import {
   type Driver,
   type DriverOptions,
@@ -10,6 +10,7 @@ import {
   type TicketedSession,
 } from '../bench/driver.js';
 import { machineLimitMessage } from '../platform/machine-limits.js';
+import { reasonOf } from '../platform/rkv-error.js';
 import {
   type ClientOptions,
   fetchRing,
@@ -20,15 +21,16 @@ import {
 } from '../server/client/index.js';
 import { openKeyScan } from './key-scan.js';
 import { readSettings } from './key-value.js';
+import type { ServerAccess } from './resp/ask-server.js';
 import type { RespConnection } from './resp/connection.js';
 import { openRespSession, respOperations } from './resp/session.js';
 import { placeOf } from './wire/connect-errors.js';
-import { type Login, loginOf, loginSettings, type SecureOptions, secureOptionsOf } from './wire/login.js';
+import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 import { connectionsPerNode } from './wire/session.js';
 
 export const rkvDriver: Driver = defineDriver({
   name: 'rkv',
-  description: 'an rkv cluster; starts one of its own when no endpoint is given',
+  description: 'an rkv cluster; starts a local one if no endpoint is given',
   operations: respOperations,
   bundledCluster: true,
   logsIn: true,
@@ -51,10 +53,10 @@ export const rkvDriver: Driver = defineDriver({
   },
 });
 
-/** How often the driver checks whether partitions have other owners. */
+/** How often the driver checks for changes in partition ownership. */
 const ringPollMs = 250;
 
-async function accessOf(options: DriverOptions): Promise<Access> {
+async function accessOf(options: DriverOptions): Promise<ServerAccess> {
   const settings = readSettings('rkv', loginSettings, options);
   const variables = { user: 'RKV_USER', password: 'RKV_PASSWORD' };
   const login = options.isBundled === true ? undefined : await loginOf(settings, variables);
@@ -62,16 +64,17 @@ async function accessOf(options: DriverOptions): Promise<Access> {
 }
 
 interface Access {
-  /** Undefined: no authentication. */
   login: Login | undefined;
-  /** Undefined: no encryption. */
   secure: SecureOptions | undefined;
 }
 
-/** The ring, from the first endpoint that replies; rejects with the error of the first endpoint when none does. */
+/**
+ * Fetches the ring from the first endpoint that replies. If none does, rejects with the first endpoint's
+ * error.
+ */
 async function fetchFirstRing(
   endpoints: TicketedContext['options']['endpoints'],
-  access: Access,
+  access: ServerAccess,
 ): Promise<RoutingTable> {
   const failures: unknown[] = [];
   for (const { host, port } of endpoints) {
@@ -79,7 +82,7 @@ async function fetchFirstRing(
       return await fetchRing({ host, port, ...clientAccess(access) });
     } catch (error) {
       const place = placeOf({ host, port });
-      const { message } = error as Error;
+      const message = reasonOf(error);
       failures.push(
         new Error(machineLimitMessage(place, message) ?? refusalOf(place, message), { cause: error }),
       );
@@ -89,29 +92,29 @@ async function fetchFirstRing(
 }
 
 function refusalOf(place: string, message: string): string {
-  // Only rkv knows this command.
+  // Only an rkv server implements this command.
   if (/unknown command .?RKV\.RING/i.test(message))
-    return `${place} is a Redis server, and none of rkv; add --driver redis, or write redis://${place}`;
+    return `${place} is a Redis server, not an rkv server; add --driver redis, or write redis://${place}`;
   return message.includes(place) ? message : `${place}: ${message}`;
 }
 
-function clientAccess({ login, secure }: Access): Pick<ClientOptions, 'login' | 'tls'> {
+function clientAccess({ login, secure }: ServerAccess): Pick<ClientOptions, 'login' | 'tls'> {
   return { login: login && { user: 'default', ...login }, tls: secure };
 }
 
 async function openSession(
   context: TicketedContext,
   view: RoutingTable,
-  access: Access,
+  access: ServerAccess,
 ): Promise<TicketedSession> {
   const { keys } = context;
   const perNode = connectionsPerNode(context);
   const connectionsTo = (members: RoutingTable['members']) =>
     members.flatMap((member) => Array.from({ length: perNode }, () => member));
-  /** Addresses of nodes, in the order in which connections to them were opened. */
+  /** The node addresses, in the order in which their connections were opened. */
   const addresses = view.members.map(placeOf);
   let ownerOf = routeOf(view);
-  /** The first connection to each member, by the member's number on the ring. */
+  /** The index of each member's first connection, in ring order. */
   let firstConnections = view.members.map((_, node) => node * perNode);
   const session = await openRespSession({
     driver: 'rkv',
@@ -123,7 +126,7 @@ async function openSession(
       const owner = isAlone ? 0 : ownerOf(keys.buffers[ticket]!, keys.start[ticket]!, keys.end[ticket]!);
       return readyConnection(connections, firstConnections, owner, ticket % perNode);
     },
-    // The keys of a node that is down go to the others, at the start as well.
+    // A node may be down from the start, and the others then serve its keys.
     opensWithSome: true,
     hasVersions: true,
     isDefinite: (error) =>
@@ -150,7 +153,10 @@ async function openSession(
   };
 }
 
-/** The ticket's connection to the owner, or else to the next member that is up; to the owner when none is. */
+/**
+ * Returns the ticket's connection to the owner, or to the next live member. If all are down, it falls back to
+ * the owner.
+ */
 function readyConnection(
   connections: readonly RespConnection[],
   firstConnections: readonly number[],

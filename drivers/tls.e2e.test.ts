@@ -47,7 +47,7 @@ describe.skipIf(opensslMissing)('on a server that serves TLS', () => {
       openDriver(redisDriver, [{ host: '127.0.0.1', port: strict.clientPort }], { tls });
     await expect(open({ ca })).rejects.toThrow(/^[^\n]*pass a client certificate[^\n]*$/);
     await expect(open({ ca, cert: client.cert, key: own.key })).rejects.toThrow(
-      'name the key of that certificate',
+      'pass the key of that certificate',
     );
     await expect(open({ ca: client.key })).rejects.toThrow('has no certificate in PEM');
     await expect(open({ ca, ...client, serverName: 'other' })).rejects.toThrow('--tls-server-name');

@@ -1,5 +1,5 @@
-// The commands of memcached's text protocol as requests of its binary one, which servers with SASL speak. Users write a command in one
-// way for both. What only the text protocol has is refused in a sentence, before anything is sent.
+// Translates text-protocol commands to memcached's binary protocol, which servers with SASL require, so users
+// write the same command for both. Commands that have no binary form are rejected before anything is sent.
 import { type ByteWriter, TextHead, type TextRequest, writeRequest } from '../wire/byte-writer.js';
 import {
   bytesOf,
@@ -13,23 +13,23 @@ import {
 import { field, headerBytes, opcode, packetOf, requestMagic } from './binary-packet.js';
 
 export interface BinaryCommand {
-  /** Sent together; the command ends with the reply to the last one. */
+  /** These requests are pipelined, and the last reply ends the command. */
   readonly requests: readonly BinaryRequest[];
 }
 
 interface BinaryRequest {
-  /** The header and the fixed fields behind it, without what is drawn. */
+  /** The header and the extras, with zeros for generated fields. */
   readonly head: TextHead;
   readonly extrasBytes: number;
-  /** Numbers in them that are drawn. */
+  /** The fields of the head that are generated. */
   readonly drawnNumbers: readonly DrawnNumber[];
   readonly key: MeasuredWord;
   readonly value: MeasuredWord;
-  /** The key and the value. */
+  /** The template for the key followed by the value. */
   readonly body: TextRequest;
 }
 
-/** Where a number stands in a packet. */
+/** The position of a number in a packet. */
 interface NumberPlace {
   readonly at: number;
   readonly bytes: 4 | 8;
@@ -43,25 +43,28 @@ interface DrawnNumber extends NumberPlace {
 const firstExtra: NumberPlace = { at: headerBytes, bytes: 4 };
 const secondExtra: NumberPlace = { at: headerBytes + 4, bytes: 4 };
 const amount: NumberPlace = { at: headerBytes, bytes: 8 };
-/** Without one, the value would be stored whatever there is. */
+/** A CAS value of 0 would store the value unconditionally. */
 const version: NumberPlace = { at: field.cas, bytes: 8, min: 1 };
 
 type Role = 'key' | 'keys' | 'value' | 'ignored' | NumberPlace;
 
-/** How a command is written, and what its words behind the name are in the packet. */
+/** Maps the arguments of a text command to the fields of a packet. */
 interface Layout {
   readonly code: number;
   readonly example: string;
   readonly roles: readonly Role[];
   readonly extras?: Buffer;
-  /** In place of `code` where there are several keys. */
+  /** Replaces `code` if there are several keys. */
   readonly quietCode?: number;
 }
 
 const storing = { roles: ['key', firstExtra, secondExtra, 'value'], extras: Buffer.alloc(8) } as const;
-/** The server keeps the flags and the time that the value has. */
+/** append and prepend keep the item's existing flags and expiry. */
 const joining = { roles: ['key', 'ignored', 'ignored', 'value'] } as const;
-/** The amount, the number to begin with, and the time that says not to begin: a missing number is an outcome. */
+/**
+ * The extras are the delta, the initial value and the expiry. An expiry of 0xffffffff makes a missing key a
+ * miss.
+ */
 const counting = {
   roles: ['key', amount],
   extras: Buffer.from(`${'00'.repeat(16)}ffffffff`, 'hex'),
@@ -104,18 +107,18 @@ const layouts: Readonly<Record<string, Layout>> = {
   stats: { code: opcode.statistics, roles: [], example: 'stats' },
 };
 
-/** Of a command that is one in the text protocol. Throws an error of one sentence where the binary one has no such command. */
+/** Translates a valid text command. Throws an error for the user if the binary protocol has no equivalent. */
 export function binaryCommand([first, ...words]: readonly RequestWord[]): BinaryCommand {
   const name = textOf(first!)!;
   const layout = Object.hasOwn(layouts, name) ? layouts[name]! : undefined;
   if (layout === undefined)
     throw new Error(
-      `this memcached server speaks only the binary protocol, as with SASL (-S), which has no command ${name}; it has ${Object.keys(layouts).join(', ')}`,
+      `this memcached server speaks only the binary protocol (SASL, -S), which has no command ${name}; use ${Object.keys(layouts).join(', ')}`,
     );
   const { roles, quietCode, example } = layout;
   const keysFrom = roles.indexOf('keys');
   if (words.length < roles.length || (keysFrom < 0 && words.length > roles.length))
-    throw new Error(`a memcached server with SASL (-S) takes the command ${name} as ${example}`);
+    throw new Error(`the command ${name} has the wrong arguments for the binary protocol (SASL, -S); write ${example}`);
   if (quietCode === undefined || words.length === roles.length)
     return { requests: [requestOf(name, layout, words)] };
   const quiet = words
@@ -142,7 +145,7 @@ function requestOf(
       if (text === undefined) drawnNumbers.push({ ...role, word });
       else if (!writeNumber(packet, role, text))
         throw new Error(
-          `"${text}" in the command ${name} is no number that memcached takes; write ${example}`,
+          `"${text}" in the command ${name} is not a valid memcached number; write ${example}`,
         );
     }
   }
@@ -156,10 +159,10 @@ function requestOf(
   };
 }
 
-/** Its reply says that those to the quiet requests before it are complete. */
+/** The reply to a no-op marks the end of the replies to the quiet requests before it. */
 const noop = requestOf('noop', { code: opcode.noop, roles: [], example: 'noop' }, []);
 
-/** A moment of 1970, since the binary protocol has no times before now. */
+/** The binary protocol has no negative expiry, so a Unix time in 1970 is used instead. */
 const longAgo = 30 * 24 * 60 * 60 + 1;
 
 function writeNumber(packet: Buffer, { at, bytes, min = 0 }: NumberPlace, text: string): boolean {
@@ -172,7 +175,7 @@ function writeNumber(packet: Buffer, { at, bytes, min = 0 }: NumberPlace, text: 
   return true;
 }
 
-/** Whether what was drawn for numbers of `ticket` are numbers that fit. */
+/** Whether the numbers generated for `ticket` fit their fields. */
 export function hasNumbers({ requests }: BinaryCommand, ticket: number): boolean {
   for (const { drawnNumbers } of requests)
     for (const { word, bytes, min = 0 } of drawnNumbers) {
@@ -182,7 +185,7 @@ export function hasNumbers({ requests }: BinaryCommand, ticket: number): boolean
   return true;
 }
 
-/** Writes the requests of a command with what was drawn for `ticket`. */
+/** Writes a request, filling in the data generated for `ticket`. */
 export function writeBinaryRequest(writer: ByteWriter, request: BinaryRequest, ticket: number): void {
   const { head, extrasBytes, drawnNumbers, key, value, body } = request;
   const start = writer.end;

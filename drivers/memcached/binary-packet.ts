@@ -1,14 +1,14 @@
-// A packet of memcached's binary protocol: a header of 24 bytes with the sizes of what follows, which is fixed fields ("extras"),
-// a key and a value. Requests and replies are alike; a reply has a status where a request has nothing.
+// The packet format of memcached's binary protocol: a 24-byte header, then fixed fields ("extras"), a key and
+// a value. Requests and replies have the same layout, but only replies use the status field.
 
 export const headerBytes = 24;
 export const requestMagic = 0x80;
 export const replyMagic = 0x81;
 
-/** Where the fields of a header begin. */
+/** The offsets of the header fields. */
 export const field = { opcode: 1, keyBytes: 2, extrasBytes: 4, status: 6, bodyBytes: 8, cas: 16 } as const;
 
-/** What a request asks for. Those that end in `Quietly` have no reply when there is no value. */
+/** Opcodes that end in `Quietly` get no reply on a miss. */
 export const opcode = {
   get: 0x00,
   set: 0x01,
@@ -41,7 +41,7 @@ interface PacketFields {
 
 const none = new Uint8Array();
 
-/** A packet as a whole, for what is not sent for each operation. */
+/** Builds a complete packet. It allocates, so it is not for the hot path. */
 export function packetOf(
   magic: number,
   { opcode: code, status = 0, extras = none, key = none, value = none }: PacketFields,

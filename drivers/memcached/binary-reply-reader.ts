@@ -1,10 +1,10 @@
-// Reads replies in memcached's binary protocol from a stream of chunks, and reports them as the reader of the text protocol does: by
-// kind, with values in place. Errors have the codes of the text protocol, so that results on either can be compared.
+// A streaming parser for memcached's binary protocol, with the same interface as the text parser. Errors use
+// the codes of the text protocol, so that results are comparable between the two.
 import { FrameReader } from '../wire/frame-reader.js';
 import { field, headerBytes, opcode, replyMagic } from './binary-packet.js';
 import { type ReplyListener, ReplyProtocolError, reply } from './reply-reader.js';
 
-/** Statuses that say what became of a request; all others are errors. */
+/** These statuses are normal outcomes. All others are errors. */
 const success = 0;
 const notFound = 1;
 const outcomes: ReadonlyMap<number, readonly [kind: number, text: string]> = new Map([
@@ -12,32 +12,37 @@ const outcomes: ReadonlyMap<number, readonly [kind: number, text: string]> = new
   [2, [reply.unchanged, 'EXISTS']],
   [5, [reply.unchanged, 'NOT_STORED']],
 ]);
-/** Errors that are found before anything is done: of arguments, logins, and commands that the server does not know. */
+/**
+ * These errors occur before the command runs: invalid arguments, failed authentication and unknown commands.
+ */
 const refusals = new Set([4, 6, 0x20, 0x81, 0x83]);
 
-/** By the code of a request: the kind of a reply without an error. */
+/** The kind of a successful reply, by opcode. */
 const kinds = new Uint8Array(256).fill(reply.done);
 for (const code of [opcode.get, opcode.getAndTouch]) kinds[code] = reply.values;
 for (const code of [opcode.set, opcode.add, opcode.replace, opcode.append, opcode.prepend])
   kinds[code] = reply.stored;
 kinds[opcode.delete] = reply.deleted;
 
-/** More than the largest item that a server takes (-I). */
+/** This exceeds the largest item size that a server can be configured with (-I). */
 const bodyBytesMax = 2 ** 30 + 2 ** 20;
 const messageBytesMax = 1000;
 
 export class BinaryReplyReader {
-  /** Of the last reply: its error, or the ways to log in that the server has listed. */
+  /** The error message of the last reply, or the SASL mechanisms that the server listed. */
   text = '';
   readonly #listener: ReplyListener;
   readonly #frames = new FrameReader({
     headerBytes,
     sizeOf,
     onFrame: (bytes, start, end) => this.#packet(bytes, start, end),
-    // A reply is there when its last byte is.
+    // A reply counts as received only when its last byte has arrived.
     takesBeginning: () => false,
   });
-  /** What the quiet requests of a command have given so far; the reply to a no-op behind them ends the command. */
+  /**
+   * The combined result of a command's quiet requests so far. The reply to the no-op after them ends the
+   * command.
+   */
   #found: number = reply.none;
   #problem = '';
 
@@ -45,13 +50,13 @@ export class BinaryReplyReader {
     this.#listener = listener;
   }
 
-  /** Forgets a half-read reply; for a new connection. */
+  /** Discards a partly parsed reply, before a new connection is used. */
   reset(): void {
     this.#frames.reset();
     this.#found = reply.none;
   }
 
-  /** Reads chunk[0..length). Throws ReplyProtocolError where the bytes are not of this protocol. */
+  /** Parses chunk[0..length). Throws `ReplyProtocolError` if the bytes are invalid. */
   push(chunk: Buffer, length: number): void {
     this.#frames.push(chunk, length);
   }
@@ -86,7 +91,7 @@ export class BinaryReplyReader {
     const word = kind === reply.refused ? 'CLIENT_ERROR' : 'SERVER_ERROR';
     const text = outcome?.[1] ?? `${word} ${messageOf(bytes, start, end) || `status ${status}`}`;
     if (isQuiet) {
-      // A miss says nothing, and the first error says why.
+      // Ignore misses, and keep the first error.
       if (kind < reply.refused || this.#found >= reply.refused) return;
       this.#found = kind;
       this.#problem = text;
@@ -107,7 +112,7 @@ export class BinaryReplyReader {
     this.#listener.onValue?.(bytes, valueStart(bytes, start), end);
   }
 
-  /** As a line of the text protocol. */
+  /** Reports a statistic in the format of the text protocol. */
   #statistic(bytes: Buffer, start: number, end: number): void {
     const { onStatistic } = this.#listener;
     if (onStatistic === undefined) return;
@@ -118,7 +123,7 @@ export class BinaryReplyReader {
   }
 }
 
-/** Of a packet with its header, which must be one of a reply. */
+/** Validates a reply header, and returns the size of the packet including that header. */
 function sizeOf(bytes: Buffer, at: number): number {
   if (bytes[at] !== replyMagic) {
     const seen = JSON.stringify(bytes.toString('latin1', at, at + headerBytes));
@@ -134,7 +139,7 @@ function keyBytesOf(bytes: Buffer, start: number): number {
   return bytes.readUInt16BE(start + field.keyBytes);
 }
 
-/** Where the value of a packet begins. */
+/** Returns the offset of a packet's value. */
 function valueStart(bytes: Buffer, start: number): number {
   return start + headerBytes + bytes[start + field.extrasBytes]! + keyBytesOf(bytes, start);
 }

@@ -1,19 +1,23 @@
-// Writes the built-in operations of the text protocol without the loops over parts that commands of users need (command.ts).
+// A fast path that writes the built-in operations in the text protocol, without the templates of custom
+// commands.
 import type { ByteSlots } from '../../bench/driver.js';
 import { type ByteWriter, TextHead, ViewedSource } from '../wire/byte-writer.js';
 import { isKey } from './command.js';
 
-/** Writes the request for `ticket`. False, and nothing written: its key is none, or key and value exceed `bytesMax`. */
+/**
+ * Writes the request for `ticket`. Returns false without writing if the key is invalid, or key and value
+ * exceed `bytesMax`.
+ */
 export type BuiltInWriter = (writer: ByteWriter, ticket: number, bytesMax: number) => boolean;
 
-/** CR LF, in the order of bytes. */
+/** CR LF as a little-endian 16-bit integer. */
 const lineEnd = 0x0a0d;
 const keySource = new ViewedSource();
 const valueSource = new ViewedSource();
-/** Flags, expiry and length of a value. */
+/** The flags, expiry and length that precede a value. */
 const valueHead = new TextHead(' 0 0 ', '\r\n');
 
-/** For a command with a key, and with a value if there are `values`. */
+/** Returns a writer for a command that has a key, and a value if `values` is given. */
 export function builtInWriter(name: string, keys: ByteSlots, values?: ByteSlots): BuiltInWriter {
   const head = new TextHead(`${name} `, '', false).words(0);
   const fixedBytes = name.length + 1 + valueHead.bytesMax;

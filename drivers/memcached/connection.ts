@@ -1,5 +1,5 @@
-// A connection to a memcached server, in the text protocol, or in the binary one where the server has no other: as with SASL (-S).
-// What it begins with is in handshake.ts.
+// A connection to a memcached server. It uses the text protocol, or the binary one if the server supports
+// nothing else, as with SASL (-S). The handshake requests are in handshake.ts.
 import { ByteWriter } from '../wire/byte-writer.js';
 import { WireConnection, type WireOptions, type WireProtocol } from '../wire/connection.js';
 import type { Login } from '../wire/login.js';
@@ -7,32 +7,38 @@ import { BinaryReplyReader } from './binary-reply-reader.js';
 import { binaryHandshake, type Handshake, textHandshake } from './handshake.js';
 import { type ReplyListener, ReplyReader } from './reply-reader.js';
 
-/** Writes the requests of a connection, in its protocol. */
+/** A request buffer that knows which protocol its connection uses. */
 class MemcachedWriter extends ByteWriter {
   speaksBinary = false;
 }
 
 export type MemcachedConnection = WireConnection<MemcachedWriter>;
 
-/** A command of the beginning, among the tickets whose replies are awaited. */
+/** Marks a handshake command in the queue of expected replies. */
 const ownCommand = -1;
-/** Below it stand the tickets of commands that others of their operation follow: -2 is ticket 0, -3 is ticket 1. */
+/** A pipelined command that is not the last of its request is queued as `firstPart - ticket`. */
 const firstPart = -2;
 
-/** What is known of a server; its connections share it. */
+/** What the connections to a server have learned about it. */
 export interface ServerTraits {
-  /** It has hung up on a greeting in text, and further connections are binary. Undefined until one was answered or not. */
+  /**
+   * True if the server closed the connection after a text greeting. Undefined until the first greeting has a
+   * result.
+   */
   speaksBinary: boolean | undefined;
-  /** The largest item with its key, from the server's flag -I; infinite where a proxy does not tell. */
+  /** The server's item size limit (-I), including the key. It is infinite if a proxy does not report it. */
   itemBytesMax: number | undefined;
 }
 
 interface MemcachedOptions
   extends Pick<WireOptions<MemcachedWriter>, 'host' | 'port' | 'secure' | 'context'> {
-  /** Used only where the server wants one: others would store it. */
+  /**
+   * Sent only if the server asks for authentication, since any other server would store the password as an
+   * item.
+   */
   login: Login | undefined;
   server: ServerTraits;
-  /** Commands that an operation may consist of. */
+  /** The maximum number of commands in one request. */
   commandsMax: number;
   /** The load uses `ms`. A server without meta commands would run its value as commands, so the handshake checks for them. */
   needsMeta: boolean;
@@ -40,11 +46,11 @@ interface MemcachedOptions
 }
 
 export interface ReplyHandlers {
-  /** A reply for `ticket` of a kind in reply-reader.ts; `text` is what `ReplyReader.text` says. */
+  /** The last reply for `ticket`. `kind` is a member of `reply`, and `text` is `ReplyReader.text`. */
   onReply(ticket: number, kind: number, text: string): void;
-  /** The same for a command that others of the operation follow. */
+  /** Like `onReply`, for a pipelined command that is not the last of its request. */
   onPart(ticket: number, kind: number, text: string): void;
-  /** A value in the reply for `ticket`, or a line of statistics, before `onReply`. */
+  /** Called for each value or statistics line of a reply, before `onReply`. */
   onValue: ((ticket: number, source: Buffer, start: number, end: number) => void) | undefined;
 }
 
@@ -61,7 +67,10 @@ export function memcachedConnection(options: MemcachedOptions): MemcachedConnect
   });
 }
 
-/** Notes that `ticket` awaits the reply to the command just written, which others of its operation follow. */
+/**
+ * Records that `ticket` awaits the reply to the command just written, and that more commands of its request
+ * follow.
+ */
 export function expectPart(connection: MemcachedConnection, ticket: number): void {
   connection.expect(firstPart - ticket);
 }
@@ -79,7 +88,7 @@ class MemcachedProtocol implements WireProtocol {
   readonly #listener: ReplyListener;
   #reader: ReplyReader | BinaryReplyReader;
   #handshake: Handshake = textHandshake;
-  /** Which reply of the beginning is awaited. */
+  /** The handshake step whose reply is expected. */
   #step: HandshakeStep | 'none' = 'greeting';
 
   constructor(connection: MemcachedConnection, options: MemcachedOptions) {
@@ -125,7 +134,7 @@ class MemcachedProtocol implements WireProtocol {
       return true;
     }
     if (this.#step === 'meta') this.#connection.refuse(noMetaCommands);
-    // Some proxies end the connection when they are asked for settings.
+    // Some proxies close the connection when asked for `stats settings`.
     if (this.#step !== 'settings') return false;
     server.itemBytesMax ??= Number.POSITIVE_INFINITY;
     return true;
@@ -142,7 +151,7 @@ class MemcachedProtocol implements WireProtocol {
     this.#step = step;
     this.#connection.writer.raw(request);
     this.#connection.expect(ownCommand);
-    // What a reply asks for is not flushed by the load loop.
+    // The load loop does not flush requests that are written in response to a reply.
     if (step !== 'greeting') this.#connection.flush();
   }
 

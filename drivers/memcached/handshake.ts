@@ -1,22 +1,26 @@
-// What a connection to memcached begins with, in either protocol: a greeting, whose reply tells if the server wants a login, the
-// login, and the question how large items may be.
+// The handshake with memcached, in both protocols: a greeting that reveals whether the server requires
+// authentication, the authentication itself, and a query for the item size limit.
 import type { Login } from '../wire/login.js';
 import { opcode, packetOf, requestMagic } from './binary-packet.js';
 import { ReplyProtocolError, reply } from './reply-reader.js';
 
 export interface Handshake {
   readonly greeting: Buffer;
-  /** What the reply to the greeting says. Throws ReplyProtocolError where it is none of memcached. */
+  /** Interprets the reply to the greeting. Throws `ReplyProtocolError` if it does not come from memcached. */
   wantsLogin(kind: number, text: string): boolean;
-  /** The request that logs in, or a sentence that says why there is none; `offered` is the text of that reply. */
+  /**
+   * Returns the authentication request, or a message if none is possible. `offered` is the text of the
+   * greeting's reply.
+   */
   logIn(login: Login, offered: string): Buffer | string;
-  /** The kind of the reply to a right login. */
+  /** The kind of reply that means authentication succeeded. */
   readonly loggedIn: number;
   readonly settings: Buffer;
 }
 
 export const textHandshake: Handshake = {
-  // As long as a header of the binary protocol: a server that speaks only that one waits for so much, and then hangs up.
+  // Padded to the size of a binary header: a binary-only server waits for that many bytes before it closes
+  // the connection.
   greeting: Buffer.from(`${'version'.padEnd(24)}\r\n`),
   wantsLogin(_, text) {
     if (text === 'VERSION') return false;
@@ -25,9 +29,9 @@ export const textHandshake: Handshake = {
   },
   logIn({ user, password }) {
     const words = `${user} ${password}`;
-    // The server takes the first two for the user and the password.
+    // The server splits the payload at whitespace.
     if (words.split(/\s/).length > 2)
-      return 'the user and the password of a memcached server with -Y have no spaces; choose others in its file';
+      return "with -Y, the user and password cannot contain spaces; change them in the server's auth file";
     return Buffer.from(`set login 0 0 ${Buffer.byteLength(words)}\r\n${words}\r\n`);
   },
   loggedIn: reply.stored,
@@ -38,11 +42,11 @@ const mechanism = 'PLAIN';
 
 export const binaryHandshake: Handshake = {
   greeting: packetOf(requestMagic, { opcode: opcode.listMechanisms }),
-  // Without SASL, the server does not know the command.
+  // A server without SASL rejects the command as unknown.
   wantsLogin: (kind, text) => kind !== reply.refused || /auth/i.test(text),
   logIn({ user = '', password }, offered) {
     if (!offered.split(' ').includes(mechanism))
-      return `its SASL does not offer the login ${mechanism}, which rkv has; add it to mech_list in the server's SASL configuration, and install libsasl2-modules there`;
+      return `it does not offer the SASL mechanism ${mechanism}, which rkv needs; add it to mech_list in the server's SASL configuration, and install libsasl2-modules there`;
     return packetOf(requestMagic, {
       opcode: opcode.logIn,
       key: Buffer.from(mechanism),

@@ -1,35 +1,35 @@
-// Reads replies in memcached's text protocol from a stream of chunks without building them: what a load generator needs is the
-// kind of a reply. Values are skipped in place, or handed over in place. Nothing is allocated per reply.
-// The first word of a line says what follows: behind VALUE and VA come as many bytes as the line says; VALUE, STAT and
-// the like go on until END; every other line is a reply of its own.
+// A streaming parser for memcached's text protocol. It reports only the kind of each reply, and allocates
+// nothing per reply. Values are skipped or passed on in place.
+//
+// The first word of a line decides what follows. VALUE and VA are followed by a data block. VALUE, STAT and
+// similar lines continue until END. Any other line is a complete reply.
 
-/** The kinds of replies. */
 export const reply = {
-  /** One or more values. */
+  /** The reply has one or more values. */
   values: 0,
   stored: 1,
   deleted: 2,
-  /** END without a value: none of the keys is there. */
+  /** The reply is END without a value, so none of the keys exists. */
   none: 3,
   notFound: 4,
-  /** The store is as it was, because a condition was not met: NOT_STORED, EXISTS. */
+  /** A condition was not met, so nothing changed (NOT_STORED or EXISTS). */
   unchanged: 5,
-  /** Any other success. */
+  /** The command succeeded in some other way. */
   done: 6,
-  /** The server has refused the command. */
+  /** The server rejected the command without running it. */
   refused: 7,
-  /** An error that leaves open whether the command took effect, or a line that is not known. */
+  /** The reply is an unknown line, or an error after which the command may have taken effect. */
   failed: 8,
 } as const;
 export const replyKinds = Object.keys(reply).length;
 
-/** What a line may be but a reply of its own. */
+/** These kinds of line are only part of a reply. */
 const value = 16;
 const metaValue = 17;
 const listed = 18;
 const end = 19;
 
-/** The most frequent ones first. */
+/** The most frequent words come first. */
 const words: readonly (readonly [string, number])[] = [
   ['STORED', reply.stored],
   ['VALUE', value],
@@ -64,14 +64,14 @@ interface Word {
   readonly kind: number;
 }
 
-/** By first byte. */
+/** The known words, indexed by their first byte. */
 const wordsOf = Array.from({ length: 256 }, (_, byte) =>
   words
     .filter(([text]) => text.charCodeAt(0) === byte)
     .map(([text, kind]): Word => ({ bytes: Buffer.from(text), text, kind })),
 );
 
-/** The known word that `buffer[start..wordEnd)` is. */
+/** Returns the known word that equals `buffer[start..wordEnd)`, if any. */
 function wordAt(buffer: Buffer, start: number, wordEnd: number): Word | undefined {
   const candidates = wordsOf[buffer[start]!]!;
   for (let index = 0; index < candidates.length; index++) {
@@ -81,7 +81,7 @@ function wordAt(buffer: Buffer, start: number, wordEnd: number): Word | undefine
   return undefined;
 }
 
-/** A line longer than this is another protocol. */
+/** A longer line must belong to another protocol. */
 const lineBytesMax = 64 * 1024;
 const LF = 10;
 const CR = 13;
@@ -92,27 +92,27 @@ export class ReplyProtocolError extends Error {
 }
 
 export interface ReplyListener {
-  /** A reply of one of the kinds above is complete. */
+  /** Called for each complete reply, with a member of `reply`. */
   onReply(kind: number): void;
-  /** A value, before the `onReply` of its reply; the bytes are valid within the call. */
+  /** Called for each value, before `onReply`. The bytes are valid only during the call. */
   onValue?: ((source: Buffer, start: number, end: number) => void) | undefined;
-  /** A line of statistics. */
+  /** Called for each line of statistics. */
   onStatistic?: ((source: Buffer, start: number, end: number) => void) | undefined;
 }
 
 export class ReplyReader {
-  /** The line of the last reply if it was an error, and otherwise its first word. */
+  /** The whole line if the last reply was an error, and otherwise its first word. */
   text = '';
   readonly #listener: ReplyListener;
-  /** Bytes of a value (with its CR LF) still to come. */
+  /** The remaining bytes of the current value, including its CR LF. */
   #valueBytes = 0;
-  /** The reply ends with this value, and not with END. */
+  /** The reply ends with the current value instead of END. */
   #isLast = false;
   #hasValues = false;
   #hasLines = false;
-  /** The beginning of a line that continues in the next chunk. */
+  /** The start of a line that continues in the next chunk. */
   #carried: Buffer = Buffer.alloc(0);
-  /** The beginning of a value that does, for `onValue`; with room for all of it. */
+  /** Collects a value that spans chunks, for `onValue`. */
   #gathered: Buffer = Buffer.alloc(0);
   #gatheredBytes = 0;
 
@@ -120,7 +120,7 @@ export class ReplyReader {
     this.#listener = listener;
   }
 
-  /** Forgets a half-read reply; for a new connection. */
+  /** Discards a partly parsed reply, before a new connection is used. */
   reset(): void {
     this.#valueBytes = 0;
     this.#isLast = false;
@@ -130,7 +130,7 @@ export class ReplyReader {
     this.#gatheredBytes = 0;
   }
 
-  /** Reads chunk[0..length). Throws ReplyProtocolError where the bytes are not of this protocol. */
+  /** Parses chunk[0..length). Throws `ReplyProtocolError` if the bytes are invalid. */
   push(chunk: Buffer, length: number): void {
     let at = this.#carried.length > 0 ? this.#endCarried(chunk, length) : 0;
     while (at < length) {
@@ -138,7 +138,7 @@ export class ReplyReader {
         at += this.#takeValue(chunk, at, length);
         continue;
       }
-      // Lines are so short that looking for their end byte by byte is the fastest.
+      // Lines are so short that a byte-by-byte search for the line end is fastest.
       let lineFeed = at;
       while (lineFeed < length && chunk[lineFeed] !== LF) lineFeed++;
       if (lineFeed === length) {
@@ -150,7 +150,7 @@ export class ReplyReader {
     }
   }
 
-  /** Reads the line that began in earlier chunks; gives where the next one begins. */
+  /** Completes the line that started in an earlier chunk, and returns the offset of the next one. */
   #endCarried(chunk: Buffer, length: number): number {
     const lineFeed = chunk.subarray(0, length).indexOf(LF);
     const taken = lineFeed < 0 ? length : lineFeed + 1;
@@ -168,7 +168,7 @@ export class ReplyReader {
     this.#carried = line;
   }
 
-  /** A line without its CR LF. */
+  /** Parses one line. `lineEnd` is the offset of its CR. */
   #line(buffer: Buffer, start: number, lineEnd: number): void {
     if (buffer[lineEnd] !== CR || lineEnd <= start) throw notMemcached(buffer, start, lineEnd);
     let wordEnd = start;
@@ -206,7 +206,7 @@ export class ReplyReader {
     }
   }
 
-  /** A value follows whose size in bytes begins at `at`. */
+  /** Parses the size at offset `at`, and starts reading a value of that size. */
   #beginValue(buffer: Buffer, at: number, lineEnd: number): void {
     let size = 0;
     let digit = at;
@@ -220,7 +220,7 @@ export class ReplyReader {
     this.#valueBytes = size + 2;
   }
 
-  /** Takes what is there of a value, and gives how many bytes that is. */
+  /** Consumes the available bytes of a value, and returns their number. */
   #takeValue(chunk: Buffer, at: number, length: number): number {
     const count = Math.min(this.#valueBytes, length - at);
     const isWhole = count === this.#valueBytes;
@@ -235,7 +235,7 @@ export class ReplyReader {
     return count;
   }
 
-  /** Hands over a value with its last bytes, and keeps them until then. */
+  /** Collects the bytes of a value, and passes it to `onValue` once it is complete. */
   #handOver(onValue: NonNullable<ReplyListener['onValue']>, chunk: Buffer, at: number, count: number): void {
     const isWhole = count === this.#valueBytes;
     if (isWhole && this.#gatheredBytes === 0) {
@@ -267,21 +267,21 @@ function isAt(word: Buffer, buffer: Buffer, start: number): boolean {
   return true;
 }
 
-/** The new number of incr and decr, which may have spaces behind it. */
+/** Recognizes the result of incr or decr, which may have trailing spaces. */
 function isDigits(buffer: Buffer, start: number, wordEnd: number): boolean {
   for (let at = start; at < wordEnd; at++) if (buffer[at]! < 48 || buffer[at]! > 57) return false;
   return true;
 }
 
-/** Behind the word at `at` and a space. */
+/** Returns the offset of the word after the one at `at`. */
 function afterWord(buffer: Buffer, at: number, lineEnd: number): number {
   let next = at;
-  // Any byte but these may be in a key.
+  // Only a space ends the word, since a key may contain almost any other byte.
   while (next < lineEnd && buffer[next] !== space) next++;
   return next + 1;
 }
 
 function notMemcached(buffer: Buffer, start: number, lineEnd: number): Error {
   const line = JSON.stringify(buffer.toString('latin1', start, Math.min(lineEnd, start + 60)));
-  return new ReplyProtocolError(`the reply ${line} is not in the protocol of memcached`);
+  return new ReplyProtocolError(`the reply ${line} is not valid in the memcached protocol`);
 }

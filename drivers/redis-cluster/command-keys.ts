@@ -1,5 +1,6 @@
-// Where commands of the user have their keys, and so which slot an operation goes to. The server knows the keys of each of its
-// commands (COMMAND GETKEYS), those of modules too. All keys of an operation must have one slot, at every draw.
+// Finds the keys of custom commands, which decide the hash slot of an operation. COMMAND GETKEYS provides
+// them, including those of module commands. All keys of an operation must map to the same slot, whatever is
+// generated.
 import { keySlot as ticketKey } from '../../bench/commands/command-template.js';
 import type { ByteSlots, TicketedOperation } from '../../bench/driver.js';
 import type { ConnectionUse } from '../resp/connection-commands.js';
@@ -7,29 +8,29 @@ import { ErrorReply, type ReplyValue } from '../resp/reply-value.js';
 import { requestWord, wordHasher } from '../wire/request-builder.js';
 import { keySlot, slotOfText } from './key-slot.js';
 
-/** A word of a command: texts, and numbers of what is drawn. */
+/** One word of a command: literal text and placeholder indexes. */
 type Word = readonly (string | number)[];
 type Commands = NonNullable<TicketedOperation['commands']>;
-/** Sends questions to the cluster, and gives its replies in their order. */
+/** Sends commands to the cluster and returns the replies in order. */
 export type Ask = (questions: readonly (readonly string[])[]) => Promise<readonly ReplyValue[]>;
 
-/** How a command of the user is routed. */
+/** How a custom command is routed. */
 export interface CommandRoute {
-  /** Undefined: the commands have no key, and any master takes them. */
+  /** Undefined if the commands have no key, in which case any master can run them. */
   readonly key: Word | undefined;
-  /** Replicas take all of the commands, too. */
+  /** All commands can run on a replica. */
   readonly isReadOnly: boolean;
-  /** The commands change a whole server, so each of these must get them. Undefined: one node does. */
+  /** Set for commands that affect a whole server, and must therefore run on each of these nodes. */
   readonly everyOf?: 'masters' | 'nodes';
 }
 
-/** Replicas get these from their master. */
+/** These commands are replicated, so only masters need them. */
 const ofEveryMaster = /^(?:FLUSH(?:DB|ALL)|FUNCTION (?:LOAD|DELETE|FLUSH|RESTORE))(?: |$)/i;
 const ofEveryNode = /^(?:SCRIPT (?:LOAD|FLUSH)|CONFIG (?:SET|RESETSTAT))(?: |$)/i;
 
 /**
- * By operation; undefined for one that has the key of its ticket. Rejects with an error of one sentence when an operation has
- * keys in different slots.
+ * Returns the route of each operation, or undefined for one that is routed by its ticket's key. Rejects if an
+ * operation has keys in different slots.
  */
 export async function commandRoutes(
   operations: readonly TicketedOperation[],
@@ -78,17 +79,20 @@ function reachOf(commands: Commands): Pick<CommandRoute, 'everyOf'> {
     : {};
 }
 
-/** The words that are keys. The server gives them as they were in the sample, so equal words stand for each other. */
+/**
+ * Returns the words that are keys. The server echoes the key names, so any word equal to one of them counts
+ * as a key.
+ */
 function keysOf(command: Commands[number], reply: ReplyValue | undefined): Word[] {
   if (Array.isArray(reply)) return command.filter((word) => reply.includes(sampleOf(word, 0)));
   const hasNone = command.length < 2 || (reply instanceof ErrorReply && /no key/i.test(reply.text));
-  // Of a command that the server does not know, or does not tell about, the first argument is mostly the key.
+  // If the server cannot tell, assume that the first argument is the key, as it is for most commands.
   return hasNone ? [] : [command[1]!];
 }
 
 const trials = [1, 2, 3];
 
-/** Only a common hash tag gives different keys the same slot, whatever is drawn. */
+/** Different keys always share a slot only if they have the same hash tag. */
 function checkSlots(subject: string, keys: readonly Word[]): void {
   for (const trial of trials) {
     const [first = 0, ...others] = keys.map((word) => slotOfText(sampleOf(word, trial)));
@@ -101,7 +105,7 @@ function checkSlots(subject: string, keys: readonly Word[]): void {
   }
 }
 
-/** The word with digits in place of what is drawn, the same for the same draw. */
+/** Replaces each placeholder with digits. Uses of the same placeholder get the same digits. */
 function sampleOf(word: Word, trial: number): string {
   return word.map((part) => (typeof part === 'string' ? part : String(7001 + 100 * trial + part))).join('');
 }
@@ -112,7 +116,7 @@ function writtenWord(word: Word): string {
   return word.map((part) => (typeof part === 'string' ? part : (placeholders[part] ?? '{...}'))).join('');
 }
 
-/** COMMAND INFO gives [[name, arity, flags, ...]]. */
+/** COMMAND INFO replies with [[name, arity, flags, ...]]. */
 function hasFlag(reply: ReplyValue | undefined, flag: string): boolean {
   const info = Array.isArray(reply) ? (reply[0] as ReplyValue) : null;
   const flags = Array.isArray(info) ? (info[2] as ReplyValue) : null;

@@ -1,7 +1,8 @@
-// The pool of connections for `--connections per-worker`. A worker needs one at a time, and borrows the one that was returned
-// last. So about as many are in use as there are workers, and their memory stays in the processor's caches.
+// The connection pool for `--connections per-worker`. A worker needs one connection at a time, and borrows
+// the most recently returned one. The number in active use thus stays close to the number of workers, and
+// they stay in the CPU cache.
 
-/** Of one node: the indexes of its connections that nobody has borrowed, the one to lend next at the end. */
+/** A stack with the indexes of one node's idle connections. */
 export type IdleConnections = number[];
 
 export function idleConnections(count: number): IdleConnections {
@@ -9,7 +10,7 @@ export function idleConnections(count: number): IdleConnections {
 }
 
 export class ConnectionPool {
-  /** By ticket: the node that it has borrowed from, and what. */
+  /** For each ticket, the node that it borrowed from. `#indexes` has the connection. */
   readonly #lenders: (IdleConnections | undefined)[];
   readonly #indexes: Int32Array;
 
@@ -18,12 +19,15 @@ export class ConnectionPool {
     this.#indexes = new Int32Array(workers);
   }
 
-  /** The index that `borrow` would give. */
+  /** Returns the index that `borrow` would return. */
   peek(idle: IdleConnections, ticket: number): number {
     return this.#lenders[ticket] === idle ? this.#indexes[ticket]! : idle[idle.length - 1]!;
   }
 
-  /** The ticket keeps the connection until it borrows from another node, and must await no reply on the former one then. */
+  /**
+   * The ticket keeps the connection until it borrows from another node. It must have no request in flight at
+   * that point.
+   */
   borrow(idle: IdleConnections, ticket: number): number {
     const lender = this.#lenders[ticket];
     if (lender !== idle) {

@@ -1,5 +1,5 @@
-// Whether a Redis server is a node of a cluster. Everything else that speaks RESP, a single server or a proxy, says no in its own
-// way: by an error, another reply, silence, or the end of the connection.
+// Detects whether a RESP server is a Redis Cluster node. Standalone servers and proxies answer CLUSTER SLOTS
+// with an error or an unexpected reply, stay silent, or close the connection.
 import { askServer, NoAnswerError, type ServerAccess } from '../resp/ask-server.js';
 import { ErrorReply } from '../resp/reply-value.js';
 import { placeOf } from '../wire/connect-errors.js';
@@ -10,13 +10,14 @@ const questionTimeoutMs = 5000;
 
 interface FoundCluster {
   readonly shards: readonly Shard[];
-  /** The node that gave the map. */
+  /** The node that returned the slot map. */
   readonly from: NodeEndpoint;
 }
 
 /**
- * The cluster, from the first endpoint that can be reached; undefined if that is none. Rejects with an error of one sentence when no
- * endpoint can be reached, one refuses the login or is a Sentinel, or the cluster has no slots yet.
+ * Asks the first reachable endpoint for its cluster, and returns undefined if it is not a cluster node.
+ * Rejects if no endpoint is reachable, if one rejects the credentials or is a Sentinel, or if the cluster has
+ * no slots yet.
  */
 export async function findCluster(
   endpoints: readonly NodeEndpoint[],
@@ -48,7 +49,7 @@ export async function findCluster(
   throw unreachable ?? new Error('no endpoint was given');
 }
 
-/** A Sentinel knows neither CLUSTER nor any command of a load. */
+/** A Sentinel implements neither CLUSTER nor any data command. */
 async function refuseSentinel(endpoint: NodeEndpoint, access: ServerAccess): Promise<void> {
   const [role] = await askServer({
     ...endpoint,
@@ -58,6 +59,6 @@ async function refuseSentinel(endpoint: NodeEndpoint, access: ServerAccess): Pro
   });
   if (Array.isArray(role) && role[0] === 'sentinel')
     throw new Error(
-      `${placeOf(endpoint)} is a Redis Sentinel, which has no keys; name the master with --endpoint: SENTINEL GET-MASTER-ADDR-BY-NAME gives its address`,
+      `${placeOf(endpoint)} is a Redis Sentinel, which has no keys; find the master with SENTINEL GET-MASTER-ADDR-BY-NAME and pass it with --endpoint`,
     );
 }

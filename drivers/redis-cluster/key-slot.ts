@@ -1,12 +1,13 @@
-// The slot of a key in a Redis Cluster: CRC16 of the key modulo 16384, or of its hash tag, the part between the first `{` and the
-// next `}`, so that keys with the same tag share a slot. See the Redis Cluster specification, "Key distribution model".
+// Computes the hash slot of a key: its CRC16 modulo 16384. If the key has a hash tag, the part between the
+// first `{` and the next `}`, only the tag is hashed. See "Key distribution model" in the Redis Cluster
+// specification.
 import { bytesOfText } from '../../bench/commands/raw-bytes.js';
 
 export const slotCount = 16_384;
 
 const openBrace = 0x7b;
 const closeBrace = 0x7d;
-/** CRC-16/XMODEM. */
+/** The CRC-16/XMODEM polynomial. */
 const polynomial = 0x1021;
 
 const table = Uint16Array.from({ length: 256 }, (_, byte) => {
@@ -15,7 +16,7 @@ const table = Uint16Array.from({ length: 256 }, (_, byte) => {
   return crc & 0xffff;
 });
 
-/** The slot of the key `bytes[start..end)`. */
+/** Returns the hash slot of the key `bytes[start..end)`. */
 export function keySlot(bytes: Uint8Array, start: number, end: number): number {
   let crc = 0;
   for (let at = start; at < end; at++) {
@@ -26,7 +27,7 @@ export function keySlot(bytes: Uint8Array, start: number, end: number): number {
   return crc & (slotCount - 1);
 }
 
-/** The slot of a key with a first `{` at `open`. A tag that is empty or never ends is none. */
+/** Returns the slot of a key whose first `{` is at `open`. An empty or unterminated tag is ignored. */
 function taggedSlot(
   bytes: Uint8Array,
   { start, open, end }: { start: number; open: number; end: number },
@@ -45,7 +46,6 @@ function crc16(bytes: Uint8Array, start: number, end: number): number {
   return crc;
 }
 
-/** The slot of a text. */
 export function slotOfText(key: string): number {
   const bytes = bytesOfText(key);
   return keySlot(bytes, 0, bytes.length);

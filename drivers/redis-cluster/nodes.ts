@@ -1,5 +1,6 @@
-// The nodes of a Redis Cluster: the connections to each, and which of them has which slot. What a redirection says holds at once;
-// the whole map is read again soon after it, once for all that ask for that meanwhile, and from one node after the other.
+// Tracks the nodes of a Redis Cluster, their connections and their slots. A MOVED reply updates its slot
+// immediately and schedules a reload of the whole map. Concurrent reload requests are merged, and the nodes
+// are asked in turn.
 import { askServer, type ServerAccess } from '../resp/ask-server.js';
 import type { RespConnection } from '../resp/connection.js';
 import { placeOf } from '../wire/connect-errors.js';
@@ -9,36 +10,39 @@ import { slotCount } from './key-slot.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
 import { SlotTable } from './slot-table.js';
 
-/** The least time between two readings of the map. */
+/** The minimum interval between reloads of the slot map. */
 const readPauseMs = 100;
-/** A node that does not give the map within this time is passed over. */
+/** A node is skipped if it does not return the map within this time. */
 const readTimeoutMs = 1000;
-/** Connections opened at the same time: a server's accept queue is short. */
+/** Limits concurrent connection attempts, because a server's accept queue is short. */
 const openedAtOnce = 32;
 
 export interface ClusterNode {
   readonly endpoint: NodeEndpoint;
-  /** Shared by the tickets, or one for each. */
+  /** Tickets share these connections, unless there is one per ticket. */
   readonly connections: readonly RespConnection[];
   readonly idle: IdleConnections;
-  /** Its connections with commands that are not sent yet: the first `unsentCount`. */
+  /** The first `unsentCount` entries are the connections with unflushed commands. */
   readonly unsent: RespConnection[];
   unsentCount: number;
-  /** Resolves when all have been tried once. */
+  /** Resolves when every connection has been attempted once. */
   readonly opened: Promise<void>;
-  /** Why one of them could not be opened. */
+  /** The error of a connection that could not be opened. */
   failure: Error | undefined;
-  /** A replica that refuses to serve for now; until the next map. */
+  /** Set for a replica that is temporarily rejecting reads. The next map reload clears it. */
   isBusy: boolean;
 }
 
 export interface ClusterNodesOptions extends ServerAccess {
-  /** Connections to each node. */
+  /** The number of connections to each node. */
   perNode: number;
-  /** With one for each ticket: any ticket may use any of them, since operations leave no state in a connection. */
+  /**
+   * Lets any ticket borrow any connection. This requires one per ticket, and operations that keep no
+   * connection state.
+   */
   isPooled: boolean;
   connectionTo(endpoint: NodeEndpoint): RespConnection;
-  /** Connects to replicas as well. */
+  /** Whether to connect to replicas too. */
   hasReplicas: boolean;
 }
 
@@ -48,14 +52,14 @@ export class ClusterNodes {
   readonly #options: ClusterNodesOptions;
   readonly #pool: ConnectionPool | undefined;
   readonly #byName = new Map<string, ClusterNode>();
-  /** By slot. */
+  /** These two tables are indexed by slot. */
   readonly #masters = new SlotTable<ClusterNode>();
   readonly #replicas: (readonly ClusterNode[])[] = Array.from({ length: slotCount }, () => noNodes);
   #timer: NodeJS.Timeout | undefined;
   #isReading = false;
   #isClosed = false;
   #readMs = 0;
-  /** Nodes asked for the map so far: each time another one. */
+  /** Counts map reloads, to rotate among the nodes. */
   #asked = 0;
 
   constructor(options: ClusterNodesOptions) {
@@ -67,7 +71,7 @@ export class ClusterNodes {
     return this.#masters.at(slot);
   }
 
-  /** A replica that serves the slot, always the same one for a ticket; undefined when none does. */
+  /** Returns an available replica for the slot, if any. A given ticket always prefers the same one. */
   replicaOf(slot: number, ticket: number): ClusterNode | undefined {
     const replicas = this.#replicas[slot]!;
     for (let i = 0; i < replicas.length; i++) {
@@ -77,7 +81,7 @@ export class ClusterNodes {
     return undefined;
   }
 
-  /** A slot of each master, with the replicas that are read from. */
+  /** Returns one slot of each master, with the replicas that serve its reads. */
   shards(): { slot: number; replicas: readonly ClusterNode[] }[] {
     return [...this.#masters.firstSlots().values()].map((slot) => ({
       slot,
@@ -85,17 +89,17 @@ export class ClusterNodes {
     }));
   }
 
-  /** The connection that the ticket has to the node, or would get. */
+  /** Returns the connection to the node that the ticket holds, or would get next. */
   connectionOf({ connections, idle }: ClusterNode, ticket: number): RespConnection {
     return connections[this.#pool?.peek(idle, ticket) ?? ticket % connections.length]!;
   }
 
-  /** The connection for the next request of a ticket that awaits no reply. */
+  /** Returns the connection for the ticket's next request. The ticket must have no request in flight. */
   takeConnection({ connections, idle }: ClusterNode, ticket: number): RespConnection {
     return connections[this.#pool?.borrow(idle, ticket) ?? ticket % connections.length]!;
   }
 
-  /** The node at this address, which may be one that no map has named yet. */
+  /** Returns the node at this address, and starts connecting if it is new. */
   at(endpoint: NodeEndpoint): ClusterNode {
     const name = placeOf(endpoint);
     const known = this.#byName.get(name);
@@ -121,13 +125,13 @@ export class ClusterNodes {
     return node;
   }
 
-  /** A node says that the slot is there. */
+  /** Applies a MOVED reply. */
   move(slot: number, to: NodeEndpoint): void {
     this.#masters.set(slot, slot, this.at(to));
     this.refresh();
   }
 
-  /** Resolves when each slot's master can be used; rejects with an error of one sentence when one cannot by then. */
+  /** Resolves when all masters are connected. Rejects if one is still unreachable after `withinMs`. */
   async open(shards: readonly Shard[], withinMs: number): Promise<void> {
     const endMs = performance.now() + withinMs;
     this.#apply(shards);
@@ -146,12 +150,12 @@ export class ClusterNodes {
     }
   }
 
-  /** Whether there is a replica to read from. */
+  /** Whether any replica is connected. */
   get hasReplica(): boolean {
     return this.#replicas.some((nodes) => nodes.some(({ connections }) => connections[0]!.ready));
   }
 
-  /** Reads the map again soon. */
+  /** Schedules a reload of the slot map. */
   refresh(): void {
     if (this.#timer !== undefined || this.#isReading || this.#isClosed) return;
     const waitMs = Math.max(0, this.#readMs + readPauseMs - performance.now());
@@ -167,7 +171,7 @@ export class ClusterNodes {
     await Promise.all([...this.#byName.values()].map(closeNode));
   }
 
-  /** The map that the next node has; the old one stays if it does not reply. */
+  /** Loads the slot map from the next node. The old map stays in use if the node does not reply. */
   async #read(): Promise<void> {
     const { login, secure } = this.#options;
     const nodes = [...this.#byName.values()];
@@ -185,7 +189,7 @@ export class ClusterNodes {
       const shards = shardsOf(reply, endpoint);
       if (shards !== undefined && shards.length > 0 && !this.#isClosed) this.#apply(shards);
     } catch {
-      // The next reading asks another node.
+      // The next reload asks another node.
     } finally {
       this.#isReading = false;
       this.#readMs = performance.now();
@@ -229,7 +233,10 @@ async function openAll(
     await Promise.all(connections.slice(from, from + openedAtOnce).map(open));
 }
 
-/** A node without a slot and without connections has left, or is dead. One that still answers may be needed again. */
+/**
+ * A node with no slots and no open connections has left or died. One that is still connected may be needed
+ * again.
+ */
 function isIdle({ connections }: ClusterNode): boolean {
   return connections.every(({ ready, nextTicket }) => !ready && nextTicket === noTicket);
 }
@@ -238,7 +245,9 @@ async function closeNode({ connections }: ClusterNode): Promise<void> {
   await Promise.all(connections.map((connection) => connection.close()));
 }
 
-/** Clusters in containers often announce addresses that exist only inside. */
+/**
+ * Clusters in containers often announce addresses that are reachable only from inside the container network.
+ */
 export class UnreachableMasterError extends Error {
   override readonly name = 'UnreachableMasterError';
 }
@@ -247,6 +256,6 @@ function unreachableMaster({ endpoint }: ClusterNode, failure: Error | undefined
   const place = placeOf(endpoint);
   const reason = /\(([^()]*)\)/.exec(failure?.message ?? '')?.[1] ?? 'the connection was lost';
   return new UnreachableMasterError(
-    `the cluster names ${place} as the master of a part of its keys, and rkv cannot connect to it (${reason}); start that node, or let it announce an address that can be reached from here (cluster-announce-ip)`,
+    `the cluster lists ${place} as a master, but rkv cannot connect to it (${reason}); start that node, or set its cluster-announce-ip to an address that is reachable from here`,
   );
 }

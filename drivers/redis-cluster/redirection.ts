@@ -1,11 +1,12 @@
-// What a node of a Redis Cluster means when it refuses a command that another node, or the same one later, will take. None of
-// these refusals has had an effect. Pure.
+// Parses the errors with which a Redis Cluster node asks the client to try another node, or to try again
+// later.
 import { announcedEndpoint, type NodeEndpoint } from './slot-map.js';
 
 /**
  * - moved: the slot belongs to that node.
- * - ask: the slot is on its way, and this key is at that node already; only this command goes there, after ASKING.
- * - later: the node cannot serve the command for a moment.
+ * - ask: the slot is migrating, and this key has already moved. Only this command goes there, preceded by
+ * ASKING.
+ * - later: the node is temporarily unable to serve the command.
  */
 export type Redirection =
   | { readonly kind: 'moved' | 'ask'; readonly slot: number; readonly to: NodeEndpoint }
@@ -13,7 +14,7 @@ export type Redirection =
 
 const busy = /^(?:TRYAGAIN|CLUSTERDOWN|LOADING|MASTERDOWN|UNBLOCKED|READONLY)\b/;
 
-/** The meaning of an error reply from the node that was `asked`; undefined if it is an error like any other. */
+/** Parses an error reply from the node `asked`. Returns undefined for an ordinary error. */
 export function redirectionOf(error: string, asked: NodeEndpoint): Redirection | undefined {
   const [, word, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(error.trim()) ?? [];
   if (word !== undefined) {

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { parseCommand } from '../../bench/commands/command-template.js';
 import { type TicketedContext, type TicketedOperation, ticketFailed } from '../../bench/driver.js';
 import { redisDriver } from '../redis.js';
 import { ReplyValueReader } from '../resp/reply-value.js';
@@ -50,10 +51,14 @@ const refuseAll: Reply = (words, socket) => {
   return '';
 };
 
+/** How many resends the last `runOnce` reported. */
+let resends = 0;
+
 /** Runs the first operation once. Resolves with `ok`, `missing`, or the code and definiteness of its failure. */
 async function runOnce(port: number, operation: TicketedOperation, timeoutMs = 5000): Promise<string> {
   const slots = () => ({ buffers: [Buffer.from('k')], start: Int32Array.of(0), end: Int32Array.of(1) });
   const failures: string[] = [];
+  resends = 0;
   let settle: (outcome: string) => void;
   const ended = new Promise<string>((resolve) => {
     settle = resolve;
@@ -73,6 +78,7 @@ async function runOnce(port: number, operation: TicketedOperation, timeoutMs = 5
     keyIntegers: Float64Array.of(-1),
     failure: (code, isDefinite) => ticketFailed + failures.push(`${code} ${isDefinite}`) - 1,
     complete: (_, result) => settle(failures[result - ticketFailed] ?? (result === 0 ? 'ok' : 'missing')),
+    resent: () => resends++,
     arrived: () => {},
     settled: () => {},
   };
@@ -104,6 +110,7 @@ test('TRYAGAIN is tried again', async () => {
   const node = await startNode(() => (++refused < 4 ? '-TRYAGAIN Multiple keys\r\n' : '$1\r\nv\r\n'));
   expect(await runOnce(node.port, get)).toBe('ok');
   expect(node.received).toHaveLength(4);
+  expect(resends).toBe(3);
 });
 
 test('a cluster that stays down fails an operation by that name, and surely without an effect', async () => {
@@ -124,6 +131,36 @@ test('of several commands, only those are sent again that had no effect', async 
   ];
   expect(await runOnce(source.port, { name: 'own', kind: 'get', commands })).toBe('ok');
   expect(target.received).toEqual(['ASKING', 'INCR {k}:b']);
+});
+
+const pipeline = (text: string): TicketedOperation => ({
+  name: 'own',
+  kind: 'get',
+  commands: parseCommand(text).commands,
+});
+const noKeyInfo = '-ERR unknown subcommand\r\n';
+
+test('a redirected write takes its WAIT along', async () => {
+  const target = await startNode(() => ':1\r\n');
+  const source = await startNode(([name]) =>
+    name === 'COMMAND' ? '*0\r\n' : name === 'WAIT' ? ':1\r\n' : `-MOVED 7629 127.0.0.1:${target.port}\r\n`,
+  );
+  expect(await runOnce(source.port, pipeline('INCR {key} ; WAIT 1 0'))).toBe('ok');
+  expect(target.received).toEqual(['INCR k', 'WAIT 1 0']);
+});
+
+test.each([
+  [
+    'MULTI ; INCR {key} ; EXEC ; GET {key}',
+    ['+OK', '+QUEUED', '*1\r\n:1', '-CLUSTERDOWN The cluster is down'],
+  ],
+  ['MULTI ; INCR {key} ; EXEC', ['+OK', '+QUEUED', '*1\r\n-CLUSTERDOWN The cluster is down']],
+  ['INCR {key} ; GET {key}', ['-CLUSTERDOWN The cluster is down', '$1\r\n1']],
+])('%s is not resent if that could repeat or reorder a write', async (text, replies) => {
+  const left = [...replies];
+  const node = await startNode(([name]) => (name === 'COMMAND' ? noKeyInfo : `${left.shift()}\r\n`));
+  expect(await runOnce(node.port, pipeline(text))).toMatch(/^CLUSTERDOWN/);
+  expect(resends).toBe(0);
 });
 
 test('a proxy that ends connections on which it is asked for a cluster is used as one server', async () => {

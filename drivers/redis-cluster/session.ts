@@ -1,6 +1,7 @@
-// The workers of a load thread on a Redis Cluster: each operation goes to the node that has the slot of its key. What a node
-// refuses because the slot is elsewhere, or cannot serve for a moment, is sent again until the operation's timeout, and so is what
-// finds its master gone. An operation that was in flight on a lost connection has failed, since nobody knows if it took effect.
+// Runs the workers of a load thread on a Redis Cluster, sending each operation to the node that owns its
+// slot. A request that is redirected or temporarily rejected is resent until the operation times out, and
+// each resend counts as a retry. A request for an unreachable master waits for a failover. A request in
+// flight on a lost connection fails, because it may have taken effect.
 import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
 import { askServer, type ServerAccess } from '../resp/ask-server.js';
 import { type RespConnection, respConnection } from '../resp/connection.js';
@@ -17,23 +18,26 @@ import { type ClusterNode, ClusterNodes } from './nodes.js';
 import { redirectionOf } from './redirection.js';
 import type { NodeEndpoint, Shard } from './slot-map.js';
 
-/** Between two attempts to send what no node takes for now. */
+/** The pause before resending a request that no node can serve right now. */
 const retryPauseMs = 20;
-/** An operation that is sent on more often than this waits before the next attempt: two nodes may name each other. */
+/**
+ * After this many redirections an operation pauses between attempts, because two nodes may point at each
+ * other.
+ */
 const redirectionsAtOnceMax = 5;
 const questionTimeoutMs = 5000;
 
 interface ClusterSessionOptions
   extends Omit<RespOperationsOptions, 'onErrors' | 'onSuccess' | 'hasVersions'>,
     ServerAccess {
-  /** The map of slots, and the node that gave it. */
+  /** The slot map. `from` is the node that returned it. */
   shards: readonly Shard[];
   from: NodeEndpoint;
-  /** Replicas serve the reads, and masters only where no replica does. */
+  /** Replicas serve reads, and a master serves them only if none of its replicas is available. */
   readsFromReplicas: boolean;
 }
 
-/** Opens connections to all masters. Rejects with an error of one sentence when one cannot be reached. */
+/** Connects to all masters. Rejects with a message for the user if one is unreachable. */
 export async function openClusterSession(options: ClusterSessionOptions): Promise<TicketedSession> {
   const { context, login, secure, from, shards, readsFromReplicas } = options;
   const routes = await commandRoutes(
@@ -55,7 +59,7 @@ export async function openClusterSession(options: ClusterSessionOptions): Promis
     await session.nodes.open(shards, context.options.timeoutMs);
     if (readsFromReplicas && !session.nodes.hasReplica)
       throw new Error(
-        `the cluster of ${placeOf(from)} has no replica that can be reached; leave readFrom out to read from its masters`,
+        `the cluster at ${placeOf(from)} has no reachable replica; remove readFrom to read from its masters`,
       );
   } catch (error) {
     await session.close();
@@ -64,27 +68,27 @@ export async function openClusterSession(options: ClusterSessionOptions): Promis
   return session;
 }
 
-/** By operation. */
+/** Each array is indexed by operation. */
 interface Routing {
-  /** The slot for a ticket; undefined for operations on the ticket's key. */
+  /** Computes the slot for a ticket. It is undefined for operations that use the ticket's key. */
   readonly slotOf: readonly (((ticket: number) => number) | undefined)[];
-  /** Whether replicas take the commands of the user; undefined for the others. */
+  /** Whether custom commands can run on a replica. It is undefined for built-in operations. */
   readonly isReadOnly: readonly (boolean | undefined)[];
   readonly everyOf: readonly CommandRoute['everyOf'][];
 }
 
-/** The master of a slot, whichever node that is by then, or one of its replicas. */
+/** The current master of a slot, or one of its replicas. */
 interface Target {
   readonly slot: number;
   readonly replica?: ClusterNode;
 }
 
-/** An operation that waits for a node. */
+/** An operation that is waiting for a node to become available. */
 interface Held {
-  /** Why, as a failure for its end. */
+  /** The error to report if the operation times out. */
   readonly code: string;
   readonly text: string;
-  /** The commands that are still to be sent; undefined for all. */
+  /** The positions of the commands that remain to be sent, or undefined for all. */
   readonly only: readonly number[] | undefined;
 }
 
@@ -95,19 +99,28 @@ class ClusterSession implements TicketedSession {
   readonly #operations: RespOperations;
   readonly #slotOf: Routing['slotOf'];
   readonly #everyOf: Routing['everyOf'];
-  /** By ticket, of an operation for every node: those that have not replied yet. The first one has it in flight. */
+  /**
+   * For each ticket that runs a command on every node, the nodes that have not replied yet. The first has it
+   * in flight.
+   */
   readonly #targets = new Map<number, Target[]>();
-  /** By operation: goes to replicas. */
+  /** For each operation, whether it goes to replicas. */
   readonly #isForReplicas: readonly boolean[];
-  /** By ticket: the node that has the operation in flight. */
+  /** For each ticket, the node that has its request in flight. */
   readonly #nodeOf: (ClusterNode | undefined)[];
-  /** By ticket: when a node was first not there for the operation, or refused it; 0 for most. */
+  /**
+   * For each ticket, when its operation was first rejected or found no node. It is 0 if that has not
+   * happened.
+   */
   readonly #refusedMs: Float64Array;
   readonly #redirections: Uint32Array;
   readonly #held = new Map<number, Held>();
   readonly #expired = new Set<number>();
   #timer: NodeJS.Timeout | undefined;
-  /** Nodes with commands that are not sent yet: the first `#unsentCount`. Sending node by node wakes each once. */
+  /**
+   * The first `#unsentCount` entries are the nodes with unflushed commands. Flushing node by node wakes each
+   * server once.
+   */
   readonly #unsent: ClusterNode[] = [];
   #unsentCount = 0;
   #isFlushing = false;
@@ -145,7 +158,7 @@ class ClusterSession implements TicketedSession {
         respConnection({
           ...{ host, port, login, secure, database, context, replies },
           greeting: readsFromReplicas ? [commandOf('READONLY')] : [],
-          // Each may have an ASKING before it.
+          // Each command may be preceded by ASKING.
           commandsMax: 2 * replies.commandsMax,
         }),
     });
@@ -188,7 +201,7 @@ class ClusterSession implements TicketedSession {
   }
 
   expire(ticket: number): void {
-    // Nothing may complete within this call.
+    // A held operation is failed by the next `#retry`.
     if (this.#held.has(ticket)) this.#expired.add(ticket);
     else
       this.nodes
@@ -207,7 +220,7 @@ class ClusterSession implements TicketedSession {
     const { buffers, start, end } = this.#context.keys;
     const slot =
       slotOf === undefined ? keySlot(buffers[ticket]!, start[ticket]!, end[ticket]!) : slotOf(ticket);
-    // What a replica has refused goes to the master.
+    // After a replica has rejected a request, it goes to the master.
     const replica =
       this.#isForReplicas[operation] === true && this.#refusedMs[ticket] === 0
         ? this.nodes.replicaOf(slot, ticket)
@@ -225,14 +238,14 @@ class ClusterSession implements TicketedSession {
       ]);
   }
 
-  /** A replica that is down is not waited for: its master takes the same commands twice without harm. */
+  /** A replica that is down is replaced by its master, for which repeating these commands is harmless. */
   #nextTarget(ticket: number): ClusterNode | undefined {
     const { slot, replica } = this.#targets.get(ticket)![0]!;
     const isUp = replica !== undefined && this.nodes.connectionOf(replica, ticket).ready;
     return isUp ? replica : this.nodes.masterOf(slot);
   }
 
-  /** False when no node is left that must get the operation. */
+  /** Sends a cluster-wide command to the next node. Returns false if none is left. */
   #sendToNext(ticket: number): boolean {
     if (this.#everyOf[this.#operations.operationOf[ticket]!] === undefined) return false;
     const targets = this.#targets.get(ticket)!;
@@ -289,7 +302,7 @@ class ClusterSession implements TicketedSession {
     this.#redirections[ticket] = 0;
   }
 
-  /** Sends the operation to the node that it is to ask, or else to the one that has its slot. */
+  /** Sends the operation to the target of an ASK, or otherwise to the owner of its slot. */
   #sendAgain(ticket: number, held: Held, asked?: ClusterNode): void {
     const node = asked ?? this.#route(ticket, this.#operations.operationOf[ticket]!);
     const connection = node && this.nodes.takeConnection(node, ticket);
@@ -302,7 +315,7 @@ class ClusterSession implements TicketedSession {
     this.#operations.writeAgain(connection, ticket, { only: held.only, isAsking: asked !== undefined });
     if (this.#isFlushing) return;
     this.#isFlushing = true;
-    // Once for all the replies that have arrived together.
+    // Flush once for all replies that arrived together.
     queueMicrotask(() => {
       this.#isFlushing = false;
       this.flush();
@@ -316,10 +329,10 @@ class ClusterSession implements TicketedSession {
     this.#timer ??= setTimeout(() => this.#retry(), retryPauseMs);
   }
 
-  /** Sends what was held, and ends what has waited for as long as an operation may take. */
+  /** Resends the held operations, and fails those that are about to time out. */
   #retry(): void {
     this.#timer = undefined;
-    // Just before the load generator would call it a timeout, which says less.
+    // Fail them just before the load loop would report a timeout, which is less informative.
     const lastMs = performance.now() - this.#context.options.timeoutMs + 2 * retryPauseMs;
     const held = [...this.#held];
     this.#held.clear();
@@ -344,7 +357,7 @@ class ClusterSession implements TicketedSession {
 function notConnected(node: ClusterNode | undefined): Held {
   const text =
     node === undefined
-      ? 'no node of the cluster has the slot of the key'
-      : `${placeOf(node.endpoint)}, which has the slot of the key, cannot be reached`;
+      ? "no cluster node serves the key's slot"
+      : `${placeOf(node.endpoint)}, which owns the key's slot, is unreachable`;
   return { code: 'not_connected', text, only: undefined };
 }

@@ -1,5 +1,5 @@
-// Which node has which slot, as a node tells it in its reply to CLUSTER SLOTS: [first slot, last slot, master, replica, ...],
-// each node as [address, port, id, ...]. Pure.
+// Parses the reply to CLUSTER SLOTS. Each entry is [first slot, last slot, master, replica, ...], and each
+// node is [address, port, id, ...].
 
 import type { ReplyValue } from '../resp/reply-value.js';
 import { placeOf } from '../wire/connect-errors.js';
@@ -10,17 +10,17 @@ export interface NodeEndpoint {
   readonly port: number;
 }
 
-/** A master, its replicas, and which slots they have. */
+/** A master with its replicas and slots. */
 export interface Shard {
   readonly master: NodeEndpoint;
   readonly replicas: readonly NodeEndpoint[];
-  /** First and last slot of each range. */
+  /** Each range is a first and a last slot, inclusive. */
   readonly ranges: readonly (readonly [number, number])[];
 }
 
 /**
- * The shards, in the order of their slots; none if the cluster has no slots. Undefined if the reply is not that of a cluster.
- * A node that announces no address has that of the one that was `asked`.
+ * Returns the shards, which are empty if no slots are assigned, or undefined if the reply is not a slot map.
+ * A node that announces no address is assumed to be on the host that was `asked`.
  */
 export function shardsOf(reply: ReplyValue, asked: NodeEndpoint): readonly Shard[] | undefined {
   if (!isList(reply)) return undefined;
@@ -44,10 +44,10 @@ export function shardsOf(reply: ReplyValue, asked: NodeEndpoint): readonly Shard
   return [...shards.values()];
 }
 
-/** The address that a node announces, or that of the one that was asked: it has none, or does not know its name. */
+/** Returns the address that a node announces. If it is missing or unknown, uses the host that was `asked`. */
 export function announcedEndpoint(host: string | null, port: number, asked: NodeEndpoint): NodeEndpoint {
   if (host !== null && host !== '' && host !== '?') return { host, port };
-  // On a unix socket nobody learns an address; the socket is on this machine.
+  // A Unix socket has no host, but its server must be on this machine.
   return { host: asked.host.startsWith('/') ? '127.0.0.1' : asked.host, port };
 }
 

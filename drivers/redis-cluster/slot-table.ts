@@ -1,19 +1,19 @@
-// The owner of each slot. A table of all slots is too large to stay in the processor's caches, and owners mostly have long
-// ranges. So a small table answers for each block of slots that has one owner.
+// Maps each slot to its owner. A table of all slots does not fit in the CPU cache, and owners usually hold
+// long ranges, so a small table covers every block of slots that has a single owner.
 import { slotCount } from './key-slot.js';
 
 const blockBits = 7;
 
 export class SlotTable<Owner> {
   readonly #bySlot = Array.from({ length: slotCount }, (): Owner | undefined => undefined);
-  /** Undefined where `#bySlot` must be asked. */
+  /** An entry is undefined if the lookup must fall back to `#bySlot`. */
   readonly #byBlock = Array.from({ length: slotCount >> blockBits }, (): Owner | undefined => undefined);
 
   at(slot: number): Owner | undefined {
     return this.#byBlock[slot >> blockBits] ?? this.#bySlot[slot];
   }
 
-  /** Gives the slots from `first` to `last`, both included, to `owner`. */
+  /** Assigns the slots from `first` to `last`, inclusive, to `owner`. */
   set(first: number, last: number, owner: Owner | undefined): void {
     this.#bySlot.fill(owner, first, last + 1);
     const firstWhole = (first + (1 << blockBits) - 1) >> blockBits;
@@ -21,7 +21,7 @@ export class SlotTable<Owner> {
     this.#byBlock.fill(owner, firstWhole, (last + 1) >> blockBits);
   }
 
-  /** Each owner with its lowest slot, in the order of these. */
+  /** Maps each owner to its lowest slot, in slot order. */
   firstSlots(): Map<Owner, number> {
     const slots = new Map<Owner, number>();
     for (const [slot, owner] of this.#bySlot.entries())

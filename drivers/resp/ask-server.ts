@@ -1,5 +1,5 @@
-// Asks a RESP server a few questions, on a connection of their own that ends with the last reply. The server takes them one
-// behind the other, after the login.
+// Runs a few commands on a RESP server over a temporary connection. The commands are pipelined after the
+// handshake.
 import type { TicketedContext } from '../../bench/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
@@ -7,30 +7,30 @@ import type { Login, SecureOptions } from '../wire/login.js';
 import { commandOf, handshakeOf, isRefusal, loginHint } from './handshake.js';
 import { ErrorReply, type ReplyValue, ReplyValueReader } from './reply-value.js';
 
-/** How to reach a server and be let in. */
+/** The credentials and TLS settings for a server. */
 export interface ServerAccess {
-  /** Undefined: no authentication. */
+  /** Undefined if the connection does not authenticate. */
   readonly login: Login | undefined;
-  /** Undefined: no encryption. */
+  /** Undefined for a plaintext connection. */
   readonly secure: SecureOptions | undefined;
 }
 
 interface AskOptions extends ServerAccess {
   host: string;
   port: number;
-  /** The time for the replies to the questions; connecting has a limit of its own. */
+  /** The timeout for the replies. Connecting has a separate timeout. */
   timeoutMs: number;
   questions: readonly (readonly string[])[];
 }
 
-/** The server has let us in, and ended the connection or said nothing when it was asked. */
+/** The handshake succeeded, but the server then closed the connection or did not reply. */
 export class NoAnswerError extends Error {
   override readonly name = 'NoAnswerError';
 }
 
 /**
- * The replies, in the order of the questions; an error reply is an `ErrorReply`. Rejects with NoAnswerError when the server does
- * not answer, and with an error of one sentence when it cannot be reached, or refuses the login.
+ * Returns the replies in order, with an `ErrorReply` for each error. Rejects with `NoAnswerError` if the
+ * server does not reply, and with a message for the user if it is unreachable or rejects the credentials.
  */
 export async function askServer(options: AskOptions): Promise<readonly ReplyValue[]> {
   const { host, port, secure, questions, timeoutMs } = options;
@@ -70,10 +70,10 @@ export async function askServer(options: AskOptions): Promise<readonly ReplyValu
   }
 }
 
-/** Any ticket: the connection reports its loss only for tickets. */
+/** The connection reports a loss only for requests with a ticket, so the commands use an arbitrary one. */
 const questionTicket = 0;
 
-/** The context of a connection without a load, for which only its loss matters. */
+/** Returns a minimal context that only reports the loss of the connection. */
 function lossOnly(timeoutMs: number, onLoss: (reason: string) => void): TicketedContext {
   const slots = { buffers: [], start: new Int32Array(0), end: new Int32Array(0) };
   let reason = '';
@@ -96,7 +96,7 @@ function lossOnly(timeoutMs: number, onLoss: (reason: string) => void): Ticketed
 
 interface Awaited {
   handshake: readonly Buffer[];
-  /** Number of questions. */
+  /** The number of replies to wait for. */
   count: number;
   done(values: ReplyValue[]): void;
 }

@@ -1,24 +1,27 @@
-// Writes the built-in commands of RESP: a name and a key, with a value or without. Commands of users are requests with parts
-// (written-command.ts).
+// Writes the built-in RESP commands, which have a key and optionally a value. Custom commands are in
+// written-command.ts.
 import type { ByteSlots } from '../../bench/driver.js';
 import { ByteWriter, TextHead, ViewedSource } from '../wire/byte-writer.js';
 
-/** CR LF, in the order of bytes. */
+/** CR LF as a little-endian 16-bit integer. */
 const lineEnd = 0x0a0d;
 
-/** The head of `name` with `parts` arguments, itself included, up to the first byte of its first argument. */
+/**
+ * Encodes the start of a command, up to the first byte of its first argument. `parts` counts the name and the
+ * arguments.
+ */
 export function headOfCommand(name: string, parts: number): TextHead {
   return new TextHead(`*${parts}\r\n$${name.length}\r\n${name}\r\n$`, '\r\n');
 }
 
-// All connections of a thread share these three, so that they stay in the processor's cache.
+// All connections of a thread share these three objects, so that they stay in the CPU cache.
 const keySource = new ViewedSource();
 const valueSource = new ViewedSource();
-/** The length line of a value, with the line end before it. */
+/** Ends the key and starts the value, with the value's length. */
 const valueHead = new TextHead('\r\n$', '\r\n');
 
 export class CommandWriter extends ByteWriter {
-  /** A command with the key of slot `ticket` as its only argument. */
+  /** Writes a command whose only argument is the key of `ticket`. */
   keyCommand(head: TextHead, keys: ByteSlots, ticket: number): void {
     const start = keys.start[ticket]!;
     const bytes = keys.end[ticket]! - start;
@@ -29,7 +32,7 @@ export class CommandWriter extends ByteWriter {
     this.end += 2;
   }
 
-  /** A command with the key and the value of slot `ticket` as its arguments. */
+  /** Writes a command whose arguments are the key and value of `ticket`. */
   keyValueCommand(head: TextHead, keys: ByteSlots, values: ByteSlots, ticket: number): void {
     const keyStart = keys.start[ticket]!;
     const keyBytes = keys.end[ticket]! - keyStart;

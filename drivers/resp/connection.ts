@@ -1,5 +1,5 @@
-// A connection that speaks RESP: a reply is a value, a null or an error, and may belong to one of several commands of an
-// operation. What an operation means is left to the session.
+// A RESP connection. It performs the handshake, and passes each reply to the handlers of the ticket that it
+// belongs to.
 import { WireConnection, type WireOptions, type WireProtocol } from '../wire/connection.js';
 import type { Login } from '../wire/login.js';
 import { CommandWriter } from './command-writer.js';
@@ -8,29 +8,32 @@ import { ReplyReader, replyError } from './reply-reader.js';
 
 export type RespConnection = WireConnection<CommandWriter>;
 
-/** A command of the handshake, among the tickets whose replies are awaited. */
+/** Marks a handshake command in the queue of expected replies. */
 const handshakeCommand = -1;
-/** A command whose reply says nothing about an operation. */
+/** Marks a command whose reply is ignored. */
 const silentCommand = -2;
-/** Below it stand the tickets of commands that others of their operation follow: -3 is ticket 0, -4 is ticket 1. */
+/** A pipelined command that is not the last of its request is queued as `firstPart - ticket`. */
 const firstPart = -3;
 
 interface RespOptions extends Pick<WireOptions<CommandWriter>, 'host' | 'port' | 'secure' | 'context'> {
-  /** Undefined: the connection does not authenticate. */
+  /** Undefined if the connection does not authenticate. */
   login: Login | undefined;
-  /** Number of the server's database (default 0). */
+  /** The database number. Defaults to 0. */
   database?: number | undefined;
-  /** Further commands that begin a connection, encoded. */
+  /** Encoded commands to append to the handshake. */
   greeting?: readonly Buffer[];
-  /** Commands that an operation may consist of (default 1). */
+  /** The maximum number of commands in one request. Defaults to 1. */
   commandsMax?: number;
   replies: ReplyHandlers;
 }
 
 export interface ReplyHandlers {
-  /** A reply for `ticket`: replyValue, replyNull or replyZero. */
+  /** The last reply for `ticket`: replyValue, replyNull, replyEmpty or replyZero. */
   onReply(ticket: number, reply: number): void;
-  /** A bulk string in the reply for `ticket`, before `onReply`; `left` as in `OnValue`. */
+  /**
+   * Called for each bulk string of a reply, before `onReply`. `left` is described at `OnValue` in
+   * reply-reader.ts.
+   */
   onValue?: ((ticket: number, source: Buffer, start: number, end: number, left: number) => void) | undefined;
   /** An error reply for `ticket`: replyError or replyNestedError. The text starts with the error code. */
   onErrorReply(ticket: number, reply: number, text: string): void;
@@ -53,12 +56,15 @@ export function respConnection(options: RespOptions): RespConnection {
   });
 }
 
-/** Notes that `ticket` awaits the reply to the command just written, which others of its operation follow. */
+/**
+ * Records that `ticket` awaits the reply to the command just written, and that more commands of its request
+ * follow.
+ */
 export function expectPart(connection: RespConnection, ticket: number): void {
   connection.expect(firstPart - ticket);
 }
 
-/** Notes that nobody needs the reply to the command just written. */
+/** Records that the reply to the command just written is to be ignored. */
 export function expectNothing(connection: RespConnection): void {
   connection.expect(silentCommand);
 }
@@ -70,7 +76,7 @@ class RespProtocol implements WireProtocol {
   readonly #handshake: readonly Buffer[];
   readonly #replies: ReplyHandlers;
   readonly #reader: ReplyReader;
-  /** Replies to the handshake that are still to come. */
+  /** The number of handshake replies still expected. */
   #handshakeLeft = 0;
 
   constructor(connection: RespConnection, handshake: readonly Buffer[], replies: ReplyHandlers) {

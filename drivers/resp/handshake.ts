@@ -1,8 +1,8 @@
-// What begins a connection to a RESP server: the login, the choice of a database, and a PING.
+// The handshake of a RESP connection: AUTH, SELECT and PING.
 import { bytesOfText } from '../../bench/commands/raw-bytes.js';
 import type { Login } from '../wire/login.js';
 
-/** The commands that begin a connection, encoded. It may be used once the server has replied to all of them. */
+/** Returns the encoded handshake commands. The connection is ready once all of them have been answered. */
 export function handshakeOf(login: Login | undefined, database = 0): readonly Buffer[] {
   const commands = database === 0 ? [] : [commandOf('SELECT', String(database))];
   if (login !== undefined) {
@@ -12,7 +12,7 @@ export function handshakeOf(login: Login | undefined, database = 0): readonly Bu
   return [...commands, commandOf('PING')];
 }
 
-/** A command of these words, encoded. */
+/** Encodes a command as RESP. */
 export function commandOf(...words: readonly string[]): Buffer {
   const parts = words.map((word) => `$${bytesOfText(word).length}\r\n${word}\r\n`);
   return bytesOfText(`*${words.length}\r\n${parts.join('')}`);

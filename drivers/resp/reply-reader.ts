@@ -1,7 +1,7 @@
-// Reads RESP replies from a stream of chunks without building them: a load generator needs the kind of a reply, not its
-// content. Values are skipped in place, or handed to `onValue` in place; only a value that is spread over chunks is copied.
-// Nothing is allocated per reply. Reads RESP2 and the scalars of RESP3; an array or a map is one reply, complete with its
-// last element.
+// A streaming RESP parser that reports only the kind of each reply, and allocates nothing per reply. Values
+// are skipped or passed to `onValue` in place, and are copied only if they span chunks. It reads RESP2, plus
+// the scalars, sets and maps of RESP3. An aggregate counts as one reply, which is complete after its last
+// element.
 
 export const replyValue = 0;
 /** A null string or a null array. */
@@ -17,17 +17,23 @@ export const replyNestedError = 5;
 
 /** A header line longer than this is not RESP. */
 const lineBytesMax = 64 * 1024;
-/** Arrays inside arrays deeper than this are refused rather than followed. */
+/** Replies that are nested more deeply are rejected. */
 const depthMax = 32;
 
-/** Lengths must be exact. Integers have 64 bits, and only whether one is 0 matters. */
+/**
+ * A length must fit in a double exactly. An integer reply may have 64 bits, but it only matters whether it is
+ * 0.
+ */
 const lengthDigitsMax = 15;
 const integerDigitsMax = 19;
 
 const LF = 10;
 const CR = 13;
 
-/** `left`: elements still to come of the array that the value is in, itself included; 0 outside of an array. */
+/**
+ * `left` is the number of elements remaining in the enclosing array, this one included. It is 0 outside an
+ * array.
+ */
 type OnValue = (source: Buffer, start: number, end: number, left: number) => void;
 
 export class ReplyProtocolError extends Error {
@@ -39,29 +45,31 @@ export class ReplyReader {
   errorText = '';
   readonly #onReply: (reply: number) => void;
   readonly #onValue: OnValue | undefined;
-  /** The beginning of a bulk string that continues in the next chunk, for `onValue`; with room for all of it. */
+  /** Collects a bulk string that spans chunks, for `onValue`. */
   #gathered: Buffer = Buffer.alloc(0);
   #gatheredBytes = 0;
-  /** Bytes of a bulk string (with its CR LF) still to be skipped. */
+  /** The remaining bytes of the current bulk string, including its CR LF. */
   #skipBytes = 0;
-  /** The beginning of a header line that continues in the next chunk. */
+  /** The start of a header line that continues in the next chunk. */
   #carried: Buffer | undefined;
-  /** Elements still to come of each array that is open, outermost first. */
+  /** The number of elements remaining in each open array, outermost first. */
   readonly #open: number[] = [];
-  /** Their number, which most replies need without the array. */
+  /** The number of open arrays. It is kept separately so that most replies never touch `#open`. */
   #depth = 0;
-  /** An element of the open array was an error, as of a command in a transaction: so is the whole reply. */
+  /** An open array contains an error. */
   #hasErrorInside = false;
-  /** An element of the open array was no null. */
+  /** An open array contains something other than nulls. */
   #hasValueInside = false;
 
-  /** `onValue` gets each bulk string before the `onReply` of its reply; the bytes are valid within the call. */
+  /**
+   * `onValue` receives each bulk string before `onReply` is called. The bytes are valid only during the call.
+   */
   constructor(onReply: (reply: number) => void, onValue?: OnValue) {
     this.#onReply = onReply;
     this.#onValue = onValue;
   }
 
-  /** Forgets a half-read reply; for a new connection. */
+  /** Discards a partly parsed reply, before a new connection is used. */
   reset(): void {
     this.#skipBytes = 0;
     this.#gatheredBytes = 0;
@@ -71,7 +79,7 @@ export class ReplyReader {
     this.#hasValueInside = false;
   }
 
-  /** Reads chunk[0..length). Throws ReplyProtocolError where the bytes are not RESP. */
+  /** Parses chunk[0..length). Throws `ReplyProtocolError` if the bytes are not RESP. */
   push(chunk: Buffer, length: number): void {
     let at = 0;
     if (this.#carried !== undefined) {
@@ -96,7 +104,7 @@ export class ReplyReader {
         if (this.#skipBytes === 0) this.#element(replyValue);
         continue;
       }
-      // Replies such as "+OK" are so short that looking for the line's end byte by byte is the fastest.
+      // Replies such as "+OK" are so short that a byte-by-byte search for the line end is fastest.
       let end = at + 1;
       while (end < length && chunk[end] !== LF) end++;
       if (end >= length) {
@@ -110,7 +118,7 @@ export class ReplyReader {
     }
   }
 
-  /** Takes the next `count` bytes of a bulk string: hands it over when they are its last, and keeps them otherwise. */
+  /** Consumes `count` bytes of a bulk string, and passes the string to `onValue` once it is complete. */
   #takeValue(chunk: Buffer, at: number, count: number): void {
     const isLast = count === this.#skipBytes;
     const left = this.#depth === 0 ? 0 : this.#open[this.#depth - 1]!;
@@ -130,7 +138,7 @@ export class ReplyReader {
     this.#onValue!(this.#gathered, 0, size - 2, left);
   }
 
-  /** One header line, from its type byte to before its CR. */
+  /** Parses one header line. `start` is its type byte and `end` its CR. */
   #header(buffer: Buffer, start: number, end: number): void {
     if (buffer[end] !== CR) throw new ReplyProtocolError('a reply line does not end in CR LF');
     switch (buffer[start]) {
@@ -176,7 +184,7 @@ export class ReplyReader {
     else this.#open[this.#depth++] = elements;
   }
 
-  /** An element is complete; so may be the arrays that it ends. */
+  /** Completes an element, and every array of which it is the last. */
   #element(reply: number): void {
     let result = reply;
     while (this.#depth > 0) {

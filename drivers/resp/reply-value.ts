@@ -1,9 +1,9 @@
-// Reads RESP replies as values, for the few questions that a driver asks about its server. Replies to the load go through
-// reply-reader.ts, which makes no values.
+// Parses RESP replies into values, for the few queries that a driver makes outside the load. The load uses
+// reply-reader.ts, which builds no values.
 import { textOfBytes } from '../../bench/commands/raw-bytes.js';
 import { ReplyProtocolError } from './reply-reader.js';
 
-/** A map is a list of keys and values in turn. */
+/** A map is represented as a list of alternating keys and values. */
 export type ReplyValue = string | number | null | ErrorReply | readonly ReplyValue[];
 
 export class ErrorReply {
@@ -14,7 +14,7 @@ export class ErrorReply {
   }
 }
 
-/** A map of all 16384 slots, each with three nodes, is about 4 MB. */
+/** For comparison, a slot map with 16384 ranges of three nodes each is about 4 MB. */
 const unreadBytesMax = 64 * 1024 * 1024;
 const depthMax = 32;
 const incomplete = Symbol('incomplete');
@@ -23,7 +23,10 @@ export class ReplyValueReader {
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
 
-  /** Adds bytes, and gives the replies that they complete. Throws ReplyProtocolError where they are not RESP. */
+  /**
+   * Appends bytes and returns the replies that are now complete. Throws `ReplyProtocolError` if the bytes are
+   * not RESP.
+   */
   push(chunk: Buffer): ReplyValue[] {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     const values: ReplyValue[] = [];

@@ -1,20 +1,20 @@
-// Writes requests into a buffer that goes to the socket as it is, without a string or an object per request.
-// Short keys and values are copied in whole words, a few bytes too many where the next ones overwrite them: a call of
-// Buffer.copy makes an object, and a loop over bytes takes four times as long.
+// Writes requests directly into the buffer that goes to the socket, without creating a string or object per
+// request. Short keys and values are copied in 32-bit words, and the next write overwrites any excess.
+// Buffer.copy would allocate an object, and a byte loop takes four times as long.
 import type { ByteSlots } from '../../bench/driver.js';
 
-/** Small, since a thread may have thousands of connections; a buffer doubles when it is full. */
+/** The buffer starts small, because a thread may have thousands of connections. It doubles when full. */
 const initialBytes = 512;
-/** Longer ranges are worth a call of Buffer.copy. */
+/** Longer ranges are faster with Buffer.copy. */
 const copiedByWordsMax = 1024;
-/** Room behind each request for the words that are copied too many. */
+/** Spare room after each request, for the excess of word-sized copies. */
 const spareBytes = 16;
 const wordBytes = 4;
-/** Fewer are faster byte by byte. */
+/** Up to this length, a byte loop is faster than Buffer.copy. */
 const copiedByBytesMax = 16;
 const percent = 0x25;
 const hexDigits = '0123456789ABCDEF';
-/** By byte: 1 for those that stand for themselves in any part of a URL. */
+/** Has 1 for each byte that needs no escaping in any part of a URL. */
 const unreserved = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[A-Za-z0-9._~-]/.test(String.fromCharCode(byte)) ? 1 : 0,
 );
@@ -24,7 +24,7 @@ export class ByteWriter {
   view: DataView = viewOf(this.buffer);
   end = 0;
 
-  /** The bytes written since the last call, or undefined when there are none. */
+  /** Returns the bytes written since the last call, or undefined if there are none. */
   take(): Buffer | undefined {
     if (this.end === 0) return undefined;
     const written = this.buffer.subarray(0, this.end);
@@ -32,12 +32,12 @@ export class ByteWriter {
     return written;
   }
 
-  /** The bytes last taken are still in use by the socket: write the next ones elsewhere. */
+  /** Switches to a new buffer, because the socket is still using the current one. */
   renew(): void {
     this.#use(Buffer.allocUnsafeSlow(this.buffer.length));
   }
 
-  /** Makes room for so many bytes; call it before writing through `view`. */
+  /** Makes room for `bytes` more bytes. Call it before writing through `view`. */
   reserve(bytes: number): void {
     const needed = this.end + bytes + spareBytes;
     if (needed <= this.buffer.length) return;
@@ -46,14 +46,14 @@ export class ByteWriter {
     this.#use(larger);
   }
 
-  /** Encoded bytes, as they are. */
+  /** Appends bytes unchanged. */
   raw(bytes: Buffer): void {
     this.reserve(bytes.length);
     if (bytes.length > copiedByBytesMax) this.end += bytes.copy(this.buffer, this.end);
     else for (let at = 0; at < bytes.length; at++) this.buffer[this.end++] = bytes[at]!;
   }
 
-  /** Bytes of a source as they stand in a path or a query: letters, digits and `-._~`, and %XX for all others. */
+  /** Appends bytes for a URL path or query. Everything except letters, digits and `-._~` becomes %XX. */
   percentEncoded(source: Buffer, start: number, end: number): void {
     this.reserve(3 * (end - start));
     for (let at = start; at < end; at++) {
@@ -67,16 +67,16 @@ export class ByteWriter {
     }
   }
 
-  /** Bytes that were encoded once; they must fit into the room. */
+  /** Appends pre-encoded bytes. The caller must have reserved the room. */
   encoded(words: EncodedWords): void {
     const { view } = this;
     let to = this.end;
-    // The length in bytes comes first.
+    // The first word is the length in bytes.
     for (let at = 1; at < words.length; at++, to += wordBytes) view.setInt32(to, words[at]!, true);
     this.end += words[0]!;
   }
 
-  /** `count` bytes of a source, from `start` on; they must fit into the room. */
+  /** Appends `count` bytes of `source`, starting at `start`. The caller must have reserved the room. */
   bytes(source: ViewedSource, start: number, count: number): void {
     const end = start + count;
     if (count > copiedByWordsMax || end + wordBytes > source.buffer.length) {
@@ -103,7 +103,9 @@ export class ByteWriter {
   }
 }
 
-/** A buffer that bytes are copied from, and its view: keys come from one buffer and values from one pool mostly. */
+/**
+ * Caches the DataView of a source buffer, since consecutive keys or values usually come from the same one.
+ */
 export class ViewedSource {
   buffer: Buffer = Buffer.alloc(0);
   view: DataView = viewOf(this.buffer);
@@ -121,28 +123,34 @@ function viewOf(buffer: Buffer): DataView {
   return new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
 }
 
-/** How many bytes there are, and then these as words, lowest byte first. */
+/** A length in bytes, followed by the bytes as little-endian 32-bit words. */
 export type EncodedWords = Int32Array;
 
-/** Heads of longer arguments are encoded each time: they are rare, and the argument costs more. */
+/**
+ * Heads of longer arguments are not cached. They are rare, and copying the argument costs more than encoding
+ * them.
+ */
 const keptLengthsMax = 4096;
-/** An argument has at most this many digits in its length. */
+/** The maximum number of digits in an argument's length. */
 const lengthDigitsMax = 10;
 
 /**
- * The bytes before an argument in a protocol of text: a constant text with the argument's length in it. They are encoded
- * once for each length and kept as words, so that writing them is a few stores.
+ * The bytes that precede an argument in a text protocol: constant text that contains the argument's length.
+ * They are encoded once per length and cached as words, so writing them takes only a few stores.
  */
 export class TextHead {
-  /** No head is longer, its spare bytes included. */
+  /** The maximum size of a head, including padding. */
   readonly bytesMax: number;
   readonly #before: string;
   readonly #after: string;
   readonly #hasLength: boolean;
-  /** With room for the usual keys: reading past its end would discard the compiled code. */
+  /** The cache is pre-sized for typical keys, because an out-of-bounds read would deoptimize the caller. */
   readonly #kept = Array.from({ length: 64 }, (): EncodedWords | undefined => undefined);
 
-  /** The texts before and behind the length of the argument, a character for each byte; or both without a length. */
+  /**
+   * `before` and `after` surround the length, with one character per byte. Without `hasLength` they are
+   * simply joined.
+   */
   constructor(before: string, after: string, hasLength = true) {
     this.#hasLength = hasLength;
     this.#before = before;
@@ -150,7 +158,7 @@ export class TextHead {
     this.bytesMax = before.length + lengthDigitsMax + after.length + wordBytes;
   }
 
-  /** The head before an argument of `argumentBytes`. */
+  /** Returns the head for an argument of `argumentBytes` bytes. */
   words(argumentBytes: number): EncodedWords {
     const length = this.#hasLength ? argumentBytes : 0;
     return this.#kept[length] ?? this.#encode(length);
@@ -167,7 +175,7 @@ export class TextHead {
     words[0] = text.length;
     for (let at = 1; at < words.length; at++) words[at] = padded.readInt32LE((at - 1) * wordBytes);
     if (argumentBytes < keptLengthsMax) {
-      // Without holes, so that looking one up stays a plain load.
+      // Avoid holes in the array, so that a lookup remains a plain load.
       while (this.#kept.length <= argumentBytes) this.#kept.push(undefined);
       this.#kept[argumentBytes] = words;
     }
@@ -175,27 +183,30 @@ export class TextHead {
   }
 }
 
-/** Something drawn, and all that stands before it since the last one. */
+/** A generated part of a request, with the literal bytes since the previous one. */
 export interface DrawnPart {
-  /** Has the length of the argument in it, where it is the first drawn part of that; then `measured` are all of them. */
+  /**
+   * For the first generated part of an argument, the head contains the argument's length, and `measured`
+   * lists all its parts.
+   */
   readonly head: TextHead;
   readonly measured: readonly ByteSlots[];
-  /** Bytes of the argument that are not drawn. */
+  /** The number of literal bytes in the argument. */
   readonly fixedBytes: number;
   readonly slots: ByteSlots;
   readonly source: ViewedSource;
-  /** It is written as `percentEncoded` writes it. */
+  /** Whether the generated bytes are percent-encoded. */
   readonly isPercentEncoded?: boolean;
 }
 
-/** A request in a protocol of text, with places for what is drawn. */
+/** The template of a text-protocol request. */
 export interface TextRequest {
   readonly parts: readonly DrawnPart[];
-  /** Behind the last of them. */
+  /** The literal bytes after the last generated part. */
   readonly tail: Buffer;
 }
 
-/** Writes a request with what was drawn for `ticket`. */
+/** Writes a request, filling in the data generated for `ticket`. */
 export function writeRequest(writer: ByteWriter, { parts, tail }: TextRequest, ticket: number): void {
   for (const { head, measured, fixedBytes, slots, source, isPercentEncoded } of parts) {
     let argumentBytes = fixedBytes;

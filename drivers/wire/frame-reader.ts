@@ -1,14 +1,17 @@
-// Cuts a stream of chunks into the frames of a protocol whose headers have the frame's size, as those of PostgreSQL and MySQL.
-// A frame within one chunk is handed over in place; only one that is spread over chunks is copied, and none of which the
-// rest is not wanted. What a frame means is left to the protocol.
+// Splits a stream into the frames of a length-prefixed protocol, such as those of PostgreSQL and MySQL. A
+// frame within one chunk is passed on in place. A frame that spans chunks is copied, unless the protocol
+// needs only its start.
 
 export interface FrameFormat {
   readonly headerBytes: number;
-  /** The bytes of a frame, its header included. Throws an Error with one sentence where a header cannot be one. */
+  /** Returns the size of a frame, including its header. Throws if the header is invalid. */
   sizeOf(bytes: Buffer, at: number): number;
-  /** A whole frame, bytes[start..end); valid within the call. */
+  /** Receives a complete frame, bytes[start..end). The bytes are valid only during the call. */
   onFrame(bytes: Buffer, start: number, end: number): void;
-  /** The first bytes of a frame that continues in the next chunk: true if they were enough, and `onFrame` is not needed. */
+  /**
+   * Receives the start of a frame that spans chunks. Return true to skip the rest, in which case `onFrame` is
+   * not called.
+   */
   takesBeginning(bytes: Buffer, start: number, end: number): boolean;
 }
 
@@ -16,9 +19,9 @@ const gatheredBytesMin = 16 * 1024;
 
 export class FrameReader {
   readonly #format: FrameFormat;
-  /** Bytes to come of a frame whose beginning was enough. */
+  /** The remaining bytes of a frame that is being skipped. */
   #skipBytes = 0;
-  /** The beginning of a frame that continues in the next chunk. */
+  /** Collects a frame that spans chunks. */
   #gathered: Buffer = Buffer.alloc(0);
   #gatheredBytes = 0;
 
@@ -26,13 +29,13 @@ export class FrameReader {
     this.#format = format;
   }
 
-  /** Forgets a half-read frame; for a new connection. */
+  /** Discards a partial frame, before a new connection is used. */
   reset(): void {
     this.#skipBytes = 0;
     this.#gatheredBytes = 0;
   }
 
-  /** Reads chunk[0..length). */
+  /** Parses chunk[0..length). */
   push(chunk: Buffer, length: number): void {
     const format = this.#format;
     let at = 0;
@@ -55,7 +58,7 @@ export class FrameReader {
     }
   }
 
-  /** Completes the gathered frame as far as the chunk goes; returns where the next one begins. */
+  /** Adds the chunk's bytes to the partial frame, and returns the offset of the next frame. */
   #gather(chunk: Buffer, length: number): number {
     const { headerBytes } = this.#format;
     let at = 0;

@@ -1,13 +1,16 @@
-// How a driver authenticates and encrypts its connections. The password comes from a file, an environment variable or the
-// URL of the store; results keep none of them.
+// Reads a driver's credentials and TLS settings. The password comes from a file, an environment variable or
+// the store's URL, and is never written to results.
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import { createSecureContext } from 'node:tls';
+import { checkServerIdentity, createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
 
 const file = z.string().min(1);
-/** `true`, or files in PEM; `serverName` is the name in the server's certificate where it is not the host. */
+/**
+ * Either a boolean or the paths of PEM files. `serverName` is the name in the server's certificate, if it is
+ * not the host.
+ */
 const tlsSetting = z.union([
   z.boolean(),
   z
@@ -19,11 +22,11 @@ const tlsSetting = z.union([
     })
     .refine(
       ({ cert, key }) => (cert === undefined) === (key === undefined),
-      'cert and key go together; give both --tls-cert and --tls-key',
+      'cert and key must be set together; pass both --tls-cert and --tls-key',
     ),
 ]);
 
-/** The `driverOptions` of drivers that log in. */
+/** The `driverOptions` of drivers that support authentication. */
 export const loginSettings = z.strictObject({
   user: z.string().min(1).optional(),
   password: z.string().optional(),
@@ -32,7 +35,7 @@ export const loginSettings = z.strictObject({
 });
 
 export interface Login {
-  /** Absent: the server's default user. */
+  /** Omitted for the server's default user. */
   readonly user?: string;
   readonly password: string;
 }
@@ -45,8 +48,8 @@ export interface SecureOptions {
 }
 
 /**
- * The user and password of the settings, or else of the environment `variables`; undefined without a password. Rejects
- * with an error of one sentence when there is a user without a password, or the file cannot be read.
+ * Returns the credentials from the settings, falling back to the environment `variables`, or undefined if
+ * there is no password. Rejects if a user has no password, or if the password file cannot be read.
  */
 export async function loginOf(
   settings: z.output<typeof loginSettings>,
@@ -59,7 +62,7 @@ export async function loginOf(
       : await readPasswordFile(settings.passwordFile);
   if (password !== undefined) return user === undefined ? { password } : { user, password };
   if (settings.user === undefined) return undefined;
-  const hint = `set ${variables.password}, or name a file with --password-file`;
+  const hint = `set ${variables.password}, or pass --password-file`;
   throw new Error(`the user ${settings.user} needs a password; ${hint}`);
 }
 
@@ -77,7 +80,7 @@ async function readPasswordFile(path: string): Promise<string> {
   return password;
 }
 
-/** Undefined for a connection without TLS. Rejects with an error of one sentence when a file cannot be used. */
+/** Loads the TLS files, or returns undefined if TLS is off. Rejects if a file is unusable. */
 export async function secureOptionsOf(
   setting: z.output<typeof tlsSetting> | undefined,
 ): Promise<SecureOptions | undefined> {
@@ -94,7 +97,7 @@ export async function secureOptionsOf(
   } catch (error) {
     const { reason, message } = error as Error & { reason?: string };
     throw new Error(
-      `the certificate ${cert} and the key ${key} cannot be used (${reason ?? message}); name the key of that certificate, without a passphrase`,
+      `the certificate ${cert} and the key ${key} cannot be used (${reason ?? message}); pass the key of that certificate, without a passphrase`,
     );
   }
   return { ...files, serverName };
@@ -108,12 +111,12 @@ async function readTlsFile(
   const bytes = await readFile(path).catch((error: Error) => {
     throw new Error(`the file ${path} of tls.${setting} cannot be read: ${error.message}`);
   });
-  // OpenSSL finds no certificate behind a byte-order mark.
+  // OpenSSL does not find a certificate after a byte order mark.
   const text = decoded(`the file ${path} of tls.${setting}`, () => decodeMarked(bytes));
   const kind = setting === 'key' ? 'PRIVATE KEY' : 'CERTIFICATE';
   if (text.includes(`${kind}-----`)) return text;
   throw new Error(
-    `the file ${path} of tls.${setting} has no ${kind.toLowerCase()} in PEM; name one with a line like -----BEGIN ${kind}-----`,
+    `the file ${path} of tls.${setting} has no ${kind.toLowerCase()} in PEM format; pass a file with a line like -----BEGIN ${kind}-----`,
   );
 }
 
@@ -125,7 +128,15 @@ function decoded<T>(file: string, decode: () => T): T {
   }
 }
 
-/** The server's name for TLS (SNI). An IP address must not be sent as one. */
-export function serverNameOf(host: string, { serverName = host }: SecureOptions): { servername?: string } {
-  return isIP(serverName) === 0 ? { servername: serverName } : {};
+/**
+ * Returns the TLS options that set the expected server name. An IP address is verified, but must not be sent
+ * as SNI.
+ */
+export function serverNameOf(
+  host: string,
+  { serverName = host }: SecureOptions,
+): { servername?: string; checkServerIdentity?: typeof checkServerIdentity } {
+  if (isIP(serverName) === 0) return { servername: serverName };
+  if (serverName === host) return {};
+  return { checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate) };
 }

@@ -1,5 +1,5 @@
-// All workers of a load thread on connections that they share or have alone. Which connection an operation takes, and what is
-// written there, is left to the driver. The requests of a batch go to each socket at once.
+// Runs all workers of a load thread on shared or private connections. The driver chooses the connection and
+// writes the request. Each batch of requests goes to a socket in one write.
 import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
 import type { ByteWriter } from './byte-writer.js';
 import { UnreachableError, type WireConnection } from './connection.js';
@@ -8,35 +8,46 @@ const openedAtOnce = 32;
 
 export interface WireSessionOptions<Writer extends ByteWriter> {
   context: TicketedContext;
-  /** Not open yet; several may go to the same endpoint. */
+  /** The connections, not yet open. Several may go to the same endpoint. */
   connections: WireConnection<Writer>[];
-  /** By ticket: the operation in flight. The session keeps it for whoever reads the replies. */
+  /**
+   * The operation that each ticket has in flight. The session fills it in for the code that handles replies.
+   */
   operationOf: Int32Array;
-  /** The index of the connection that the operation of `ticket` goes to. */
+  /** Returns the index of the connection for the operation of `ticket`. */
   route(ticket: number, connections: readonly WireConnection<Writer>[]): number;
-  /** Writes the request of an operation, and notes with `expect` that its ticket awaits a reply. */
+  /** Writes the request of an operation, and calls `expect` for its ticket. */
   write(connection: WireConnection<Writer>, ticket: number, operation: number): void;
-  /** Opens when one server can be reached, and connects to the others later; by default all must be reached. */
+  /**
+   * Opens as soon as one server is reachable, and connects to the others later. By default all must be
+   * reachable.
+   */
   opensWithSome?: boolean | undefined;
 }
 
 export interface WireSession<Writer extends ByteWriter> extends TicketedSession {
-  /** Adds connections behind the present ones; each is `ready` once its server has replied. */
+  /** Appends connections. Each becomes `ready` once its server has replied. */
   add(connections: readonly WireConnection<Writer>[]): void;
 }
 
-/** Connections of a load thread to each node of a cluster; ticket i uses connection i modulo their number. */
+/**
+ * Returns the number of connections from a load thread to each node of a cluster. Tickets use them
+ * round-robin.
+ */
 export function connectionsPerNode({ options, workers }: TicketedContext): number {
   return options.connections === 'per-worker' ? workers : (options.connectionsPerServer ?? 1);
 }
 
-/** Connections of a load thread to all endpoints together, where a worker stays with one endpoint. */
+/**
+ * Returns the total number of connections of a load thread, for drivers in which each worker uses one
+ * endpoint.
+ */
 export function connectionCount({ options, workers }: TicketedContext): number {
   const { connections, endpoints, connectionsPerServer = 1 } = options;
   return connections === 'per-worker' ? workers : connectionsPerServer * endpoints.length;
 }
 
-/** Opens all connections. Rejects with an error of one sentence when one of them fails, and leaves none open then. */
+/** Opens all connections. If one fails, closes the others and rejects with a message for the user. */
 export async function openWireSession<Writer extends ByteWriter>({
   context,
   connections,
@@ -47,7 +58,7 @@ export async function openWireSession<Writer extends ByteWriter>({
 }: WireSessionOptions<Writer>): Promise<WireSession<Writer>> {
   await openAll(connections, opensWithSome);
   const connectionOf = new Int32Array(context.workers);
-  /** The connections with requests that are not sent yet: the first `unsentCount`. */
+  /** The first `unsentCount` entries are the connections with unflushed requests. */
   const unsent: WireConnection<Writer>[] = [];
   let unsentCount = 0;
   const writeWaiting = (ticket: number): void =>

@@ -1,12 +1,15 @@
-// Gives a reader of replies a stream in chunks, as a socket does: cut anywhere, in a buffer that has other bytes behind the chunk
-// and others again after the call.
+// Feeds a stream to a reply parser the way a socket does: split at arbitrary points, in a buffer that has
+// stale bytes after the chunk and is overwritten after the call.
 import { expect } from 'vitest';
 
 interface ChunkReader {
   push(chunk: Buffer, length: number): void;
 }
 
-/** Chunks end at those of the given places that are within `bytes`; `rest` stands behind each, left there by an earlier read. */
+/**
+ * Splits `bytes` at the `cuts` that fall within it. `rest` follows each chunk, like the leftovers of an
+ * earlier read.
+ */
 export function pushInChunks(
   reader: ChunkReader,
   bytes: Buffer,
@@ -17,15 +20,15 @@ export function pushInChunks(
   for (const end of [...ends, bytes.length]) {
     const chunk = Buffer.concat([bytes.subarray(from, end), rest]);
     reader.push(chunk, end - from);
-    // What a reader keeps of a chunk must be a copy.
+    // A parser must copy whatever it keeps of a chunk.
     chunk.fill(0x2a);
     from = end;
   }
 }
 
 /**
- * Any bytes must be read the same way however they are cut, or refused in one sentence. `read` gives what a new reader makes of
- * `stream`, in chunks that end at `cuts`.
+ * Asserts that a stream is parsed the same way however it is split, or is rejected with a one-line error.
+ * `read` runs a new parser over `stream`, split at `cuts`.
  */
 export function expectSameInChunks(
   read: (stream: Buffer, cuts?: readonly number[]) => readonly string[],
