@@ -1,4 +1,4 @@
-// Commands of users against a real Redis server, from the command line to what the store holds afterwards.
+// Runs custom commands from the CLI against a real Redis server, and checks what the server holds afterwards.
 import { spawnSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import type { Results } from '../results/schema.js';
 
 const missing = missingProgram('redis-server', '--version');
 
-describe.skipIf(missing !== undefined)('commands of the user', () => {
+describe.skipIf(missing !== undefined)('custom commands', () => {
   let store: TestStore;
   beforeAll(async () => {
     const port = await freePort();
@@ -27,7 +27,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
     return JSON.parse(stdout) as Results;
   }
 
-  test('are sent with what was drawn, each as often as its weight says', async () => {
+  test('are sent with generated data, in proportion to their weights', async () => {
     await withFolder(async (folder) => {
       const { operations, total } = await run(
         folder,
@@ -43,7 +43,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
     });
   });
 
-  test('fail when one of several fails, or one inside of a transaction', async () => {
+  test('fail if any pipelined or queued command fails', async () => {
     await withFolder(async (folder) => {
       redis('set', 'text', 'x');
       const { errors, operations } = await run(
@@ -59,7 +59,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
     });
   });
 
-  test('count as their user says, and an empty collection as missing', async () => {
+  test('follow the configured outcomes, and count an empty collection as missing', async () => {
     await withFolder(async (folder) => {
       redis('set', 'text', 'x');
       redis('set', 'large', '9000000000000000000');
@@ -81,7 +81,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
     });
   });
 
-  test('count by the rules of their steps, in a replay too', async () => {
+  test('follow the outcomes of their steps, also in a replay', async () => {
     await withFolder(async (folder) => {
       const operations = [
         { name: 'look', weight: 0, command: 'EXISTS nothing', outcomes: { zero: 'missing' } },
@@ -111,7 +111,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
     });
   });
 
-  test("leave the run's rules out of its setup", async () => {
+  test("do not apply the run's outcomes to its setup", async () => {
     await withFolder(async (folder) => {
       redis('set', 'text', 'x');
       await writeFile(join(folder, 'setup.json'), JSON.stringify({ setup: ['LPUSH text x'] }));
@@ -123,7 +123,7 @@ describe.skipIf(missing !== undefined)('commands of the user', () => {
   });
 });
 
-test('a wrong placeholder, and a driver without commands, are refused before anything is sent', async () => {
+test('an unknown placeholder and a driver without commands are rejected before anything is sent', async () => {
   await withFolder(async (folder) => {
     const wrong = await runRkv(['bench', 'run', '--driver', 'redis', '--command', 'x=GET {ky}'], folder);
     expect(wrong.code).toBe(3);

@@ -1,11 +1,11 @@
-// `--connections N` on real servers, which count what has connected to them.
+// Checks `--connections N` against the client lists of real servers.
 import { describe, expect, test } from 'vitest';
 import { redisCli, startRedisCluster } from '../bench/testing/redis-cluster.js';
 import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
 import { redisMissing, startRedis } from '../bench/testing/stores.js';
 
 describe.skipIf(redisMissing !== undefined)('a number of connections', () => {
-  /** Of each server: the connections that got a command of the load. */
+  /** Returns, for each server, the number of connections that received a command from the load. */
   function usedConnections(ports: readonly number[]): Promise<number[]> {
     const note = "visit=EVAL 'return 1' 1 {key} ; CLIENT SETNAME load";
     return withFolder(async (folder) => {

@@ -1,4 +1,4 @@
-// Servers that are no store, or no healthy one: a driver says so, and never waits or works for ever.
+// When a server is not the expected store, or is unhealthy, a driver must say so and must never hang.
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
@@ -33,7 +33,7 @@ async function withServer(
   }
 }
 
-/** Writes the reply as fast as it is taken. */
+/** Writes the reply repeatedly, as fast as the client reads it. */
 function flood(socket: Socket, reply: string): void {
   const many = Buffer.from(reply.repeat(2000));
   const more = (): void => {
@@ -43,14 +43,14 @@ function flood(socket: Socket, reply: string): void {
   more();
 }
 
-test('redis names a server that answers without being asked', async () => {
+test('redis reports a server that sends unsolicited replies', async () => {
   await withServer(
     (socket) => flood(socket, '+OK\r\n'),
     (endpoints) => expect(openDriver(redisDriver, endpoints)).rejects.toThrow(/sent an unsolicited reply/),
   );
 });
 
-test('redis fails an operation when its server begins to do so', async () => {
+test('redis fails an operation when unsolicited replies start during the load', async () => {
   let isFlooding = false;
   await withServer(
     (socket) =>
@@ -71,7 +71,7 @@ test('redis fails an operation when its server begins to do so', async () => {
   );
 });
 
-test('redis names a server of another protocol', async () => {
+test('redis reports a server that speaks another protocol', async () => {
   await withServer(
     (socket) => socket.on('data', () => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')),
     (endpoints) =>
@@ -93,7 +93,7 @@ test.each([
     );
 });
 
-test('every driver names a server that says nothing, and does not ask to start it', async () => {
+test('every driver reports a silent server, without advising to start it', async () => {
   const drivers = [redisDriver, memcachedDriver, httpDriver, etcdDriver, natsDriver, dynamodbDriver];
   await withServer(
     (socket) => socket.resume(),
@@ -103,7 +103,7 @@ test('every driver names a server that says nothing, and does not ask to start i
           () => 'opened',
           (error: Error) => error.message,
         );
-      // Together, since each waits for its timeout.
+      // The drivers run concurrently, since each waits for its timeout.
       const [secure, ...plain] = await Promise.all([
         refusalOf(redisDriver, { tls: true }),
         ...[...drivers, postgresDriver, mysqlDriver].map((driver) => refusalOf(driver)),
@@ -118,7 +118,7 @@ test('every driver names a server that says nothing, and does not ask to start i
 test.each([
   ['a page', 'HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n<html>'],
   ['a redirect', 'HTTP/1.1 302 Found\r\nLocation: /login\r\nContent-Length: 0\r\n\r\n'],
-])('dynamodb names a server that answers with %s', async (_, answer) => {
+])('dynamodb reports a server that answers with %s', async (_, answer) => {
   await withServer(
     (socket) => socket.once('data', () => socket.end(answer)),
     (endpoints) =>
@@ -126,7 +126,7 @@ test.each([
   );
 });
 
-/** Replies to each command, of which a client sends the next one only then. */
+/** Replies to each command. The client must wait for a reply before it sends the next one. */
 function answering(reply: (command: string) => string): (socket: Socket) => void {
   return (socket) => socket.on('data', (data) => socket.write(reply(data.toString('latin1'))));
 }
@@ -166,15 +166,15 @@ describe('an error reply', () => {
   });
 });
 
-describe('a server that wants a login', () => {
-  test('is named as such by memcached', async () => {
+describe('a server that requires authentication', () => {
+  test('is recognized by memcached', async () => {
     await withServer(
       answering(() => 'CLIENT_ERROR unauthenticated\r\n'),
       (endpoints) => expect(openDriver(memcachedDriver, endpoints)).rejects.toThrow(/wants a login/),
     );
   });
 
-  test('is named as such by etcd', async () => {
+  test('is recognized by etcd', async () => {
     const body = '{"error":"etcdserver: user name is empty","code":3}';
     await withServer(
       answering(() => `HTTP/1.1 400 Bad Request\r\nContent-Length: ${body.length}\r\n\r\n${body}`),
@@ -184,7 +184,7 @@ describe('a server that wants a login', () => {
   });
 });
 
-test('memcached ends a connection on which nobody’s replies arrive', async () => {
+test('memcached closes a connection that receives unsolicited replies', async () => {
   await withServer(
     answering((command) => {
       if (command.startsWith('version')) return 'VERSION 1.6.0\r\n';
@@ -201,7 +201,7 @@ test('memcached ends a connection on which nobody’s replies arrive', async () 
   );
 });
 
-test('a server that speaks only HTTP/2 is named as such', async () => {
+test('a server that speaks only HTTP/2 is recognized', async () => {
   const settingsFrame = Buffer.from('000000040000000000', 'hex');
   await withServer(
     (socket) => socket.once('data', () => socket.write(settingsFrame)),

@@ -1,4 +1,4 @@
-// The drivers that log in, on a server with users.
+// Tests driver authentication against a server with users.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const end of endings.splice(0).reverse()) await end();
 });
 
-describe('a driver that logs in', () => {
+describe('a driver with authentication', () => {
   for (const [driver, refusal] of [
     [redisDriver, 'rejected the connection: NOAUTH Authentication required. Set RKV_PASSWORD'],
     [rkvDriver, 'NOAUTH Authentication required.'],
@@ -35,7 +35,7 @@ describe('a driver that logs in', () => {
         return { endpoints, right: write('right', 'open sesame\n'), wrong: write('wrong', 'x') };
       };
 
-      it('gets in with the password of a file, and puts and gets', async () => {
+      it('authenticates with a password file, then puts and gets', async () => {
         const { endpoints, right } = await serve();
         const opened = await openDriver(driver, endpoints, { passwordFile: right });
         expect(await opened.run('put', 1, Buffer.from('v'))).toEqual({ kind: 'ok' });
@@ -43,7 +43,7 @@ describe('a driver that logs in', () => {
         await opened.close();
       });
 
-      it('says in one sentence why it does not get in', async () => {
+      it('explains in one line why authentication failed', async () => {
         const { endpoints, wrong } = await serve();
         await expect(openDriver(driver, endpoints)).rejects.toThrow(refusal);
         await expect(openDriver(driver, endpoints, { passwordFile: wrong })).rejects.toThrow('WRONGPASS');

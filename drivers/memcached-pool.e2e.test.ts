@@ -92,22 +92,16 @@ describe.skipIf(missing !== undefined)(`a memcached pool ${missing ?? ''}`, () =
     expect(await totalOf('cmd_flush')).toBe(3);
   });
 
-  test('reports an operation as unknown if one server applied its part and another was down', async () => {
-    const dying = await startMemcached();
-    onTestFinished(() => dying.stop());
-    const before = await totalOf('total_items');
-    const running = runLoad(memcachedDriver, [ports[0]!, dying.port], {
-      commands: { it: Array.from({ length: 40 }, (_, at) => `set ${at}:{key} 0 0 1`).join(' ; ') },
+  test('reports an operation as unknown if one server applied its part and another did not', async () => {
+    const small = await startMemcached(['-I', '512k']);
+    onTestFinished(() => small.stop());
+    const results = await runLoad(memcachedDriver, [ports[0]!, small.port], {
+      commands: { it: Array.from({ length: 30 }, (_, at) => `set ${at}:{key} 0 0 {value}`).join(' ; ') },
       operations: { it: 1 },
-      mode: { rate: 100 },
-      maxOperations: undefined,
-      duration: '1500ms',
+      valueGenerator: 'fixed_bin:600000',
+      maxOperations: 1,
     });
-    await expect.poll(() => totalOf('total_items'), { timeout: 30_000, interval: 5 }).toBeGreaterThan(before);
-    await dying.stop();
-    const errors = errorsOf(await running);
-    expect(errors).toContain('disconnected unknown');
-    expect(errors.filter((error) => error.endsWith(' definite'))).toEqual([]);
+    expect(errorsOf(results)).toEqual(['too_large unknown']);
   });
 
   test('rejects ms where meta commands are unsupported, since the value would run as a command', async () => {

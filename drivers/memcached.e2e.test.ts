@@ -1,4 +1,5 @@
-// The memcached driver on real servers: with either login, with commands of users, and with many workers on one connection.
+// Tests the memcached driver on real servers: both kinds of authentication, custom commands, and shared
+// connections.
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
@@ -20,12 +21,12 @@ import {
 } from './memcached/testing/start-memcached.js';
 import { memcachedDriver } from './memcached.js';
 
-/** The tools of SASL, and its login PLAIN, which is a package of its own. */
+/** SASL needs its tools and the PLAIN mechanism, which is a separate package. */
 const hasSasl = /\bPLAIN\b/.test(String(spawnSync('saslpluginviewer', ['-s']).stdout));
 const saslMissing = missing ?? (hasSasl ? undefined : 'sasl2-bin or libsasl2-modules is not installed');
 const hasTls = String(spawnSync('memcached', ['-h']).stdout).includes('--enable-ssl');
 
-/** The results of 900 operations on the server. */
+/** Runs 900 operations on the server and returns the results. */
 async function runLoad(url: string, folder: string, workers: number, ...words: string[]): Promise<Results> {
   const load = ['--endpoint', url, '--max-operations', '900', '--duration', 'infinity'];
   const flags = ['--workers', String(workers), '--no-charts', '--quiet', '--json'];
@@ -34,7 +35,7 @@ async function runLoad(url: string, folder: string, workers: number, ...words: s
   return JSON.parse(stdout) as Results;
 }
 
-describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', () => {
+describe.skipIf(missing !== undefined)('a server with an auth file (-Y)', () => {
   let folder: string;
   let store: TestStore;
   const file = (name: string) => join(folder, name);
@@ -52,7 +53,7 @@ describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', ()
   });
   const endpoints = () => [{ host: '127.0.0.1', port: store.port }];
 
-  test('takes a user with the right password', async () => {
+  test('accepts the correct password', async () => {
     const { run, close } = await openDriver(memcachedDriver, endpoints(), {
       user: 'app',
       passwordFile: file('right'),
@@ -62,7 +63,7 @@ describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', ()
     await close();
   });
 
-  test('refuses others, and the message says what to set', async () => {
+  test('rejects wrong credentials, with advice', async () => {
     await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(
       /requires credentials; set --user/,
     );
@@ -76,7 +77,7 @@ describe.skipIf(missing !== undefined)('a server with logins in a file (-Y)', ()
   });
 });
 
-/** A server with SASL (-S), the user `app` and the password `open sesame`. */
+/** Starts a server with SASL (-S), the user `app` and the password `open sesame`. */
 async function startWithSasl(mechanisms: string): Promise<TestStore> {
   const folder = await mkdtemp(join(tmpdir(), 'rkv-memcached-'));
   const users = join(folder, 'users.db');
@@ -84,7 +85,7 @@ async function startWithSasl(mechanisms: string): Promise<TestStore> {
   const { status, stderr } = spawnSync('saslpasswd2', add, { input: 'open sesame', encoding: 'utf8' });
   if (status !== 0) throw new Error(`saslpasswd2 failed: ${stderr}`);
   await writeFile(join(folder, 'memcached.conf'), `mech_list: ${mechanisms}\nsasldb_path: ${users}\n`);
-  // The server reads them as another user.
+  // The server runs as another user, and must be able to read these files.
   for (const path of [folder, users]) await chmod(path, 0o755);
   const store = await start(['-S'], { env: { ...process.env, SASL_CONF_PATH: folder } });
   return {
@@ -110,7 +111,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
 
   driverConformance('the driver', memcachedDriver, { endpoints, settings: login });
 
-  test('refuses others, and the message says what to set', async () => {
+  test('rejects wrong credentials, with advice', async () => {
     await expect(openDriver(memcachedDriver, endpoints())).rejects.toThrow(
       /requires credentials; set --user/,
     );
@@ -124,11 +125,11 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
       );
   });
 
-  test('is named where its SASL has no PLAIN', async () => {
+  test('is reported if it does not offer PLAIN', async () => {
     const other = await startWithSasl('cram-md5');
     onTestFinished(() => other.stop());
     const opening = openDriver(memcachedDriver, [{ host: '127.0.0.1', port: other.port }], login);
-    await expect(opening).rejects.toThrow(/does not offer the login PLAIN.* add it to mech_list/);
+    await expect(opening).rejects.toThrow(/does not offer the SASL mechanism PLAIN.* add it to mech_list/);
   });
 
   test('is measured by its URL, and reads find what was put', async () => {
@@ -141,7 +142,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
     });
   });
 
-  test('is measured with the password of a file, and says how many items it holds', async () => {
+  test('is measured with a password file, and reports how many items it holds', async () => {
     await withFolder(async (folder) => {
       await writeFile(join(folder, 'password'), 'open sesame\n');
       const to = ['--endpoint', `memcached://127.0.0.1:${store.port}`, '--user', 'app'];
@@ -153,7 +154,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
     });
   });
 
-  test('refuses a command that only the text protocol has', async () => {
+  test('rejects a command that only the text protocol has', async () => {
     await withFolder(async (folder) => {
       const command = ['--command', 'meta=mg {key} v', '--no-charts', '--preload'];
       const { code, stdout, stderr } = await runRkv(
@@ -176,7 +177,7 @@ describe.skipIf(missing !== undefined)('a server that speaks only the binary pro
   const endpoints = () => [{ host: '127.0.0.1', port: store.port }];
   driverConformance('the driver', memcachedDriver, { endpoints });
 
-  test('does the commands of its users', async () => {
+  test('runs custom commands', async () => {
     await withFolder(async (folder) => {
       const { run, close } = await openDriver(memcachedDriver, endpoints());
       await run('put', 1, Buffer.from('0'));
@@ -202,7 +203,7 @@ describe.skipIf(missing !== undefined)('a server that speaks only the binary pro
     });
   });
 
-  test('leaves open whether a put without room for it took effect: the old value is gone', async () => {
+  test('reports a put that ran out of memory as indefinite, since the old value is gone', async () => {
     const { run, close } = await openDriver(memcachedDriver, endpoints());
     const value = Buffer.alloc(400_000);
     let outcome = await run('put', 100, value);
@@ -223,7 +224,7 @@ describe.skipIf(missing !== undefined)('a server that speaks only the binary pro
 test.skipIf(missing !== undefined || opensslMissing || !hasTls)('a server with TLS', async () => {
   const authority = createAuthority();
   const { cert, key } = authority.sign('server', 'IP:127.0.0.1');
-  // The server reads them as another user.
+  // The server runs as another user, and must be able to read these files.
   for (const file of [dirname(cert), cert, key]) chmodSync(file, 0o755);
   const store = await start(['-Z', '-o', `ssl_chain_cert=${cert},ssl_key=${key}`]);
   onTestFinished(async () => {
@@ -248,7 +249,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
   const run = (folder: string, workers: number, ...words: string[]) =>
     runLoad(`memcached://127.0.0.1:${store.port}`, folder, workers, ...words);
 
-  test('gets no password where it wants none', async () => {
+  test('receives no password unless it asks for one', async () => {
     const login = { user: 'app', password: 'secret' };
     const { run, close } = await openDriver(
       memcachedDriver,
@@ -275,7 +276,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
     await maintenance.close();
   });
 
-  test('does the commands of its users', async () => {
+  test('runs custom commands', async () => {
     await withFolder(async (folder) => {
       await ask(store.port, 'set counter 0 0 1\r\n0');
       const { operations, total } = await run(
@@ -290,7 +291,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
         ...['--command', 'meta=mg nothing v', '--operations', 'count=1,both=1,meta=1', '--order', 'even'],
       );
       expect(total).toMatchObject({ ok: 900, failed: 0 });
-      // How many rounds each worker comes to is a matter of time.
+      // The number of rounds per worker depends on timing.
       const { count, meta } = operations;
       expect(meta!.missing).toBe(meta!.ok);
       expect(total.missing).toBe(meta!.ok);
@@ -300,7 +301,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
     });
   });
 
-  test('fails what it refuses, and keeps drawn text out of its commands', async () => {
+  test('reports rejected commands, and never runs generated text as a command', async () => {
     await withFolder(async (folder) => {
       await ask(store.port, 'set text 0 0 1\r\nx');
       const { errors } = await run(
@@ -316,7 +317,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
     });
   });
 
-  test('takes both protocols at once, where it has hung up on one of the greetings', async () => {
+  test('is used with both protocols if it dropped one of the greetings', async () => {
     const workers = 4;
     const greetings = new Set<number>();
     let connections = 0;
@@ -325,7 +326,8 @@ describe.skipIf(missing !== undefined)('a server', () => {
       resume = resolve;
     });
     const proxy = createServer({ noDelay: true }, (socket) => {
-      // The first one asks how many items there are. The others of the load are answered when the cut one is back.
+      // The first connection only counts items. The load's other connections get replies once the dropped one
+      // has reconnected.
       const index = connections++;
       if (index > workers) resume();
       const server = connect({ port: store.port, host: '127.0.0.1', noDelay: true });
@@ -350,7 +352,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
     });
   });
 
-  test('serves many workers on one connection, and what they read is what was put', async () => {
+  test('serves many workers on one connection, and reads return what was written', async () => {
     await withFolder(async (folder) => {
       const load = ['--connections', 'shared', '--key-generator', 'uniform_int:50', '--verify'];
       const { total, verification } = await run(folder, 20, ...load);

@@ -1,4 +1,4 @@
-// Redis servers as operators set them up: a user with few rights, a limit of clients, and a Sentinel.
+// Tests typical production setups of Redis: a restricted user, a client limit, and a Sentinel.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -12,7 +12,7 @@ function run(endpoint: string, ...flags: string[]) {
 }
 
 describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () => {
-  test('a user who may only read and write runs a load, and is told what else needs a right', async () => {
+  test('a user who may only read and write runs a load, and is told which other permissions are needed', async () => {
     const redis = await startRedis();
     onTestFinished(() => redis.stop());
     await redisCli(redis.port, 'ACL', 'SETUSER', 'app', 'on', '>pw', '~app:*', '+@read', '+@write');
@@ -29,7 +29,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     expect([selecting.code, selecting.stderr]).toEqual([3, expect.stringMatching(/'select'.*ACL SETUSER/)]);
   });
 
-  test('a server that takes no more clients names its limit', async () => {
+  test('a server at its client limit is reported with advice', async () => {
     const redis = await startRedis();
     onTestFinished(() => redis.stop());
     await redisCli(redis.port, 'CONFIG', 'SET', 'maxclients', '10');
@@ -43,7 +43,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     expect([code, stderr]).toEqual([3, expect.stringContaining('raise its maxclients')]);
   });
 
-  test('a Sentinel is named as such', async () => {
+  test('a Sentinel is recognized', async () => {
     await withFolder(async (folder) => {
       const [port, file] = [await freePort(), join(folder, 'sentinel.conf')];
       await writeFile(file, `port ${port}\nbind 127.0.0.1\n`);

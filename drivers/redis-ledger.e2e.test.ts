@@ -143,7 +143,10 @@ test.skipIf(redisMissing !== undefined)(
     onTestFinished(() => cluster.stop());
     const ports = cluster.masters.map(({ port }) => port);
     const run = (...steps: string[]) =>
-      runLoad(redisDriver, ports, { ...stepsOf(...steps), keyGenerator: ['partitioned_sequential_int', 0, 100] });
+      runLoad(redisDriver, ports, {
+        ...stepsOf(...steps),
+        keyGenerator: ['partitioned_sequential_int', 0, 100],
+      });
     const sizes = async () => Promise.all(ports.map(async (port) => Number(await redisCli(port, 'DBSIZE'))));
     expect((await run('MULTI', 'SET {key} a', 'DISCARD')).total).toMatchObject({ ok: 100 });
     expect(await sizes()).toEqual([0, 0]);

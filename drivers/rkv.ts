@@ -63,11 +63,6 @@ async function accessOf(options: DriverOptions): Promise<ServerAccess> {
   return { login, secure: await secureOptionsOf(settings.tls) };
 }
 
-interface Access {
-  login: Login | undefined;
-  secure: SecureOptions | undefined;
-}
-
 /**
  * Fetches the ring from the first endpoint that replies. If none does, rejects with the first endpoint's
  * error.

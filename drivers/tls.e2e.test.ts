@@ -1,4 +1,4 @@
-// The drivers that speak TLS, on a server that does.
+// Tests the redis and rkv drivers over TLS.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { readServerTls } from '../server/security/server-tls.js';
 import { type Authority, createAuthority, opensslMissing } from '../server/testing/certificates.js';
@@ -22,21 +22,24 @@ describe.skipIf(opensslMissing)('on a server that serves TLS', () => {
     authority?.remove();
   });
 
-  it.each([redisDriver, rkvDriver])('driver $name puts and gets, and trusts nobody else', async (driver) => {
-    const endpoints = [{ host: '127.0.0.1', port: server.clientPort }];
-    const opened = await openDriver(driver, endpoints, { tls: { ca: authority.ca } });
-    const value = Buffer.alloc(100_000, 7);
-    expect(await opened.run('put', 1, value)).toEqual({ kind: 'ok' });
-    expect(await opened.run('get', 1)).toMatchObject({ kind: 'ok' });
-    expect(await opened.run('get', 2)).toEqual({ kind: 'missing' });
-    await opened.close();
-    await expect(openDriver(driver, endpoints, { tls: true })).rejects.toThrow('is not trusted');
-    await expect(openDriver(driver, endpoints, { tls: { ca: '/nowhere' } })).rejects.toThrow(
-      'cannot be read',
-    );
-  });
+  it.each([redisDriver, rkvDriver])(
+    'driver $name puts and gets, and rejects an untrusted certificate',
+    async (driver) => {
+      const endpoints = [{ host: '127.0.0.1', port: server.clientPort }];
+      const opened = await openDriver(driver, endpoints, { tls: { ca: authority.ca } });
+      const value = Buffer.alloc(100_000, 7);
+      expect(await opened.run('put', 1, value)).toEqual({ kind: 'ok' });
+      expect(await opened.run('get', 1)).toMatchObject({ kind: 'ok' });
+      expect(await opened.run('get', 2)).toEqual({ kind: 'missing' });
+      await opened.close();
+      await expect(openDriver(driver, endpoints, { tls: true })).rejects.toThrow('is not trusted');
+      await expect(openDriver(driver, endpoints, { tls: { ca: '/nowhere' } })).rejects.toThrow(
+        'cannot be read',
+      );
+    },
+  );
 
-  it('a server that checks its clients is named as such, and so are files that do not fit', async () => {
+  it('a missing client certificate and a mismatched key are reported', async () => {
     const { ca } = authority;
     const [own, client] = [authority.sign('strict', 'IP:127.0.0.1'), authority.sign('client', 'DNS:client')];
     const strict = await startTestServer({

@@ -12,7 +12,7 @@ function drawn(text: string | Uint8Array) {
 
 function written(...words: RequestWord[]): Buffer {
   const writer = new ByteWriter();
-  // A request before it: nothing may stand at a fixed place of the buffer.
+  // Write another request first, to check that nothing relies on a fixed offset in the buffer.
   writer.raw(Buffer.from('before'));
   for (const request of binaryCommand(words).requests) writeBinaryRequest(writer, request, 0);
   return writer.take()!.subarray(6);
@@ -20,7 +20,7 @@ function written(...words: RequestWord[]): Buffer {
 
 const code = Object.entries(opcode);
 
-/** The requests in `bytes`, as `name extras key value`, extras in hexadecimal digits. */
+/** Formats the requests in `bytes` as `name extras key value`, with the extras in hexadecimal. */
 function shown(bytes: Buffer): string[] {
   const seen: string[] = [];
   for (let at = 0; at < bytes.length; ) {
@@ -59,7 +59,7 @@ describe('a command in the binary protocol', () => {
     ],
     [[['set'], key, ['1'], ['60'], value], ['set 000000010000003c user:7 <a b\r\n>']],
     [[['set'], key, [drawn('1')], ['6', drawn('0')], value], ['set 000000010000003c user:7 <a b\r\n>']],
-    // A time before now.
+    // A negative expiry becomes a time in the past.
     [[['add'], key, ['0'], ['-1'], value], ['add 0000000000278d01 user:7 <a b\r\n>']],
     [[['replace'], key, ['0'], ['0'], ['v']], ['replace 0000000000000000 user:7 v']],
     [
@@ -94,7 +94,7 @@ describe('a command in the binary protocol', () => {
     );
   });
 
-  test('is not sent with a drawn number that is none, or does not fit', () => {
+  test('is not sent with an invalid or oversized generated number', () => {
     const isSent = (number: string, name = 'touch') =>
       hasNumbers(binaryCommand([[name], ['k'], [drawn(number)]]), 0);
     expect(['0', '60', '4294967295'].map((number) => isSent(number))).toEqual([true, true, true]);
@@ -110,20 +110,14 @@ describe('a command in the binary protocol', () => {
   });
 
   test.each([
-    [
-      ['mg', 'k', 'v'],
-      /speaks only the binary protocol, as with SASL \(-S\), which has no command mg; it has get, /,
-    ],
-    [
-      ['incr', 'k', 'one'],
-      /"one" in the command incr is no number that memcached takes; write incr \{key\} 1/,
-    ],
+    [['mg', 'k', 'v'], /speaks only the binary protocol \(SASL, -S\), which has no command mg; use get, /],
+    [['incr', 'k', 'one'], /"one" in the command incr is not a valid memcached number; write incr \{key\} 1/],
     [['incr', 'k', '18446744073709551616'], /is no number/],
     [['cas', 'k', '0', '0', '0', 'v'], /"0" in the command cas is no number/],
-    [['touch', 'k'], /takes the command touch as touch \{key\} 60/],
-    [['delete', 'k', '0'], /takes the command delete as delete \{key\}/],
+    [['touch', 'k'], /wrong arguments .*; write touch \{key\} 60/],
+    [['delete', 'k', '0'], /wrong arguments .*; write delete \{key\}/],
     [['gat', '60'], /as gat 60 \{key\}/],
-  ])('%j is refused', (words, message) => {
+  ])('%j is rejected', (words, message) => {
     expect(() => binaryCommand(words.map((word) => [word]))).toThrow(message);
   });
 });

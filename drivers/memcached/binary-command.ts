@@ -118,7 +118,9 @@ export function binaryCommand([first, ...words]: readonly RequestWord[]): Binary
   const { roles, quietCode, example } = layout;
   const keysFrom = roles.indexOf('keys');
   if (words.length < roles.length || (keysFrom < 0 && words.length > roles.length))
-    throw new Error(`the command ${name} has the wrong arguments for the binary protocol (SASL, -S); write ${example}`);
+    throw new Error(
+      `the command ${name} has the wrong arguments for the binary protocol (SASL, -S); write ${example}`,
+    );
   if (quietCode === undefined || words.length === roles.length)
     return { requests: [requestOf(name, layout, words)] };
   const quiet = words
@@ -144,9 +146,7 @@ function requestOf(
       const text = textOf(word);
       if (text === undefined) drawnNumbers.push({ ...role, word });
       else if (!writeNumber(packet, role, text))
-        throw new Error(
-          `"${text}" in the command ${name} is not a valid memcached number; write ${example}`,
-        );
+        throw new Error(`"${text}" in the command ${name} is not a valid memcached number; write ${example}`);
     }
   }
   return {

@@ -8,7 +8,7 @@ import { ReplyProtocolError, reply } from './reply-reader.js';
 const kinds = Object.keys(reply);
 const rest = packetOf(replyMagic, { opcode: opcode.set });
 
-/** What the reader makes of `bytes`, in chunks that end at the given places: kinds of replies, and values before them. */
+/** Parses `bytes`, split at `cuts`, and returns the values and reply kinds in order. */
 function read(bytes: Buffer, cuts: readonly number[] = []): string[] {
   const seen: string[] = [];
   const reader = new BinaryReplyReader({
@@ -77,7 +77,7 @@ const anyReply = fc.oneof(
   }),
 );
 
-describe('the reader of binary replies', () => {
+describe('the binary reply parser', () => {
   test('sees the same replies and values however the stream is cut into chunks', () => {
     fc.assert(
       fc.property(fc.array(anyReply, { maxLength: 12 }), fc.array(fc.nat(2000)), (replies, cuts) => {
@@ -89,7 +89,7 @@ describe('the reader of binary replies', () => {
     );
   });
 
-  test('reads any bytes the same way however they are cut, or refuses them in one sentence', () => {
+  test('parses or rejects any bytes in the same way however they are split', () => {
     const byte = fc.oneof(fc.constantFrom(replyMagic, 0, 1), fc.nat(255));
     const packet = fc
       .tuple(fc.nat(255), fc.nat(255), fc.uint8Array({ maxLength: 9 }), fc.uint8Array({ maxLength: 9 }))
@@ -128,11 +128,11 @@ describe('the reader of binary replies', () => {
         return bytes;
       })(),
     ],
-  ])('refuses %s', (_, bytes) => {
+  ])('rejects %s', (_, bytes) => {
     expect(() => read(bytes)).toThrow(ReplyProtocolError);
   });
 
-  test('forgets a half-read reply when it is reset', () => {
+  test('discards a partial reply on reset', () => {
     const seen: number[] = [];
     const reader = new BinaryReplyReader({ onReply: (kind) => seen.push(kind) });
     const value = replyTo(opcode.getQuietly, { value: Buffer.alloc(9) });

@@ -4,14 +4,14 @@ import type { ByteSlots } from '../../bench/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { builtInWriter } from './command-writer.js';
 
-/** Ticket 1 has the bytes, somewhere in a larger buffer. */
+/** Places the bytes in the slot of ticket 1, in the middle of a larger buffer. */
 function slotsOf(bytes: Uint8Array): ByteSlots {
   const buffer = Buffer.concat([Buffer.from('\r\n '), bytes, Buffer.from(' \r\n and more')]);
   return { buffers: [buffer, buffer], start: Int32Array.of(0, 3), end: Int32Array.of(3, 3 + bytes.length) };
 }
 
 describe('built-in operations', () => {
-  test('are written as the protocol has them, one behind the other', () => {
+  test('are encoded correctly in sequence', () => {
     const keyByte = fc.integer({ min: 33, max: 255 }).filter((byte) => byte !== 127);
     const keys = fc
       .array(keyByte, { minLength: 1, maxLength: 250, size: 'max' })
@@ -43,7 +43,7 @@ describe('built-in operations', () => {
     },
   );
 
-  test('write nothing where key and value exceed the limit', () => {
+  test('write nothing if key and value exceed the limit', () => {
     const writer = new ByteWriter();
     const write = builtInWriter('set', slotsOf(Buffer.from('key')), slotsOf(Buffer.from('value')));
     expect([write(writer, 1, 7), writer.end]).toEqual([false, 0]);

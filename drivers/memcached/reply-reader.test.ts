@@ -5,7 +5,7 @@ import { ReplyProtocolError, ReplyReader, reply } from './reply-reader.js';
 
 const kinds = Object.keys(reply);
 
-/** What the reader makes of `bytes`, in chunks that end at the given places: kinds of replies, and values before them. */
+/** Parses `bytes`, split at `cuts`, and returns the values and reply kinds in order. */
 function read(bytes: Buffer, cuts: readonly number[] = []): string[] {
   const seen: string[] = [];
   const reader = new ReplyReader({
@@ -61,7 +61,7 @@ const anyReply = fc.oneof(
   })),
 );
 
-describe('the reader of replies', () => {
+describe('the text reply parser', () => {
   test('sees the same replies and values however the stream is cut into chunks', () => {
     fc.assert(
       fc.property(fc.array(anyReply, { maxLength: 12 }), fc.array(fc.nat(2000)), (replies, cuts) => {
@@ -73,7 +73,7 @@ describe('the reader of replies', () => {
     );
   });
 
-  test('reads any bytes or refuses them in one sentence', () => {
+  test('parses any bytes or rejects them with a one-line error', () => {
     const token = fc.constantFrom(
       'VALUE k 0 ',
       'VALUE ',
@@ -106,15 +106,15 @@ describe('the reader of replies', () => {
     'VALUE\r\n',
     'VALUE k 0 99999999999999999\r\n',
     'VALUE k 0 1\r\nabc',
-  ])('refuses %j', (text) => {
+  ])('rejects %j', (text) => {
     expect(() => read(Buffer.from(text))).toThrow(ReplyProtocolError);
   });
 
-  test('refuses a line without an end', () => {
+  test('rejects an endless line', () => {
     expect(() => read(Buffer.alloc(70_000, 'x'))).toThrow(ReplyProtocolError);
   });
 
-  test('forgets a half-read reply when it is reset', () => {
+  test('discards a partial reply on reset', () => {
     const seen: number[] = [];
     const reader = new ReplyReader({ onReply: (kind) => seen.push(kind) });
     reader.push(Buffer.from('VALUE k 0 100\r\nabc'), 18);

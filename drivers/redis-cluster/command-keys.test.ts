@@ -5,7 +5,7 @@ import { ErrorReply, type ReplyValue } from '../resp/reply-value.js';
 import { type Ask, commandRoutes, slotOfWord } from './command-keys.js';
 import { slotOfText } from './key-slot.js';
 
-/** Replies as a Redis 7 server does to GETKEYS of these commands. */
+/** Imitates the replies of Redis 7 to COMMAND GETKEYS and COMMAND INFO. */
 const ask: Ask = async (questions) =>
   questions.map(([, question, name, ...args]): ReplyValue => {
     const isRead = name === 'GET' || name === 'STRLEN';
@@ -26,7 +26,7 @@ const own = (...commands: (string | number)[][][]): TicketedOperation => ({
 const routeOf = async (operation: TicketedOperation) => (await commandRoutes([operation], ask))[0];
 
 describe('the route of a command', () => {
-  test('is that of its key, wherever that stands', async () => {
+  test('follows its key, at any position', async () => {
     const evaluated = own([['EVAL'], ['return 1'], ['1'], ['user:', 0], ['x']]);
     expect(await routeOf(evaluated)).toEqual({ key: ['user:', 0], isReadOnly: false });
     const read = own([['GET'], [0]], [['STRLEN'], [0]]);
@@ -37,7 +37,7 @@ describe('the route of a command', () => {
     expect(await routeOf({ name: 'get', kind: 'get' })).toBeUndefined();
   });
 
-  test('is refused where the keys have different slots, with the words of the user', async () => {
+  test('is rejected if the keys are in different slots, quoting them', async () => {
     const message = 'the command "own" has keys in different slots of the cluster, user:{key} and total;';
     await expect(routeOf(own([['HSET'], ['user:', 0], ['a'], [1]], [['INCR'], ['total']]))).rejects.toThrow(
       message,
@@ -46,7 +46,7 @@ describe('the route of a command', () => {
   });
 });
 
-test('the slot of a word is that of the text that it becomes', () => {
+test('the slot of a word equals the slot of its expanded text', () => {
   const part = fc.oneof(fc.string({ maxLength: 5 }), fc.constantFrom('{', '}', 0, 1));
   fc.assert(
     fc.property(

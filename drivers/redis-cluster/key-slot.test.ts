@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { keySlot, slotOfText } from './key-slot.js';
 
-/** As the specification describes it, bit by bit. */
+/** A bit-by-bit reference implementation that follows the specification. */
 function specifiedSlot(key: Buffer): number {
   const open = key.indexOf('{');
   const close = open < 0 ? -1 : key.indexOf('}', open + 1);
@@ -16,19 +16,19 @@ function specifiedSlot(key: Buffer): number {
   return crc % 16_384;
 }
 
-test('has the values of the specification', () => {
+test('matches the examples in the specification', () => {
   expect(slotOfText('123456789')).toBe(0x31c3);
   expect(slotOfText('{user1000}.following')).toBe(slotOfText('{user1000}.followers'));
   expect(slotOfText('foo{}{bar}')).toBe(specifiedSlot(Buffer.from('foo{}{bar}')));
   expect(slotOfText('foo{}{bar}')).not.toBe(slotOfText('bar'));
   expect(slotOfText('foo{{bar}}zap')).toBe(slotOfText('{bar'));
   expect(slotOfText('foo{bar}{zap}')).toBe(slotOfText('bar'));
-  // As a Redis 7 server answers to CLUSTER KEYSLOT.
+  // These values come from CLUSTER KEYSLOT on Redis 7.
   expect(slotOfText('')).toBe(0);
   expect(slotOfText('foo')).toBe(12_182);
 });
 
-test('follows the specification for any bytes, wherever they stand in a buffer', () => {
+test('follows the specification for any bytes, at any offset in a buffer', () => {
   const byte = fc.oneof(fc.nat(255), fc.constantFrom(0x7b, 0x7d));
   fc.assert(
     fc.property(fc.array(byte, { maxLength: 40 }), (bytes) => {

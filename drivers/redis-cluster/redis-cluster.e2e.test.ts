@@ -1,5 +1,5 @@
-// The redis driver on real clusters of Redis and Valkey: three masters and three replicas, whose slots move and whose
-// servers die under load.
+// Tests the redis driver on real Redis and Valkey clusters with three masters and three replicas, including
+// slot migration and failover under load.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -43,13 +43,13 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     const pids = [...cluster.masters, ...cluster.replicas].map(({ pid }) => pid);
     expect(pids.filter(isAlive)).toEqual([]);
   });
-  /** One node is enough: it knows the others. */
+  /** One node is enough, because it knows the others. */
   const endpoints = () => [{ host: '127.0.0.1', port: cluster.masters[1]!.port }];
 
   const common = ['--no-charts', '--quiet', '--workers', '8', '--duration', 'infinity', '--timeout', '60s'];
 
   function start(folder: string, ...words: string[]): StartedRun {
-    // Of the second one, too, whoever connects after the death of the first learns the map.
+    // The second endpoint lets later connections find the cluster after the first node has died.
     const to = [1, 0].map((i) => `redis://127.0.0.1:${cluster.masters[i]!.port}`).join();
     return startRkv(['bench', 'run', '--endpoint', to, '--results', folder, ...common, ...words]);
   }
@@ -75,7 +75,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
   test('a setup reaches every master, and a script also the replicas that are read from', async () => {
     await withFolder(async (folder) => {
       const { port } = cluster.masters[0]!;
-      // Their slots are in the first, second and last third.
+      // These keys hash to the first, second and last third of the slots.
       for (const key of ['b', 'c', 'a']) await redisCli(port, '-c', 'SET', key, 'old');
       const script = 'return 1';
       const hash = createHash('sha1').update(script).digest('hex');
@@ -98,7 +98,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
           start(
             folder,
             ...verified,
-            // These borrow their connections, and those of the other run share them.
+            // This run uses pooled connections, and the other run uses shared ones.
             ...['--connections', 'per-worker'],
             '--verify',
             'linearizable',
@@ -122,7 +122,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
           'the loads still ran',
         ).toEqual([null, null]);
         await cluster.failOver(cluster.replicas[0]!);
-        // As many more as this machine moves while the loads last.
+        // Keep moving slots for as long as the loads run.
         for (let moved = 0; moved < 500 && runs[0].child.exitCode === null; moved += 50)
           await cluster.moveSlots(50, third!, second!);
         const { total, errors, verification } = await resultsOf(folder, runs[0]);
@@ -185,7 +185,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
       'has keys in different slots of the cluster, user:{key} and total',
     ],
     [['--endpoint', 'redis://127.0.0.1:PORT/2'], noDatabase],
-  ])('what a cluster cannot do is refused before the run: %j', async (words, message) => {
+  ])('a load that a cluster cannot run is rejected before the run: %j', async (words, message) => {
     await withFolder(async (folder) => {
       const port = String(cluster.masters[0]!.port);
       const to = words.includes('--endpoint') ? [] : ['--driver', 'redis', '--endpoint', `127.0.0.1:${port}`];
@@ -199,7 +199,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
   test('only what was in flight fails when a master dies', async () => {
     await withFolder(async (folder) => {
       const load = ['--operations', 'get=1,put=1', '--key-generator', 'uniform_int:2000', '--rate', '1000'];
-      // Redis may lose writes that the replica did not have yet, but never mixes up values.
+      // Redis may lose writes that had not reached the replica, but it never corrupts values.
       const run = start(folder, ...load, '--max-operations', '8000', '--verify', 'integrity');
       await untilLoaded(folder, run);
       await cluster.masters[1]!.kill();
@@ -211,7 +211,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     });
   });
 
-  test('a login is the same for all nodes', async () => {
+  test('the same credentials are used for all nodes', async () => {
     const alive = [...cluster.masters, ...cluster.replicas].filter(({ pid }) => isAlive(pid));
     for (const { port } of alive) await redisCli(port, 'CONFIG', 'SET', 'requirepass', 'open sesame');
     const to = [{ host: '127.0.0.1', port: alive[0]!.port }];
@@ -265,7 +265,7 @@ const summing = `local sum = 0
 for _, key in ipairs(redis.call('KEYS', ARGV[1])) do sum = sum + redis.call('GET', key) end
 return sum`;
 
-/** The sum of all values whose keys end so. */
+/** Sums the values of all keys with this ending. */
 async function sumOf({ masters, replicas }: TestCluster, ending: string): Promise<number> {
   let sum = 0;
   for (const { port } of [...masters, ...replicas]) {
@@ -275,7 +275,7 @@ async function sumOf({ masters, replicas }: TestCluster, ending: string): Promis
   return sum;
 }
 
-/** How often masters and replicas have run a command of clients. */
+/** Counts how often clients have run a command on the masters and on the replicas. */
 async function callsOf(
   { masters, replicas }: TestCluster,
   command: string,

@@ -1,4 +1,4 @@
-// The session on pretended nodes, for what a real cluster does only for a moment.
+// Tests the session against fake nodes, for states that a real cluster is in only briefly.
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
@@ -9,7 +9,7 @@ import { ReplyValueReader } from '../resp/reply-value.js';
 
 type Reply = (words: readonly string[], socket: Socket) => string;
 
-/** A node that replies to commands; PING is answered for it, and CLUSTER SLOTS unless it announces no port. */
+/** Starts a fake node. It answers PING by itself, and also CLUSTER SLOTS unless `announcedPort` is `none`. */
 async function startNode(
   reply: Reply,
   announcedPort?: number | 'none',
@@ -41,10 +41,10 @@ async function startNode(
   return { port, received };
 }
 
-/** It has all slots, and does not know its address. */
+/** A slot map with one node that owns all slots and does not know its own address. */
 const mapOf = (port: number) => `*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$0\r\n\r\n:${port}\r\n`;
 
-/** As twemproxy does with commands that it does not know. */
+/** Closes the connection on an unknown command, as twemproxy does. */
 const refuseAll: Reply = (words, socket) => {
   if (words[0] === 'GET') return '$1\r\nv\r\n';
   socket.destroy();
@@ -113,12 +113,12 @@ test('TRYAGAIN is tried again', async () => {
   expect(resends).toBe(3);
 });
 
-test('a cluster that stays down fails an operation by that name, and surely without an effect', async () => {
+test('a cluster that stays down fails an operation with a definite CLUSTERDOWN', async () => {
   const node = await startNode(() => '-CLUSTERDOWN The cluster is down\r\n');
   expect(await runOnce(node.port, { name: 'put', kind: 'put' }, 200)).toBe('CLUSTERDOWN true');
 });
 
-test('of several commands, only those are sent again that had no effect', async () => {
+test('only the pipelined commands that had no effect are resent', async () => {
   const target = await startNode(([name]) => (name === 'ASKING' ? '+OK\r\n' : ':1\r\n'));
   const source = await startNode(([name, key]) => {
     if (name === 'COMMAND') return '*1\r\n$4\r\n7001\r\n';
@@ -163,13 +163,13 @@ test.each([
   expect(resends).toBe(0);
 });
 
-test('a proxy that ends connections on which it is asked for a cluster is used as one server', async () => {
+test('a proxy that closes the connection on CLUSTER SLOTS is used as a single server', async () => {
   const proxy = await startNode(refuseAll, 'none');
   expect(await runOnce(proxy.port, get)).toBe('ok');
   expect(proxy.received).toEqual(['CLUSTER SLOTS', 'GET k']);
 });
 
-test('a cluster of one master is used at the address that was given, where its own leads nowhere', async () => {
+test('a single-master cluster is used at the given address if the announced one is unreachable', async () => {
   const closed = createServer().listen(0, '127.0.0.1');
   await once(closed, 'listening');
   const { port } = closed.address() as AddressInfo;

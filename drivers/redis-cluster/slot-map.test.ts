@@ -5,7 +5,7 @@ import { shardsOf } from './slot-map.js';
 
 const asked = { host: 'cache.example', port: 7000 };
 
-describe('the map of slots', () => {
+describe('the slot map', () => {
   test('has each master once, with its replicas and all of its ranges', () => {
     const [a, b, c] = [
       ['10.0.0.1', 7001, 'a', []],
@@ -35,7 +35,7 @@ describe('the map of slots', () => {
     expect(shard!.master).toEqual({ host: 'cache.example', port: 7004 });
   });
 
-  test('is none where the reply is that of another server', () => {
+  test('is undefined for a reply that is not a slot map', () => {
     const replies = [
       'OK',
       null,
@@ -50,7 +50,7 @@ describe('the map of slots', () => {
   });
 });
 
-describe('a refusal of a node', () => {
+describe('a redirection', () => {
   test.each([
     ['MOVED 3999 127.0.0.1:6381', { kind: 'moved', slot: 3999, to: { host: '127.0.0.1', port: 6381 } }],
     ['ASK 1 ::1:6381', { kind: 'ask', slot: 1, to: { host: '::1', port: 6381 } }],

@@ -3,11 +3,11 @@ import { createRandom } from '../../bench/random/index.js';
 import { slotCount } from './key-slot.js';
 import { SlotTable } from './slot-table.js';
 
-test('has the owner that a plain table has, after ranges of any place and length', () => {
+test('agrees with a plain array after any assignments', () => {
   const random = createRandom('exsss', [1, 2, 3]);
   const table = new SlotTable<number>();
   const plain = Array.from({ length: slotCount }, (): number | undefined => undefined);
-  // Near a multiple of 64, where blocks end.
+  // Prefer slots near a multiple of 64, where block boundaries are.
   const edge = (): number =>
     Math.min(slotCount - 1, Math.max(0, 64 * random.uniform(257) - 66 + random.uniform(3)));
   for (let round = 0; round < 200; round++) {

@@ -6,7 +6,7 @@ const set = headOfCommand('SET', 3);
 const get = headOfCommand('GET', 2);
 
 function slots(bytes: Buffer) {
-  // Behind some other bytes, as a slot is in practice.
+  // In practice a slot starts in the middle of a buffer.
   const buffer = Buffer.concat([Buffer.from('other'), bytes]);
   return { buffers: [buffer], start: Int32Array.of(5), end: Int32Array.of(buffer.length) };
 }
@@ -20,7 +20,7 @@ function encoded(...parts: (string | Buffer)[]): Buffer {
 }
 
 describe('CommandWriter', () => {
-  test('writes what RESP asks for, for any key and value', () => {
+  test('writes valid RESP for any key and value', () => {
     const bytes = (maxLength: number) => fc.uint8Array({ maxLength }).map((array) => Buffer.from(array));
     fc.assert(
       fc.property(bytes(400), fc.oneof(bytes(60), bytes(2000)), (key, value) => {
@@ -33,7 +33,7 @@ describe('CommandWriter', () => {
     );
   });
 
-  test('grows with what a batch holds, and begins anew after it', () => {
+  test('grows to fit a batch, and starts empty after it', () => {
     const writer = new CommandWriter();
     const value = Buffer.alloc(100_000, 'v');
     for (let i = 0; i < 5; i++) writer.keyValueCommand(set, slots(Buffer.from('k')), slots(value), 0);
@@ -43,7 +43,7 @@ describe('CommandWriter', () => {
     expect(writer.take()).toEqual(encoded('DEL', 'k'));
   });
 
-  test('does not read behind the end of a buffer of keys or values', () => {
+  test('does not read past the end of a buffer of keys or values', () => {
     const writer = new CommandWriter();
     for (let size = 0; size < 40; size++) {
       const bytes = Buffer.from(Buffer.alloc(size, 'x').toString());
@@ -53,7 +53,7 @@ describe('CommandWriter', () => {
     }
   });
 
-  test('keeps no head of arguments longer than it has places for', () => {
+  test('does not cache the heads of very long arguments', () => {
     const writer = new CommandWriter();
     const value = Buffer.alloc(5000, 'v');
     for (let i = 0; i < 2; i++) {

@@ -12,7 +12,7 @@ import {
   replyZero,
 } from './reply-reader.js';
 
-/** What the reader makes of `text`, in chunks that end at the given places. */
+/** Parses `text`, split at `cuts`, and returns the kind of each reply. */
 function read(text: string, cuts: readonly number[] = []): string[] {
   const seen: string[] = [];
   const reader = new ReplyReader((reply) => {
@@ -70,18 +70,18 @@ describe('ReplyReader', () => {
   });
 
   test.each(['HTTP/1.1 400 Bad Request\r\n', '$x\r\n', ':\r\n', '+OK\n', '$99999999999999999999\r\n'])(
-    'refuses %j, which is not RESP',
+    'rejects %j, which is not RESP',
     (text) => {
       expect(() => read(text)).toThrow(ReplyProtocolError);
     },
   );
 
-  test('refuses a header line without end and arrays without bottom', () => {
+  test('rejects an endless header line and excessive nesting', () => {
     expect(() => read(`+${'x'.repeat(70_000)}`)).toThrow(ReplyProtocolError);
     expect(() => read('*1\r\n'.repeat(100))).toThrow(ReplyProtocolError);
   });
 
-  test('forgets a half-read reply when it is reset', () => {
+  test('discards a partial reply on reset', () => {
     const seen: number[] = [];
     const reader = new ReplyReader((one) => seen.push(one));
     reader.push(Buffer.from('$100\r\nabc'), 9);

@@ -37,7 +37,7 @@ test('reads back any values, however their bytes are cut', () => {
   );
 });
 
-test('names bytes that are not RESP', () => {
+test('rejects bytes that are not RESP', () => {
   expect(() => new ReplyValueReader().push(Buffer.from('HTTP/1.1 400\r\n'))).toThrow(
     /"H", which is not RESP/,
   );

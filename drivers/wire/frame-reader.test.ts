@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameReader } from './frame-reader.js';
 
-/** A frame is its size in one byte, its header included, a flag, and a body. */
+/** A test frame has one byte for its total size, one for a flag, and a body. */
 const headerBytes = 2;
 const skippable = 1;
 
@@ -10,7 +10,9 @@ function frameOf(body: Uint8Array, flag: number): Buffer {
   return Buffer.from([headerBytes + body.length, flag, ...body]);
 }
 
-/** What a reader sees of a stream that comes in chunks; of a frame that it skips, only the flag. */
+/**
+ * Returns the frames that a reader sees in a chunked stream. For a skipped frame it returns only the flag.
+ */
 function framesSeen(chunks: readonly Buffer[], skips: boolean): string[] {
   const seen: string[] = [];
   const reader = new FrameReader({

@@ -8,7 +8,7 @@ const folder = mkdtempSync(join(tmpdir(), 'rkv-login-'));
 const file = join(folder, 'secret');
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('a password is the same in every form in which its file is saved', async () => {
+test('a password file reads the same in every supported encoding', async () => {
   for (const text of ['my secret', 'my secret\n', 'my secret\r\n\r\n', '\ufeffmy secret\r\n']) {
     for (const encoding of ['utf8', 'utf16le'] as const) {
       if (encoding === 'utf16le' && !text.startsWith('\ufeff')) continue;
@@ -18,7 +18,7 @@ test('a password is the same in every form in which its file is saved', async ()
   }
 });
 
-test('a password in another code page is refused, and is not shown', async () => {
+test('a password in a legacy code page is rejected without being shown', async () => {
   writeFileSync(file, 'geheim\xfc', 'latin1');
   const login = loginOf({ passwordFile: file }, { password: 'NONE' });
   await expect(login).rejects.toThrow(/^the password file .* is not text in UTF-8: line 1 has the byte FC/);
