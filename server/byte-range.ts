@@ -1,6 +1,7 @@
 /**
- * A range of bytes in a larger buffer. Keys and values travel as ranges from the socket to the storage, so that nothing
- * is copied. The owner of a range reuses it for the next key or value: copy what you want to keep.
+ * A range of bytes within a larger buffer. Keys and values are passed from the socket to the storage as
+ * ranges to avoid copying. The owner reuses a range for the next key or value, so copy anything you need to
+ * keep.
  */
 export interface ByteRange {
   bytes: Buffer;
@@ -8,12 +9,12 @@ export interface ByteRange {
   end: number;
 }
 
-/** A new range without bytes, for its owner to set. */
+/** Creates an empty range for the caller to fill in. */
 export function emptyRange(): ByteRange {
   return { bytes: nothing, start: 0, end: 0 };
 }
 
-/** The whole of a buffer. */
+/** Returns a range that covers the whole buffer. */
 export function rangeOf(bytes: Buffer): ByteRange {
   return { bytes, start: 0, end: bytes.length };
 }

@@ -1,6 +1,7 @@
 /**
- * The environment of a node: clocks, randomness, connections, storage, users and the log. The real one is made of
- * sockets and timers (process/), the simulated one of queues and a seed; the node works the same with both.
+ * Everything that a node needs from the outside world: clocks, randomness, connections, storage, users and
+ * logging. The real environment uses sockets and timers (process/), and the simulated one uses queues and a
+ * seed. The node runs the same code in both.
  */
 
 import type { ClusterState, MemberAddress } from './membership/index.js';
@@ -8,27 +9,27 @@ import type { Checksum } from './protocol/index.js';
 import type { NodeStore, StorageFactory } from './storage/index.js';
 import type { VnodeCommands } from './vnode/index.js';
 
-/** One direction of a byte stream, as the node uses it. */
+/** The sending side of a byte stream. */
 export interface OutputPort {
   /**
-   * Sends bytes. Returns true if the caller may use the buffer again at once; false if it now belongs to the
-   * port, because the receiver is behind.
+   * Sends bytes. Returns true if the caller may reuse the buffer immediately. Returns false if the port has
+   * taken ownership of it because the receiver is slow.
    */
   write(bytes: Buffer): boolean;
-  /** Bytes written that have not been sent yet, because the receiver is behind. */
+  /** Bytes that are still queued because the receiver is slow. */
   readonly queuedBytes: number;
-  /** Sends what was written, then closes. */
+  /** Sends the queued bytes, then closes. */
   end(): void;
-  /** Closes at once. */
+  /** Closes immediately. */
   destroy(): void;
 }
 
 export interface ClientPort extends OutputPort {
-  /** Host and port of the client, if it has any. */
+  /** The client's host and port, if known. */
   readonly address?: string;
-  /** The connection has ended, though the node may not have been told yet. */
+  /** True once the connection has closed, even if the node has not been notified yet. */
   readonly isClosed?: boolean;
-  /** Reads no more from this client until `resume`; bytes already on the way may still come. */
+  /** Stops reading from this client until `resume`. Bytes that are already in flight may still arrive. */
   pause(): void;
   resume(): void;
 }
@@ -36,47 +37,52 @@ export interface ClientPort extends OutputPort {
 export interface Environment {
   /** A monotonic clock, for deadlines. */
   nowMs(): number;
-  /** The wall clock since 1970, for versions. It may stand still and jump. */
+  /** Unix time in milliseconds, for versions. It may stall or jump. */
   wallMs(): number;
-  /** A number from 0 up to 1. */
+  /** Returns a random number in [0, 1). */
   random(): number;
   readonly checksum: Checksum;
   readonly createStorage: StorageFactory;
-  /** The part that all durable storages share; without it, everything is in memory. */
+  /** The durable store shared by all partitions. Without it, all data is in memory. */
   readonly store?: NodeStore;
-  /** Saves the cluster durably for the node's next start; without it, the node starts as a new one. */
+  /** Persists the cluster state for the next start. Without it, the node starts as a new one every time. */
   saveCluster?(cluster: SavedCluster): void;
-  /** Commands that users have defined for the vnodes. */
+  /** Custom commands defined by the user. */
   readonly vnodeCommands?: VnodeCommands | undefined;
-  /** Users and their rights; without it, every client has all rights. */
+  /** Users and their permissions. Without it, every client may do everything. */
   readonly access?: Access;
-  /** Tries to connect to a member; ends in `linkOpened` or `linkClosed` of the node, with this number. */
+  /**
+   * Connects to a member. The result arrives through the node's `linkOpened` or `linkClosed`, with the same
+   * member number.
+   */
   connectLink(member: number, address: MemberAddress): void;
-  /** Sends RKV.STATE to the server at a place; calls back once, later. */
+  /** Sends RKV.STATE to a server and calls `done` once, asynchronously. */
   fetchJoinOffer(place: JoinPlace, done: (offer: JoinOffer) => void): void;
   /**
-   * Proves to a joining node that this one knows the cluster secret: signs the text of the offer and a random number of
-   * that node (hex). Absent without a secret.
+   * Proves to a joining node that this node knows the cluster secret, by signing the offer together with that
+   * node's hex challenge. Undefined if there is no secret.
    */
   readonly proveOffer?: ((challenge: string, text: string) => string) | undefined;
-  /** Whether links use TLS; nodes that differ in this cannot link. */
+  /** Whether links use TLS. Nodes can only link if they agree on this. */
   readonly linksUseTls?: boolean;
-  /** Clients that were not accepted, because there were too many; absent without such a limit. */
+  /** Counts connections rejected by the client limit, if there is one. */
   readonly rejectedClients?: () => number;
-  /** TLS handshakes of clients that have failed, refused certificates among them; absent without sockets. */
+  /** Counts failed client TLS handshakes, including rejected certificates. Undefined in simulations. */
   readonly refusedHandshakes?: () => number;
-  /** Links of nodes without the secret, a certificate or the same protocol; absent without sockets. */
+  /**
+   * Counts links rejected because of the secret, the certificate or the protocol. Undefined in simulations.
+   */
   readonly refusedLinks?: () => number;
-  /** Requests one call of the node's `flush` soon, after the events that have already come. */
+  /** Schedules one call to the node's `flush`, after the events that have already arrived. */
   requestFlush(): void;
   /**
-   * The share of the processor time that this node needed lately and got, from 0 to 1; absent where it has a processor
-   * to itself.
+   * Returns the fraction of the CPU time it needed that this node recently got, from 0 to 1. Undefined if the
+   * node does not share a CPU.
    */
   processorShare?(): number;
-  /** Resources that the process has used since its start; absent without a process. */
+  /** Returns the process's resource usage since it started. Undefined in simulations. */
   usage?(): ProcessUsage;
-  /** One line per event, never one per request. */
+  /** Logs one event. Never call this once per request. */
   log(event: LogEvent): void;
 }
 
@@ -88,14 +94,16 @@ export interface ProcessUsage {
   readonly uptimeS: number;
 }
 
-/** All that a node must know of its cluster to start again as the same member. */
+/** Everything that a node must remember about its cluster to restart as the same member. */
 export interface SavedCluster {
   readonly state: ClusterState;
-  /** Copies that its records have: fewer than the cluster keeps while further ones are being made. */
+  /**
+   * How many replicas its records have. This is below the cluster's n while more replicas are being created.
+   */
   readonly copies: number;
 }
 
-/** Where a server serves clients, and the login to use there. */
+/** A server's client address and the credentials to use there. */
 export interface JoinPlace {
   readonly host: string;
   readonly port: number;
@@ -103,9 +111,9 @@ export interface JoinPlace {
 }
 
 export type JoinOffer =
-  /** The reply of RKV.STATE. */
+  /** The server replied to RKV.STATE. */
   | { readonly kind: 'offered'; readonly text: string }
-  /** A server is there, and does not make an offer. */
+  /** The server was reached but declined to make an offer. */
   | { readonly kind: 'refused'; readonly why: string }
   /** No server could be reached. */
   | { readonly kind: 'failed'; readonly why: string };
@@ -118,26 +126,28 @@ export interface LogEvent {
 }
 
 export type LoginResult =
-  /** `account` distinguishes this login from those before a change of the user's password. */
+  /** `account` changes with the user's password, which invalidates earlier logins. */
   | { readonly kind: 'known'; readonly rights: number; readonly account: number }
-  /** There is no such user, or the password is wrong: which of the two is not revealed. */
+  /** The user does not exist or the password is wrong. The result deliberately does not say which. */
   | { readonly kind: 'wrong' }
   /** Too many logins are waiting. */
   | { readonly kind: 'busy' };
 
-/** The users of a server. How passwords are stored and checked is left to security/. */
+/** A server's users. The code in security/ decides how passwords are stored and checked. */
 export interface Access {
   /**
-   * Checks a password, and calls back once: later, and never within this call. The check must take as long for a user
-   * that does not exist. The callee may keep and change `password`.
+   * Checks a password and calls `done` once, always asynchronously. The check must take equally long for an
+   * unknown user. The implementation may keep and modify `password`.
    */
   verify(user: string, password: Buffer, done: (result: LoginResult) => void): void;
-  /** The present rights of a client's user; undefined if the user was removed, or has another password. */
+  /**
+   * Returns the user's current permissions, or undefined if the user was removed or the password has changed.
+   */
   rightsNow(user: string, account: number): number | undefined;
   userNames(): readonly string[];
   /**
-   * Reads the users again, and calls back once, later: with undefined, or with a sentence that says why the old ones
-   * stay. Absent where there is no users file.
+   * Reloads the users and calls `done` once, asynchronously. On failure it passes an error message and keeps
+   * the old users. Undefined if there is no users file.
    */
   readonly reload?: ((done: (mistake: string | undefined) => void) => void) | undefined;
 }

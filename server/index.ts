@@ -1,6 +1,6 @@
 /**
- * The public part of the server, `rkv/server` in other projects: servers and local clusters, a client, the owners of keys,
- * and what users write to extend a server.
+ * The public API of the server, imported as `rkv/server`: servers, local clusters, a client, key routing and
+ * extension points.
  */
 export {
   type ClientOptions,

@@ -31,8 +31,8 @@ describe('the table of limits', () => {
       node: { clientRequestMs: 100 },
     });
     for (const [text, told] of [
-      ['nosuch=1', 'with one of clients, pipeline'],
-      ['clients', 'write NAME=NUMBER'],
+      ['nosuch=1', 'is one of clients, pipeline'],
+      ['clients', 'use NAME=NUMBER'],
       ['clients=0', 'use a whole number from 1 to 2147483648 (connected clients)'],
       ['requests=9999999999', 'use a whole number from 1 to'],
     ] as const)

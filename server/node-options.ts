@@ -1,6 +1,6 @@
 /**
- * The options of a node: its limits, its times and their defaults, each with its meaning and with what a higher value
- * buys and costs. Limits of requests, coverage and transfers stand with their folders.
+ * A node's limits and timings, with their defaults and trade-offs. Limits for requests, coverage and
+ * transfers are defined in their own folders.
  */
 
 import {
@@ -17,12 +17,15 @@ import type { HandoffLimits } from './transfer/transfer-throttle.js';
 
 export interface ClientTimes {
   /**
-   * From the first byte of a request to its last. Lower frees what slow senders hold; higher lets slow lines through.
+   * Maximum time from a request's first byte to its last. A lower value frees memory held by slow senders
+   * sooner, and a higher one tolerates slow networks.
    */
   readonly clientRequestMs: number;
-  /** From the beginning of a connection, or RESET, to the login, where there are users. */
+  /** Maximum time from connecting (or RESET) to authenticating, if the server has users. */
   readonly clientLoginMs: number;
-  /** A client that waits for no reply and has sent nothing for this long is closed; 0, as in Redis: never. */
+  /**
+   * A client with no pending replies is disconnected after being idle this long. As in Redis, 0 means never.
+   */
   readonly clientIdleMs: number;
 }
 
@@ -33,37 +36,45 @@ export const clientTimesDefault: ClientTimes = {
 };
 
 export interface NodeLimits extends RequestLimits, ClientTimes {
-  /** Bytes of one whole command: as much can one connection make the node hold before the command runs. */
+  /**
+   * Maximum size of one command, and so the most that a connection can make the node buffer before it runs.
+   */
   readonly clientRequestBytesMax: number;
-  /** Replies that one client may wait for; at the limit it is paused until half of them are written. */
+  /**
+   * Maximum number of outstanding replies per client. At the limit, the client is paused until half are
+   * written.
+   */
   readonly clientRepliesMax: number;
-  /** Replies are sent in pieces of about this size, so that a client that is not reading is noticed. */
+  /**
+   * Replies are flushed in pieces of about this size, so the node notices a client that has stopped reading.
+   */
   readonly clientOutputBytesFlush: number;
-  /** A client that has left more than this unread is closed. */
+  /** A client with more unread output than this is disconnected. */
   readonly clientOutputBytesMax: number;
   /**
-   * Bytes of unfinished requests and unread replies of all clients together; beyond, the client with most of them is
-   * closed. Higher: more clients may be slow at once; the process needs that much memory beside its data.
+   * Limit on incomplete requests and unread replies across all clients. Above it, the client that holds the
+   * most is disconnected. A higher value tolerates more slow clients, but needs that much memory on top of
+   * the data.
    */
   readonly clientsBytesMax: number;
-  /** Links of nodes that are not members, because they are joining or were removed. */
+  /** Maximum number of links from non-members, such as nodes that are joining or were removed. */
   readonly strangersMax: number;
-  /** Operators' commands that may wait at once, for the cluster or for another member; more are refused. */
+  /** Maximum number of admin commands waiting for the cluster or for another member. */
   readonly adminRequestsMax: number;
-  /**
-   * An operator's command that was passed on to another member must be done within this time; above `adminPatienceMs`.
-   */
+  /** Timeout for an admin command forwarded to another member. It must exceed `adminPatienceMs`. */
   readonly adminTimeoutMs: number;
   /**
-   * Commands are not passed on to a member that has been down for this long; before, its links may still be opening.
+   * Commands are not forwarded to a member that has been down this long. Before that, its links may still be
+   * opening.
    */
   readonly adminReachMs: number;
-  /** How long an operator's command waits until all members have seen the same state. */
+  /** How long an admin command waits for all members to see the same state. */
   readonly adminPatienceMs: number;
   /**
-   * Unsent bytes for one member; beyond, the link is closed, and the requests of all clients on it fail. So it is above
-   * what one client may wait for: half of `clientOutputBytesMax` and a value, from each of three vnodes, twice over while
-   * the socket still counts a batch that is partly sent. Higher: a member that is stuck costs more memory for a moment.
+   * Maximum unsent bytes per member. Above it, the link is closed, which fails every request on it. It must
+   * therefore exceed what a single client can have outstanding: half of `clientOutputBytesMax` plus one
+   * value, from each of three vnodes, doubled because the socket still counts a partly sent batch. A higher
+   * value lets a stuck member briefly cost more memory.
    */
   readonly linkOutputBytesMax: number;
   readonly keyBytesMax: number;
@@ -89,20 +100,26 @@ export const nodeLimitsDefault: NodeLimits = {
 };
 
 export interface LinkTimes {
-  /** Interval of heartbeats on each link. Lower finds failures sooner, and costs a write each. */
+  /**
+   * Heartbeat interval on each link. A lower value detects failures sooner, but each heartbeat costs a write.
+   */
   readonly heartbeatMs: number;
   /**
-   * A member from which nothing was received for this long is suspected, and taken for down, though its connection may
-   * look open: its process is stopped, or the network drops everything. Use several heartbeats, so that a pause for
-   * garbage collection is no failure. Lower finds failures sooner; higher takes fewer slow members for down.
+   * A member that has been silent this long is considered down, even if its connection looks open (its
+   * process may be paused, or the network may be dropping packets). Allow several heartbeats, so that a
+   * garbage collection pause does not count as a failure. A lower value detects failures sooner, and a higher
+   * one causes fewer false alarms.
    */
   readonly suspectMs: number;
   /**
-   * A link whose messages may have been sent longer ago than this is ended, though it is never silent. Longer than any
-   * pause that a node should survive with its links; tombstones are kept for longer than this (`reapQuarantineMs`).
+   * A link is closed if its messages may be older than this, even if it is never silent. This should exceed
+   * any pause that a node's links are meant to survive. Tombstones are kept longer than this
+   * (`reapQuarantineMs`).
    */
   readonly lateMs: number;
-  /** The wait before connecting again: doubles from the first to the last, and half of it is random. */
+  /**
+   * The reconnect delay doubles from `retryFirstMs` up to `retryLastMs`. Half of each delay is random jitter.
+   */
   readonly retryFirstMs: number;
   readonly retryLastMs: number;
 }
@@ -117,18 +134,21 @@ export const linkTimesDefault: LinkTimes = {
 
 export interface MembershipTimes {
   /**
-   * Interval of gossip without news; changes are gossiped at once. Lower makes up for lost messages sooner, and costs a
-   * few hundred bytes each.
+   * Interval of periodic gossip; changes are gossiped immediately. A lower value recovers from lost messages
+   * sooner, at a few hundred bytes per round.
    */
   readonly gossipMs: number;
-  /** How long the claimant must be down before another member takes over. Higher: fewer needless takeovers. */
+  /**
+   * How long the claimant must be down before another member takes over. A higher value avoids needless
+   * takeovers.
+   */
   readonly takeoverMs: number;
-  /** Interval at which a node checks for steps of membership that are due. */
+  /** How often a node checks whether a membership step is due. */
   readonly stepMs: number;
   /**
-   * Partitions that have arrived at their next owners wait until the ring is this old, or until all have arrived; then
-   * their owners change together. Higher: fewer rings, each of which costs every member some milliseconds; but writes
-   * go to both owners for longer.
+   * Transferred partitions change owner in a batch, once the ring is this old or all transfers are done. A
+   * higher value means fewer ring changes, each of which costs every member a few milliseconds, but writes go
+   * to both owners for longer.
    */
   readonly handoverMs: number;
 }
@@ -141,16 +161,15 @@ export const membershipTimesDefault: MembershipTimes = {
 };
 
 export interface NodeOptions {
-  /** The name of this node. */
   readonly name: NodeName;
-  /** The cluster as this node knows it at the start, with itself as a member. */
+  /** The cluster state at startup. It must include this node. */
   readonly state: ClusterState;
-  /** Copies that the stored records have; default: as many as the cluster keeps. */
+  /** How many replicas the stored records have. Defaults to the cluster's n. */
   readonly copies?: number;
   readonly quorum: Quorum;
-  /** Of plain requests; default: sloppy. */
+  /** The default consistency level of requests. Defaults to sloppy. */
   readonly consistency?: Consistency;
-  /** A number that no other start of the node has; 32 bits, unsigned. */
+  /** An unsigned 32-bit number that is unique to this start of the node. */
   readonly incarnation: number;
   readonly limits?: Partial<NodeLimits>;
   readonly coverageLimits?: Partial<CoverageLimits>;

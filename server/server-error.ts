@@ -1,7 +1,3 @@
-/**
- * The error of starting or reaching a server: something that the user can correct. The command line prints its message
- * without a stack trace, so the message says what was given, what is right and what to do.
- */
 import { RkvError } from '../platform/rkv-error.js';
 
 export type ServerErrorCode =
@@ -24,10 +20,21 @@ export type ServerErrorCode =
   | 'error-reply'
   | 'timeout';
 
+/**
+ * An error from starting or talking to a server, usually one that the user can fix. The CLI prints its
+ * message without a stack trace, so the message says what is wrong and what to do.
+ *
+ * @example
+ * try {
+ *   await client.put('key', 'value');
+ * } catch (error) {
+ *   if (error instanceof ServerError && error.definite) console.log('Not written, so it is safe to retry');
+ * }
+ */
 export class ServerError extends RkvError {
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
-  /** Whether the request that failed certainly had no effect. */
+  /** True if the failed request definitely had no effect. */
   readonly definite: boolean;
 
   constructor(code: ServerErrorCode, message: string, options: ErrorOptions & { definite?: boolean } = {}) {
@@ -37,7 +44,7 @@ export class ServerError extends RkvError {
   }
 }
 
-/** The error of something that was refused before it had any effect, as wrong input is. */
+/** Creates an error for something that was rejected before it had any effect, such as invalid input. */
 export function definiteError(code: ServerErrorCode, message: string, cause?: unknown): ServerError {
   return new ServerError(code, message, { definite: true, cause });
 }

@@ -1,10 +1,10 @@
 /**
- * Runs the commands of operators, at any node. Changes of one member are staged here and travel by gossip; plan and
- * commit run at the claimant, to which they are passed on, so that exactly the last plan is committed, whatever nodes
- * were used.
+ * Runs admin commands on any node. Membership changes are staged locally and spread by gossip. Plan and
+ * commit are forwarded to the claimant, so a commit applies exactly the last plan no matter which nodes the
+ * operator used.
  *
- * The reply to a staged change waits until all voting members have seen it, and a plan until they agree on the state,
- * both for a moment only: then one command can follow another at once.
+ * The reply to a staged change waits briefly until all voting members have seen it, and a plan waits briefly
+ * until they agree on the state. This lets an operator run commands back to back.
  */
 import * as z from 'zod';
 import type { JoinPlace } from '../environment.js';
@@ -49,23 +49,25 @@ import { type TransferVerbs, transferCommandSchema } from './transfer-verbs.js';
 
 interface AdminServiceOptions {
   self: NodeName;
-  /** Copies of each value, for the plan's warning. */
+  /** Number of replicas per value, used for the plan's warning. */
   n: number;
-  /** Replies that may wait at once for the cluster to agree; one more is given without waiting. */
+  /**
+   * Maximum number of replies that wait for the cluster to agree. Further replies are sent without waiting.
+   */
   requestsMax: number;
-  /** How long a reply waits for that. */
+  /** How long a reply waits for the cluster to agree. */
   patienceMs: number;
   nowMs: () => number;
   random: () => number;
   state(): ClusterState;
   apply(state: ClusterState): void;
   isUp(name: NodeName): boolean;
-  /** Why this node serves no clients; undefined if it does. */
+  /** Returns why this node is not serving clients, or undefined if it is. */
   closedBecause(): string | undefined;
   isDiskFull(name: NodeName): boolean;
-  /** Why the last connection to a member ended, or could not be opened. */
+  /** Returns why the last connection to a member closed or failed to open. */
   whyDown(name: NodeName): string | undefined;
-  /** Whether this node would still know the state after a crash. */
+  /** Whether the current state has been saved and would survive a crash. */
   isSaved(): boolean;
   join(place: JoinPlace, done: (result: JoinResult) => void): void;
   transfers: TransferVerbs;
@@ -80,7 +82,7 @@ interface WaitingReply {
   readonly done: () => void;
 }
 
-/** Commands that one member sends to another. */
+/** Commands that one member forwards to another. */
 const relayedSchema = z.union([
   z.strictObject({ verb: z.enum(['plan', 'commit']) }),
   transferCommandSchema,
@@ -94,7 +96,7 @@ const relayedResultSchema = z.strictObject({
 
 export class AdminService {
   readonly #options: AdminServiceOptions;
-  /** The last plan: only that may be committed. */
+  /** The most recent plan, which is the only one that may be committed. */
   #plan: PlanResult | undefined;
   #waiting: WaitingReply[] = [];
   readonly #joiningNode: JoiningNode;
@@ -126,7 +128,7 @@ export class AdminService {
     this.#joiningNode = new JoiningNode(options);
   }
 
-  /** Runs a command; calls back once. */
+  /** Runs a command and calls `done` exactly once. */
   run(verb: AdminVerbName, words: readonly string[], done: Done): void {
     const spec = adminVerbs.find(({ name }) => name === verb)!;
     const [least, most] = argumentCounts(spec);
@@ -135,7 +137,10 @@ export class AdminService {
     else this.#verbs[verb](words, done);
   }
 
-  /** Runs a command that another member has passed on; calls back with the result as text. False if it is invalid. */
+  /**
+   * Runs a command forwarded by another member and passes the serialized result to `done`. Returns false if
+   * the command is invalid.
+   */
   onRequest(text: string, done: (text: string) => void): boolean {
     const command = relayedSchema.safeParse(parseJson(text)).data;
     if (command === undefined) return false;
@@ -147,7 +152,7 @@ export class AdminService {
     return true;
   }
 
-  /** The state has changed, or time has passed. */
+  /** Call this when the state has changed or time has passed. */
   tick(): void {
     this.#options.repairs.tick();
     if (this.#waiting.length === 0) return;
@@ -158,11 +163,11 @@ export class AdminService {
     for (const { done } of over) done();
   }
 
-  /** HOST:PORT [AUTH user password], for a server that requires a login. */
+  /** Takes HOST:PORT, followed by `AUTH user password` if that server requires authentication. */
   #join([text = '', option, user, password]: readonly string[], done: Done): void {
     const place = parseJoinPlace(text);
     if (place === undefined) {
-      const why = `'${text}' is no HOST:PORT: write where the other server serves clients, for example 127.0.0.1:7001`;
+      const why = `'${text}' is not a valid HOST:PORT. Use the other server's client address, for example 127.0.0.1:7001`;
       done(refusedReply('bad_address', `Failed: ${why}`));
       return;
     }
@@ -213,7 +218,9 @@ export class AdminService {
     this.#replyWhenSeen(adminReply(stagedText(name, action), data), done);
   }
 
-  /** Discards all staged changes; or, with an option, cancels the join of this node, which no other member can do. */
+  /**
+   * Discards all staged changes. With `alone`, cancels this node's own join, which no other member can do.
+   */
   #clear(option: string | undefined, done: Done): void {
     const { self, state, apply } = this.#options;
     if (option !== undefined) {
@@ -224,7 +231,8 @@ export class AdminService {
     }
     this.#plan = undefined;
     apply(clearStaged(state(), self));
-    const outcome = 'They may have let it in; if not, its join ends when they are back.';
+    const outcome =
+      'They may already have accepted this node. If not, its join is cancelled when they come back.';
     this.#replyWhenSeen(adminReply(clearText, {}), (reply) =>
       done(this.#joiningNode.refusal(outcome) ?? reply),
     );
@@ -244,7 +252,7 @@ export class AdminService {
     } else if (/^[0-9]{1,4}$/.test(size) && isRingSize(Number(size)))
       this.#stage(self, { kind: 'resize', ringSize: Number(size) }, done);
     else {
-      const why = `'${size}' is no size of a ring: write a power of two from ${ringSizeMin} to ${ringSizeMax}, for example 64, or 'abort'`;
+      const why = `'${size}' is not a valid ring size. Use a power of two from ${ringSizeMin} to ${ringSizeMax}, for example 64, or 'abort'`;
       done(refusedReply('bad_ring_size', `Failed: ${why}`));
     }
   }
@@ -284,13 +292,13 @@ export class AdminService {
   #claimantResult(verb: 'plan' | 'commit', claimant: NodeName, reply: PeerReply): AdminResult {
     if (reply.kind === 'replied') {
       const result = relayedResultSchema.safeParse(parseJson(reply.text)).data;
-      return result ?? refusedReply('uncertain', `Failed: the reply of '${claimant}' cannot be read`);
+      return result ?? refusedReply('uncertain', `Failed: cannot parse the reply from '${claimant}'`);
     }
     if (verb === 'commit' && reply.isSent) {
-      const text = `Failed: the claimant '${claimant}' may have committed: ${reply.why}. See rkv admin ring-status.`;
+      const text = `Failed: the claimant '${claimant}' may or may not have committed the plan (${reply.why}). Check rkv admin ring-status.`;
       return refusedReply('uncertain', text);
     }
-    const text = `Failed: the claimant is '${claimant}', and ${reply.why}. Another member takes over soon: try again.`;
+    const text = `Failed: no answer from the claimant '${claimant}' (${reply.why}). Another member will take over soon; try again then.`;
     return this.#joiningNode.refusal() ?? refusedReply('claimant_down', text);
   }
 
@@ -299,7 +307,8 @@ export class AdminService {
       this.#waitUntilSeen(() => done(this.#planned()));
       return;
     }
-    // New members serve when they have seen the commit: whoever reads the reply may send clients to them.
+    // New members only serve once they have seen the commit, and the caller may send clients to them right
+    // away.
     const result = this.#committed();
     if (result.isOk) this.#replyWhenSeen(result, done);
     else done(result);
@@ -323,14 +332,17 @@ export class AdminService {
     return adminReply(commitText(result), { transfers: result.state.decision.transitions.length });
   }
 
-  /** Replies when all voting members have seen the state. Nothing is reported as done that a crash would undo. */
+  /**
+   * Replies once all voting members have seen the state. Never reports success for a change that a crash
+   * would undo.
+   */
   #replyWhenSeen(result: AdminResult, done: Done): void {
     const { self, isSaved } = this.#options;
-    const unsaved = `Failed: the disk of '${self}' refuses writes, and nothing is done before it takes them. The node tries again: see its log`;
+    const unsaved = `Failed: '${self}' cannot save the cluster state to its disk, so the change is on hold. The node keeps retrying; check its log`;
     this.#waitUntilSeen(() => done(isSaved() ? result : refusedReply('uncertain', unsaved)));
   }
 
-  /** Calls back when all voting members have seen the state as it is here, or after `patienceMs`. */
+  /** Calls `done` once all voting members have seen this node's current state, or after `patienceMs`. */
   #waitUntilSeen(done: () => void): void {
     const { nowMs, patienceMs, requestsMax, state, self } = this.#options;
     if (isSeenByOthers(state(), self) || this.#waiting.length >= requestsMax) done();
@@ -347,7 +359,7 @@ function parseJson(text: string): unknown {
 }
 
 function badNodeName(text: string): AdminResult {
-  const why = `'${text}' is no node name: write name@host, for example node1@127.0.0.1`;
+  const why = `'${text}' is not a valid node name. Use name@host, for example node1@127.0.0.1`;
   return refusedReply('bad_node_name', `Failed: ${why}`);
 }
 

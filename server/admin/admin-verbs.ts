@@ -1,14 +1,13 @@
 /**
- * The operators' verbs, which any node serves, as `rkv admin VERB ...` and as the command `RKV.VERB ...`; and their
- * results: a text for people, and the same as data for programs. With JSON as its last argument a command returns one
- * JSON text.
+ * The admin commands, available on any node as `rkv admin VERB ...` and `RKV.VERB ...`. Each result has both
+ * human-readable text and structured data. If the last argument is JSON, the reply is a single JSON document.
  */
 
 export interface AdminVerb {
   readonly name: string;
-  /** Arguments behind the verb, as the usage shows them; those in brackets are optional. */
+  /** The arguments as shown in the usage line. Brackets mark optional ones. */
   readonly usage: string;
-  /** Arguments of the command `RKV.VERB`, where it has more than `rkv admin`. */
+  /** The arguments of `RKV.VERB`, if it accepts more than `rkv admin` does. */
   readonly commandUsage?: string;
   readonly describe: string;
 }
@@ -18,80 +17,84 @@ export const adminVerbs = [
     name: 'join',
     usage: 'HOST:PORT',
     commandUsage: 'HOST:PORT [AUTH] [USER] [PASSWORD]',
-    describe: 'stage this node to join the cluster of the server at HOST:PORT',
+    describe: 'stage a request for this node to join the cluster at HOST:PORT',
   },
   {
     name: 'leave',
     usage: '[NODE]',
-    describe: 'stage a member, by default this node, to hand over its data and leave',
+    describe: 'stage a request for a member (default: this node) to hand off its data and leave',
   },
   {
     name: 'replace',
     usage: 'NODE NEW',
-    describe: 'stage a joining node to take over all partitions of a member',
+    describe: 'stage the replacement of a member with a joining node, which takes over its partitions',
   },
-  { name: 'force-remove', usage: 'NODE', describe: 'stage to remove a member without handing over its data' },
+  {
+    name: 'force-remove',
+    usage: 'NODE',
+    describe: 'stage the removal of a member without handing off its data',
+  },
   {
     name: 'force-replace',
     usage: 'NODE NEW',
-    describe: 'stage a joining node to take the place of a lost member',
+    describe: 'stage the replacement of a lost member with a joining node',
   },
   {
     name: 'down',
     usage: 'NODE',
-    describe: 'mark an unreachable member as down, so that the others go on without it',
+    describe: 'mark an unreachable member as down, so the cluster can make changes without it',
   },
   { name: 'plan', usage: '', describe: 'show the effect of the staged changes' },
-  { name: 'commit', usage: '', describe: 'make exactly the changes of the last plan, or none' },
+  { name: 'commit', usage: '', describe: 'apply the staged changes, if they still match the last plan' },
   {
     name: 'clear',
     usage: '[ALONE]',
-    describe: 'discard all staged changes; with alone, cancel a join to an unreachable cluster',
+    describe: 'discard all staged changes; "clear alone" cancels a join to an unreachable cluster',
   },
   {
     name: 'member-status',
     usage: '',
-    describe: 'list the members, with their present and future shares of the ring',
+    describe: 'list the members with their current and pending shares of the ring',
   },
   {
     name: 'ring-status',
     usage: '',
-    describe: 'show the claimant, changes under way and unreachable members',
+    describe: 'show the claimant, pending changes, unreachable members and full disks',
   },
-  { name: 'ring', usage: '[LEGEND|TEXT]', describe: 'draw the ring with its owners' },
-  { name: 'ringready', usage: '', describe: 'check that all members have seen the same ring' },
+  { name: 'ring', usage: '[LEGEND|TEXT]', describe: 'show the ring and the owner of each partition' },
+  { name: 'ringready', usage: '', describe: 'check that all members agree on the ring' },
   {
     name: 'may-restart',
     usage: '',
-    describe: 'check that any one member could be restarted now without an error at clients',
+    describe: 'check whether one member can be restarted now without causing client errors',
   },
   { name: 'transfers', usage: '', describe: 'show running and waiting transfers' },
   {
     name: 'transfer-limit',
     usage: '[NODE] [LIMIT]',
-    describe: 'show or set how many transfers each way a member may run at once; a restart resets it',
+    describe: 'show or set the number of concurrent transfers per member and direction (reset by a restart)',
   },
   {
     name: 'repair',
     usage: '[PARTITION]',
-    describe: 'refill one or all partitions from the other replicas',
+    describe: 'rebuild one or all partitions from the other replicas',
   },
-  { name: 'verify', usage: '', describe: 'compare all replicas, repair differences, and report' },
+  { name: 'verify', usage: '', describe: 'compare all replicas, repair any differences and print a report' },
   {
     name: 'rebalance',
     usage: '',
-    describe: 'stage moves of partitions until all copies of each key are on distinct nodes',
+    describe: 'stage partition moves that put all replicas of each key on distinct nodes',
   },
   {
     name: 'resize',
     usage: 'SIZE',
-    describe: 'stage another number of partitions; with abort for SIZE, cancel the resize under way',
+    describe: 'stage a new number of partitions; "resize abort" cancels a resize in progress',
   },
 ] as const satisfies readonly AdminVerb[];
 
 export type AdminVerbName = (typeof adminVerbs)[number]['name'];
 
-/** The least and the greatest number of arguments of a command. */
+/** Returns the minimum and maximum number of arguments of a command. */
 export function argumentCounts({
   usage,
   commandUsage = usage,
@@ -101,9 +104,9 @@ export function argumentCounts({
 }
 
 export interface AdminResult {
-  /** False if the command was refused or has failed. */
+  /** False if the command was rejected or failed. */
   readonly isOk: boolean;
-  /** Lines as `rkv admin` prints them, without the end of the last. */
+  /** The output of `rkv admin`, without a trailing newline. */
   readonly text: string;
   readonly data: Readonly<Record<string, unknown>>;
 }
@@ -112,12 +115,12 @@ export function adminReply(text: string, data: AdminResult['data']): AdminResult
   return { isOk: true, text: text.replace(/\n$/, ''), data };
 }
 
-/** `code` is for programs: a word or two in snake case. */
+/** `code` is a short, machine-readable identifier in snake case. */
 export function refusedReply(code: string, text: string): AdminResult {
   return { isOk: false, text: text.replace(/\n$/, ''), data: { code } };
 }
 
-/** One line of JSON: ok, the data, and the text that people would read. */
+/** Serializes a result as one line of JSON with `ok`, the data and the text. */
 export function replyJson({ isOk, text, data }: AdminResult): string {
   return JSON.stringify({ ok: isOk, ...data, text });
 }

@@ -13,7 +13,7 @@ describe('a node that wants to join', () => {
       const text = joinOfferText({ node, n: 3, up: [one, two] }, alone('theirs', node));
       expect(joinResult({ kind: 'offered', text }, context)).toEqual({
         kind: 'refused',
-        message: `Failed: a node named '${one}' runs there already: start this one with another --name`,
+        message: `Failed: that cluster already has a running node named '${one}'. Start this one with a different --name`,
       });
     }
   });
@@ -24,8 +24,8 @@ describe('a node that wants to join', () => {
     expect(joinResult({ kind: 'offered', text }, context)).toEqual({
       kind: 'refused',
       message:
-        `Failed: '${two}' has a different ring_creation_size: 64, and this node 16; ` +
-        'to take theirs, start this one with --join 127.0.0.1:7001',
+        `Failed: '${two}' has a different ring_creation_size: it has 64 partitions, but this node has 16. ` +
+        'To adopt its size, start this node with --join 127.0.0.1:7001',
     });
     const started = joinResult({ kind: 'offered', text }, { ...context, isStarting: true });
     expect(started).toMatchObject({ kind: 'joined', state: { ringSize: 64 } });

@@ -1,6 +1,6 @@
 /**
- * Joining a cluster: the offer that a member makes (the reply of RKV.STATE), its examination by the joining node, and
- * the commands of that node's operator while it waits for a cluster that it cannot reach.
+ * Joining a cluster. A member makes an offer (the reply to RKV.STATE), and the joining node validates it.
+ * This file also handles admin commands on a joining node that cannot reach its cluster.
  */
 import * as z from 'zod';
 import type { JoinOffer, JoinPlace } from '../environment.js';
@@ -27,7 +27,7 @@ const schema = z.object({
   node: z.string().refine(isNodeName),
   n: z.int(),
   up: z.array(z.string()).default([]),
-  /** Absent in older versions. */
+  /** Older versions do not send this field. */
   tls: z.boolean().optional(),
   state: z.unknown(),
 });
@@ -37,8 +37,8 @@ export type JoinResult =
   | { readonly kind: 'refused'; readonly message: string };
 
 /**
- * The reply of RKV.STATE; `n` is the number of copies that the cluster keeps, `up` the members that can be reached,
- * `tls` whether links are encrypted.
+ * Builds the reply to RKV.STATE. `n` is the cluster's replica count, `up` lists the reachable members, and
+ * `tls` says whether links are encrypted.
  */
 export function joinOfferText(
   facts: { node: string; n: number; up: readonly string[]; tls?: boolean },
@@ -48,30 +48,30 @@ export function joinOfferText(
 }
 
 export interface JoinContext {
-  /** The state of a node that is alone so far. */
+  /** The state of the joining node, which is still a single-node cluster. */
   readonly own: ClusterState;
   readonly self: NodeName;
-  /** Copies that this node's cluster keeps. */
+  /** This node's configured replica count. */
   readonly n: number;
   /** Whether this node's links are encrypted. */
   readonly linksUseTls?: boolean;
   /** HOST:PORT of the server that made the offer. */
   readonly place: string;
   /**
-   * The node has just been started and has no data: then it takes the cluster's ring size, and if it is a member there
-   * already, it is that member again, whose data was lost.
+   * True if the node has just started and has no data. It then adopts the cluster's ring size. If the cluster
+   * already lists it, it rejoins as that member, having lost its data.
    */
   readonly isStarting?: boolean;
 }
 
-/** The result of a join, by the offer of the server. */
+/** Decides the result of a join from the server's offer. */
 export function joinResult(offer: JoinOffer, context: JoinContext): JoinResult {
   const { place } = context;
   switch (offer.kind) {
     case 'offered':
       return takeJoinOffer(offer.text, context);
     case 'refused':
-      return { kind: 'refused', message: `Failed: ${place} does not let this node join: ${offer.why}` };
+      return { kind: 'refused', message: `Failed: ${place} rejected the join: ${offer.why}` };
     case 'failed':
       return { kind: 'refused', message: `Failed: no server answers on ${place} (${offer.why})` };
   }
@@ -91,28 +91,31 @@ function takeJoinOffer(offer: string, context: JoinContext): JoinResult {
     theirs = decodeState(JSON.stringify(state));
   } catch (error) {
     if (error instanceof MembershipError)
-      return refused(`Failed: the cluster of ${place} cannot be read: ${error.message}`);
-    return refused(`Failed: ${place} is no rkv server of this version`);
+      return refused(`Failed: cannot parse the cluster state from ${place}: ${error.message}`);
+    return refused(`Failed: ${place} is not a compatible rkv server`);
   }
   if (target === self && own.clusterId === theirs.clusterId) return refused(refusalText('self_join', target));
-  // With the same name in another cluster it is another node, and the two would replace each other.
+  // A running node with the same name in another cluster is a different node, and the two would displace each
+  // other.
   if (own.clusterId !== theirs.clusterId && up.includes(self))
-    return refused(`Failed: a node named '${self}' runs there already: start this one with another --name`);
+    return refused(
+      `Failed: that cluster already has a running node named '${self}'. Start this one with a different --name`,
+    );
   if (theirN !== n)
     return refused(
-      `Failed: '${target}' keeps ${theirN} copies of each value, and this node ${n}: start it with --n ${theirN}`,
+      `Failed: '${target}' keeps ${theirN} replicas of each value, but this node keeps ${n}. Start it with --n ${theirN}`,
     );
   if (tls !== undefined && tls !== linksUseTls)
     return refused(
       tls
-        ? `Failed: '${target}' requires TLS between nodes, and this node does not use it: start it with --tls-cluster`
-        : `Failed: '${target}' does not use TLS between nodes, and this node requires it: start it without --tls-cluster`,
+        ? `Failed: '${target}' requires TLS between nodes. Start this node with --tls-cluster`
+        : `Failed: '${target}' does not use TLS between nodes. Start this node without --tls-cluster`,
     );
   const names = [...membersWith(theirs, 'joining', 'valid', 'leaving', 'exiting', 'down'), self];
   const collision = nodeIdCollision(names);
   if (collision !== undefined)
     return refused(
-      `Failed: '${collision[0]}' and '${collision[1]}' have the same id in versions: rename one of them`,
+      `Failed: the names '${collision[0]}' and '${collision[1]}' hash to the same node ID. Rename one of them`,
     );
   const known = theirs.members.get(self)?.status;
   if (isStarting && known !== undefined && known !== 'invalid')
@@ -122,7 +125,7 @@ function takeJoinOffer(offer: string, context: JoinContext): JoinResult {
   if (result.kind === 'refused') {
     const advice =
       result.code === 'different_ring_sizes'
-        ? `: ${theirs.ringSize}, and this node ${ringSize}; to take theirs, start this one with --join ${place}`
+        ? `: it has ${theirs.ringSize} partitions, but this node has ${ringSize}. To adopt its size, start this node with --join ${place}`
         : '';
     return refused(refusalText(result.code, target) + advice);
   }
@@ -138,8 +141,8 @@ interface JoiningNodeOptions {
 }
 
 /**
- * The join of this node to a cluster none of whose members it reaches. Commands that would succeed and change nothing
- * are refused with the reason, and the join can be cancelled.
+ * Handles admin commands while this node is joining a cluster but cannot reach any of its members. Commands
+ * that would succeed without effect are rejected with an explanation, and the join can be cancelled.
  */
 export class JoiningNode {
   readonly #options: JoiningNodeOptions;
@@ -148,7 +151,10 @@ export class JoiningNode {
     this.#options = options;
   }
 
-  /** The reply to a command while the cluster cannot be reached, else undefined; `outcome` says what was done. */
+  /**
+   * Returns an error reply if the cluster is unreachable, otherwise undefined. `outcome` describes what was
+   * done.
+   */
   refusal(outcome = 'Nothing was changed.'): AdminResult | undefined {
     const by = this.#strandedBy();
     if (by.length === 0) return undefined;
@@ -156,7 +162,7 @@ export class JoiningNode {
     return refusedReply('stranded', clusterUnreachableText(self, by, { reason: whyDown(by[0]!), outcome }));
   }
 
-  /** Adds a warning to the reply to a join if the members that it was staged at do not accept links of this node. */
+  /** Adds a warning to a join reply if the cluster's members have not accepted a link from this node. */
   withWarning(reply: AdminResult): AdminResult {
     const by = this.#strandedBy();
     if (by.length === 0) return reply;
@@ -170,7 +176,7 @@ export class JoiningNode {
     const by = this.#strandedBy();
     if (option.toLowerCase() !== 'alone') return refusedReply('usage', 'Usage: clear [ALONE]');
     if (by.length === 0) {
-      const why = 'is for a node that is joining a cluster and reaches none of its members';
+      const why = 'only applies to a joining node that cannot reach any member of its cluster';
       return refusedReply('not_stranded', `Failed: 'clear alone' ${why}`);
     }
     apply(withOwnJoinCancelled(state(), self));
@@ -183,7 +189,7 @@ export class JoiningNode {
   }
 }
 
-/** Reads HOST:PORT, the place where a server serves clients; undefined for another text. */
+/** Parses a server's client address, HOST:PORT. Returns undefined if it is invalid. */
 export function parseJoinPlace(text: string): JoinPlace | undefined {
   const match = /^(.+):([0-9]{1,5})$/.exec(text);
   const port = Number(match?.[2]);

@@ -1,7 +1,7 @@
 /**
- * `may-restart`: whether any one member could be restarted now without an error or a stale read at clients. That takes
- * all members up, one ring that all have seen, and no record on its way: what waits for one member may be the newest copy,
- * and the next one to go may have it.
+ * `may-restart` checks whether any one member could be restarted without causing client errors or stale
+ * reads. All members must be up and agree on the ring, and no transfer may be pending. A record waiting for
+ * handoff may be the newest copy, and the next member to restart may be the one that holds it.
  */
 import { type ClusterState, membersWith, ringReadiness } from '../membership/index.js';
 import type { NodeName } from '../ring/index.js';
@@ -11,9 +11,9 @@ import type { NodeTransfers } from './transfer-verbs.js';
 interface MayRestartFacts {
   readonly state: ClusterState;
   readonly isUp: (name: NodeName) => boolean;
-  /** Why the node that is asked serves no clients; undefined if it does. */
+  /** Why the queried node is not serving clients, or undefined if it is. */
   readonly closedBecause: string | undefined;
-  /** Of every member. */
+  /** The transfers of every member. */
   readonly transfers: readonly NodeTransfers[];
 }
 
@@ -23,8 +23,8 @@ export function mayRestart(facts: MayRestartFacts): AdminResult {
   const names = membersWith(facts.state, 'valid');
   return adminReply(
     names.length === 1
-      ? `'${names[0]}' is the only member: while it restarts, nobody serves clients.`
-      : 'Yes: all members are up and have what they should serve. Restart one, and ask again before the next.',
+      ? `'${names[0]}' is the only member, so the cluster is unavailable while it restarts.`
+      : 'Yes: all members are up and have all their data. Restart one, then check again before the next.',
     { members: names },
   );
 }
@@ -36,12 +36,12 @@ function reasonToWait({ state, isUp, closedBecause, transfers }: MayRestartFacts
   if (missing !== undefined) return `'${missing}' cannot be reached`;
   const { transitions, resize } = state.decision;
   if (resize !== undefined) return 'the ring is being resized';
-  if (transitions.length > 0) return `${transitions.length} partitions are on their way to another member`;
-  if (ringReadiness(state, isUp).kind !== 'ready') return 'not all members have seen the same ring';
+  if (transitions.length > 0) return `${transitions.length} partitions are being transferred`;
+  if (ringReadiness(state, isUp).kind !== 'ready') return 'the members do not agree on the ring yet';
   for (const { node, limit, transfers: all } of transfers) {
     if (limit === undefined) return `'${node}' has not replied`;
     const [one] = all;
-    if (one !== undefined) return `records are on their way from '${one.from}' to '${one.to}'`;
+    if (one !== undefined) return `records are being transferred from '${one.from}' to '${one.to}'`;
   }
   return undefined;
 }

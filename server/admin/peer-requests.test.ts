@@ -61,7 +61,7 @@ describe('a request to another member', () => {
     send();
     send();
     send();
-    expect(results).toMatchObject([{ isSent: false, why: '2 such requests are waiting already' }]);
+    expect(results).toMatchObject([{ isSent: false, why: '2 admin requests are already pending' }]);
     at.nowMs = 99;
     requests.tick(99);
     expect(results).toHaveLength(1);
@@ -69,6 +69,6 @@ describe('a request to another member', () => {
     expect(results.slice(1)).toMatchObject([{ isSent: true }, { isSent: true }]);
     send();
     requests.tick(199);
-    expect(results[3]).toEqual({ kind: 'failed', why: 'it has not replied within 100 ms', isSent: true });
+    expect(results[3]).toEqual({ kind: 'failed', why: 'it did not reply within 100 ms', isSent: true });
   });
 });

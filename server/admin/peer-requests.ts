@@ -1,31 +1,31 @@
 /**
- * Requests of this node to other members for operators: a text each way, over the links. Each caller is called back
- * once, with the reply or with the reason why there is none.
+ * Sends admin requests to other members over the links, as one text in each direction. Each caller is called
+ * back exactly once, with the reply or the reason for the failure.
  *
- * A member replies on its own link to this node, so nothing is sent before both links are open; for a member that has
- * joined just now, or was started again, they open in a moment.
+ * A member replies over its own connection to this node, so nothing is sent until both connections are open.
+ * For a member that has just joined or restarted, that takes a moment.
  */
 import type { FrameWriter, RequestRef } from '../protocol/index.js';
 import type { NodeName } from '../ring/index.js';
 
 export type PeerReply =
   | { readonly kind: 'replied'; readonly text: string }
-  /** `isSent` says whether the other may have received the request. */
+  /** `isSent` is true if the other member may have received the request. */
   | { readonly kind: 'failed'; readonly why: string; readonly isSent: boolean };
 
-/** Sends a request to a member by its name; calls back once. */
+/** Sends a request to the named member and calls `done` exactly once. */
 export type SendRequest = (name: NodeName, text: string, done: (reply: PeerReply) => void) => void;
 
 interface PeerRequestsOptions {
-  /** Requests that may wait at once. */
+  /** Maximum number of pending requests. */
   requestsMax: number;
-  /** The reply must come within this time of the request. */
+  /** How long to wait for a reply. */
   timeoutMs: number;
-  /** A member that has been down for this long is not waited for. */
+  /** Requests to a member that has been down this long fail immediately. */
   reachMs: number;
   nowMs: () => number;
   random: () => number;
-  /** For how long a member has been down, in milliseconds; 0 while it is up. */
+  /** Returns how long a member has been down, or 0 if it is up. */
   downMs(member: number): number;
   framesTo(member: number): FrameWriter;
 }
@@ -41,7 +41,7 @@ interface PendingRequest {
 export class PeerRequests {
   readonly #options: PeerRequestsOptions;
   readonly #pending = new Map<number, PendingRequest>();
-  /** Of this incarnation of the node: late replies to an earlier one match nothing. */
+  /** Random for each incarnation, so that late replies to an earlier one are ignored. */
   readonly #generation: number;
   #nextSlot = 0;
 
@@ -55,7 +55,7 @@ export class PeerRequests {
     if (downMs(member) >= reachMs) {
       done(unreachable);
     } else if (this.#pending.size >= requestsMax) {
-      done({ kind: 'failed', why: `${requestsMax} such requests are waiting already`, isSent: false });
+      done({ kind: 'failed', why: `${requestsMax} admin requests are already pending`, isSent: false });
     } else {
       const slot = this.#nextSlot;
       this.#nextSlot = (slot + 1) >>> 0;
@@ -78,13 +78,13 @@ export class PeerRequests {
   }
 
   memberDown(member: number): void {
-    const reply = { kind: 'failed', why: 'its link has ended', isSent: true } as const;
+    const reply = { kind: 'failed', why: 'the connection was lost', isSent: true } as const;
     this.#end((request) => request.member === member && request.isSent, reply);
   }
 
   tick(nowMs: number): void {
     if (this.#pending.size === 0) return;
-    const why = `it has not replied within ${this.#options.timeoutMs} ms`;
+    const why = `it did not reply within ${this.#options.timeoutMs} ms`;
     this.#end(({ isSent, deadlineMs }) => !isSent && deadlineMs <= nowMs, unreachable);
     this.#end(({ deadlineMs }) => deadlineMs <= nowMs, { kind: 'failed', why, isSent: true });
   }
@@ -107,7 +107,10 @@ export class PeerRequests {
 
 const unreachable: PeerReply = { kind: 'failed', why: 'it cannot be reached', isSent: false };
 
-/** The data of an `AdminResult` that a member has sent; undefined if there is no such reply. */
+/**
+ * Extracts the data from a member's `AdminResult`. Returns undefined if the request failed or the reply is
+ * invalid.
+ */
 export function resultDataOf(reply: PeerReply): unknown {
   if (reply.kind === 'failed') return undefined;
   try {

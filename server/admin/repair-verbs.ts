@@ -1,6 +1,7 @@
 /**
- * `repair` and `verify`: members refill their partitions from the other replicas, or compare them with those. Both go
- * on after the reply; `verify` replies with the result if it is there in time, and else with the progress.
+ * `repair` makes members rebuild their partitions from the other replicas, and `verify` makes them compare
+ * replicas. Both continue in the background after the reply. `verify` reports the result if it is ready in
+ * time, and otherwise the progress.
  */
 import * as z from 'zod';
 import type { TreeExchangeReport } from '../anti-entropy/index.js';
@@ -16,7 +17,7 @@ interface RepairVerbsOptions {
   nowMs: () => number;
   state(): ClusterState;
   repair(positions: readonly number[]): void;
-  /** Begins a comparison unless one is running, and returns its progress. */
+  /** Starts a comparison unless one is running, and returns its progress. */
   verify(): TreeExchangeReport;
   treeExchangeReport(): TreeExchangeReport;
   request: SendRequest;
@@ -60,7 +61,7 @@ export class RepairVerbs {
     this.#options = options;
   }
 
-  /** Runs a command for this node alone. */
+  /** Runs a command on this node only. */
   own(command: RepairCommand): AdminResult {
     const { state, self, repair, verify, treeExchangeReport } = this.#options;
     if (command.verb === 'verify')
@@ -72,7 +73,7 @@ export class RepairVerbs {
     return adminReply('', { partitions: chosen.length });
   }
 
-  /** `repair` for all partitions of all members, or `repair PARTITION`. */
+  /** Repairs one partition, or all partitions on all members if none is given. */
   repair(words: readonly string[], done: (result: AdminResult) => void): void {
     const { decision, ringSize } = this.#options.state();
     const [text] = words;
@@ -133,7 +134,10 @@ export class RepairVerbs {
     return all.includes(self) ? all : [self];
   }
 
-  /** Sends a command to several members; calls back with the data of their results, undefined without a reply. */
+  /**
+   * Sends a command to several members and collects their result data, with undefined for those that did not
+   * reply.
+   */
   #requestAll(
     names: readonly NodeName[],
     command: RepairCommand,
@@ -151,9 +155,10 @@ export class RepairVerbs {
   }
 }
 
-/** The position of a partition, by its index, or a sentence that says what is wrong with the text. */
+/** Converts a partition index to its ring position. Returns an error message if the index is invalid. */
 function positionOf(text: string, ringSize: number): number | string {
-  if (!/^[0-9]{1,50}$/.test(text)) return `'${text}' is no partition: write its index, a number below 2^160`;
+  if (!/^[0-9]{1,50}$/.test(text))
+    return `'${text}' is not a valid partition. Use its index, a number below 2^160`;
   try {
     return positionOfPartition(BigInt(text), ringSize);
   } catch (error) {
@@ -174,12 +179,12 @@ function verifyText(nodes: readonly NodeSweep[], ringSize: number): string {
       (report?.[which] ?? []).map((position) => `${partitionName(position, ringSize)} ${finding}`),
     );
   const wrong = [
-    ...named('differing', 'differs between its replicas, and is being repaired'),
+    ...named('differing', 'differs between replicas and is being repaired'),
     ...named('unanswered', 'could not be compared with all of its replicas'),
   ];
   const isRunning = nodes.some(({ report }) => report?.isRunning === true);
   const end = isRunning
-    ? ['The comparison goes on: run verify again to see its result.']
+    ? ['The comparison is still running. Run verify again to see the result.']
     : wrong.length === 0
       ? ['All replicas are equal']
       : [];

@@ -1,6 +1,6 @@
 /**
- * `member-status`, `ring-status`, `ring` and `ringready`: the cluster's state as this node knows it, as text for people
- * and as data for programs.
+ * `member-status`, `ring-status`, `ring` and `ringready` report this node's view of the cluster, as both text
+ * and structured data.
  */
 import {
   type ClusterState,
@@ -25,7 +25,7 @@ export function memberStatus(state: ClusterState): AdminResult {
 interface RingStatusFacts {
   state(): ClusterState;
   readonly isUp: (name: NodeName) => boolean;
-  /** Why the node that is asked serves no clients; undefined if it does. */
+  /** Returns why the queried node is not serving clients, or undefined if it is. */
   closedBecause(): string | undefined;
   isDiskFull(name: NodeName): boolean;
 }
@@ -40,7 +40,7 @@ export function ringStatus({
   const { claimant } = state.decision;
   const unreachable = membersData(state).filter(({ name, status }) => status !== 'down' && !isUp(name));
   const because = closedBecause();
-  const warning = because === undefined ? '' : `WARNING: This node serves no clients: ${because}.\n\n`;
+  const warning = because === undefined ? '' : `WARNING: This node is not serving clients: ${because}.\n\n`;
   const diskFull = [...state.members.keys()].filter(isDiskFull).sort();
   const diskWarnings = diskFull.map(
     (name) =>
@@ -57,7 +57,6 @@ export function ringStatus({
   });
 }
 
-/** `ring`, with or without a legend. */
 export function ring(state: ClusterState, option = 'text'): AdminResult {
   const kind = option.toLowerCase();
   if (kind !== 'legend' && kind !== 'text') return refusedReply('usage', 'Usage: ring [LEGEND|TEXT]');
@@ -71,7 +70,10 @@ export function ringReady(state: ClusterState, isUp: (name: NodeName) => boolean
   return adminReply(ringReadyText(readiness), { ...readiness });
 }
 
-/** All members, sorted by name. Shares of the ring are from 0 to 1; `pending` is the one after all transfers. */
+/**
+ * Lists all members by name. Ring shares range from 0 to 1, and `pending` is the share after all transfers
+ * finish.
+ */
 export function membersData(state: ClusterState) {
   const { decision, members } = state;
   const future = futureOwners(decision);
@@ -90,7 +92,7 @@ export function membersData(state: ClusterState) {
     }));
 }
 
-/** Each partition that is on its way from one member to another. */
+/** Lists the partitions that are moving between members. */
 function transitionsData(state: ClusterState) {
   return state.decision.transitions.map((transition) => ({
     partition: partitionName(transition.position, state.ringSize),

@@ -1,6 +1,6 @@
 /**
- * `transfers` and `transfer-limit`: collects the transfers and the limits of all members in one report, after Riak
- * Core's commands of these names. Members that cannot be reached are named.
+ * `transfers` and `transfer-limit`, modelled on Riak Core's commands. They collect the transfers and limits
+ * of all members into one report, which also names unreachable members.
  */
 import * as z from 'zod';
 import { type TransferStatus, transferReport } from '../handoff/index.js';
@@ -21,13 +21,13 @@ interface TransferVerbsOptions {
 
 export const transferCommandSchema = z.strictObject({
   verb: z.literal('transfers'),
-  /** The member's new limit, if it gets one. */
+  /** The member's new limit, if it should change. */
   limit: z.int().min(0).max(transfersMax).optional(),
 });
 type TransferCommand = z.infer<typeof transferCommandSchema>;
 
 const number = z.number();
-/** What a member replies to `transfers`: those from and to it, running and waiting. */
+/** A member's reply to `transfers`: its incoming and outgoing transfers, both running and queued. */
 export const transferReportsSchema = z.object({
   limit: number,
   transfers: z.array(
@@ -53,7 +53,7 @@ export class TransferVerbs {
     this.#options = options;
   }
 
-  /** Runs the command for this node alone: takes the limit, if one is given, and reports. */
+  /** Runs the command on this node only: applies the limit, if given, and reports. */
   own({ limit }: TransferCommand): AdminResult {
     const { setLimits, limits, transfers, state } = this.#options;
     if (limit !== undefined) setLimits({ outgoingMax: limit, incomingMax: limit });
@@ -79,7 +79,10 @@ export class TransferVerbs {
     const limit = text === undefined ? undefined : Number(text);
     if (limit !== undefined && (!/^[0-9]{1,4}$/.test(text!) || limit > transfersMax)) {
       done(
-        refusedReply('bad_limit', `Failed: '${text}' is no limit: write a number from 0 to ${transfersMax}`),
+        refusedReply(
+          'bad_limit',
+          `Failed: '${text}' is not a valid limit. Use a number from 0 to ${transfersMax}`,
+        ),
       );
       return;
     }
@@ -103,7 +106,7 @@ export class TransferVerbs {
     return all.includes(self) ? all : [self];
   }
 
-  /** Sends a command to several members; calls back with their reports, in the order of the names. */
+  /** Sends a command to several members and collects their reports in the order of `names`. */
   #requestAll(
     names: readonly NodeName[],
     command: TransferCommand,
@@ -128,7 +131,7 @@ export class TransferVerbs {
   }
 }
 
-/** One transfer, as reported by the member at one of its ends. */
+/** One transfer, as reported by its sender or its receiver. */
 interface TransferReport {
   readonly kind: string;
   readonly partition: string;
@@ -136,14 +139,14 @@ interface TransferReport {
   readonly to: string;
   readonly state: 'waiting' | 'sending' | 'receiving' | 'following';
   readonly records: number;
-  /** 0 if it is not known. */
+  /** 0 if unknown. */
   readonly recordsExpected: number;
   readonly bytes: number;
   readonly bytesPerSecond: number;
   readonly remainingMs: number | null;
 }
 
-/** The report of one member; without a limit it did not reply. */
+/** One member's report. The limit is undefined if the member did not reply. */
 export interface NodeTransfers {
   readonly node: string;
   readonly limit: number | undefined;
@@ -159,7 +162,7 @@ function transfersText(nodes: readonly NodeTransfers[]): string {
     const count = transfers.filter(({ state }) => state === 'waiting').length;
     return count === 0 ? [] : [`'${node}' waiting to handoff ${count} partition${count === 1 ? '' : 's'}`];
   });
-  // Both ends report a transfer; the sender knows its progress.
+  // Both ends report a transfer, but only the sender knows its progress.
   const active = nodes.flatMap(({ transfers }) => transfers.filter(({ state }) => state === 'sending'));
   return [
     ...(down.length === 0 ? [] : [`Nodes [${down.join(',')}] are currently down.`]),
@@ -184,7 +187,7 @@ function transferLimitText(nodes: readonly NodeTransfers[]): string {
     bar,
     "Change it with 'rkv admin transfer-limit LIMIT' for all members,",
     "or with 'rkv admin transfer-limit NODE LIMIT' for one; 0 stops transfers.",
-    'A restart sets it back to --transfer-limit.',
+    'A restart resets it to --transfer-limit.',
   ].join('\n');
 }
 

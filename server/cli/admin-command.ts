@@ -1,10 +1,12 @@
 /**
- * `rkv admin VERB ...`: the operator's commands, at any node. The node checks the arguments and writes the reply; --json
- * prints it as one line with `ok`, the data and the text.
+ * `rkv admin VERB ...` sends an admin command to any node, which validates the arguments and formats the
+ * reply. With --json, the reply is one line with `ok`, the data and the text.
  *
- * Exit codes: 0 done, 3 refused, or no server.
+ * Exits with 0 on success, or 3 if the command was rejected or no server answered.
  */
+
 import type { Argv, CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { type AdminVerb, adminVerbs } from '../admin/admin-verbs.js';
 import { RkvClient } from '../client/rkv-client.js';
 import { type ConnectionArguments, connectionFlags, connectionOf } from './connection-flags.js';
@@ -13,20 +15,23 @@ interface AdminArguments extends ConnectionArguments {
   json: boolean;
 }
 
-/** Longer than a node waits for another (`adminReachMs` and `adminTimeoutMs`), so that its own error arrives first. */
+/**
+ * Longer than a node waits for another member (`adminReachMs` plus `adminTimeoutMs`), so that the node's own
+ * error arrives first.
+ */
 const replyTimeoutMs = 20_000;
 
 export const adminCommand: CommandModule<object, AdminArguments> = {
   command: 'admin',
-  describe: 'Manage the cluster: members, plan and commit, ring, transfers, repair',
+  describe: 'Manage the cluster: membership, ring, transfers and repair',
   builder: (yargs) => {
     const flagged = yargs.options({
       ...connectionFlags,
-      json: { type: 'boolean', default: false, describe: 'reply as one line of JSON' },
+      json: { type: 'boolean', default: false, describe: 'print the reply as one line of JSON' },
     });
     for (const verb of adminVerbs) addVerb(flagged, verb);
     return flagged
-      .demandCommand(1, 'Choose a command of rkv admin; rkv admin --help lists them.')
+      .demandCommand(1, 'Missing command. Run rkv admin --help for a list.')
       .example(
         '$0 admin --port 7002 join 127.0.0.1:7001',
         'stage a join: the node on port 7002 joins the cluster of the node on port 7001',
@@ -38,9 +43,9 @@ export const adminCommand: CommandModule<object, AdminArguments> = {
   handler: () => {},
 };
 
-/** As `member-status`, `member_status` is a command, too: the tutorial writes it so. */
+/** Also registers an alias with underscores, such as `member_status`, which is how the tutorial spells it. */
 function addVerb(yargs: Argv, verb: AdminVerb): void {
-  // A choice of words, such as LEGEND|TEXT, is a flag here.
+  // A choice of keywords, such as LEGEND|TEXT, becomes a flag instead of a positional argument.
   const places = verb.usage.split(' ').filter((word) => word !== '' && !word.includes('|'));
   const names = places.map(argumentName);
   const shown = places.map((word) =>
@@ -52,7 +57,11 @@ function addVerb(yargs: Argv, verb: AdminVerb): void {
       describe: name === verb.name ? verb.describe : (false as never),
       builder: (of: Argv) =>
         verb.name === 'ring'
-          ? of.option('legend', { type: 'boolean', default: false, describe: 'letters of the members' })
+          ? of.option('legend', {
+              type: 'boolean',
+              default: false,
+              describe: 'show which letter stands for which member',
+            })
           : of,
       handler: (args: object) => {
         const given = args as AdminArguments & Record<string, unknown>;
@@ -63,7 +72,7 @@ function addVerb(yargs: Argv, verb: AdminVerb): void {
     });
 }
 
-/** `HOST:PORT` is the argument `address`, `[NODE]` is `node`. */
+/** Maps a usage word to an argument name: `HOST:PORT` becomes `address`, and `[NODE]` becomes `node`. */
 function argumentName(word: string): string {
   return word === 'HOST:PORT' ? 'address' : word.replace(/[[\]]/g, '').toLowerCase();
 }
@@ -78,7 +87,7 @@ async function administer(
     const reply = await client.administer(verb, ...words);
     if (json) process.stdout.write(`${reply.json}\n`);
     else (reply.isOk ? process.stdout : process.stderr).write(`${reply.text}\n`);
-    if (!reply.isOk) process.exitCode = 3;
+    if (!reply.isOk) process.exitCode = ExitCode.invalidInput;
   } finally {
     client.close();
   }

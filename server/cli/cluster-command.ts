@@ -1,5 +1,7 @@
-/** `rkv cluster`: a cluster of server processes on this machine, until Ctrl-C. */
+/** `rkv cluster` runs a cluster of server processes on this machine until Ctrl-C. */
+
 import type { CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { exitText } from '../process/child-server.js';
 import { type LocalCluster, startLocalCluster } from '../process/local-cluster.js';
 import { ServerError } from '../server-error.js';
@@ -15,7 +17,7 @@ export interface ClusterArguments extends SettingsOf<typeof quorumFlags & typeof
 
 export const clusterCommand: CommandModule<object, ClusterArguments> = {
   command: 'cluster',
-  describe: 'Start a cluster of servers on this machine, until Ctrl-C',
+  describe: 'Run a cluster of servers on this machine until you press Ctrl-C',
   builder: (yargs) =>
     yargs
       .options({
@@ -24,16 +26,16 @@ export const clusterCommand: CommandModule<object, ClusterArguments> = {
           type: 'number',
           default: 7001,
           describe:
-            'client port of the first node; the other nodes use the next ports, and links between nodes the ports 1000 above; 0 for any free ports',
+            'client port of the first node; other nodes use the following ports, and each link port is its client port + 1000; 0 picks free ports',
         },
-        json: { type: 'boolean', default: false, describe: 'list of members as one line of JSON' },
-        log: { type: 'boolean', default: false, describe: 'logs of the servers on standard error' },
+        json: { type: 'boolean', default: false, describe: 'print the members as one line of JSON' },
+        log: { type: 'boolean', default: false, describe: "print the servers' logs to standard error" },
         ...quorumFlags,
         ...dataFlags,
       })
-      .example('$0 cluster --nodes 3 --ring-size 16', 'the cluster of the tutorial, on ports 7001 to 7003')
-      .example('$0 cluster --data-dir ./data', 'data on disk, in ./data/node1, ./data/node2 and so on')
-      .example('$0 cluster -n 1', 'three nodes, one copy of each value') as never,
+      .example('$0 cluster --nodes 3 --ring-size 16', "start the tutorial's cluster on ports 7001 to 7003")
+      .example('$0 cluster --data-dir ./data', 'store data on disk, in ./data/node1, ./data/node2 and so on')
+      .example('$0 cluster -n 1', 'start three nodes that keep one replica of each value') as never,
   handler: runCluster,
 };
 
@@ -64,19 +66,19 @@ async function runCluster(args: ClusterArguments): Promise<void> {
       if (--running === 0) allEnded?.();
     },
   });
-  // After Ctrl-C during the start, the servers end because their IPC channel closes with this process.
+  // If Ctrl-C arrives during startup, the servers exit because their IPC channels close with this process.
   const first = await Promise.race([starting, signal]);
-  if (typeof first === 'string') process.exit(first === 'SIGINT' ? 130 : 0);
+  if (typeof first === 'string') process.exit(first === 'SIGINT' ? ExitCode.interrupted : ExitCode.success);
   printMembers(first, json);
   const reason = await Promise.race([signal, ended]);
   if (reason !== 'ended') {
     if (!json)
-      process.stdout.write(`The cluster is finishing open requests; send ${reason} again to stop now\n`);
+      process.stdout.write(`The cluster is finishing in-flight requests; send ${reason} again to stop now\n`);
     await first.drain();
   }
   await first.stop();
-  if (reason === 'ended') throw new ServerError('process-died', 'All servers of the cluster have ended.');
-  process.exit(reason === 'SIGINT' ? 130 : 0);
+  if (reason === 'ended') throw new ServerError('process-died', 'All servers in the cluster have exited.');
+  process.exit(reason === 'SIGINT' ? ExitCode.interrupted : ExitCode.success);
 }
 
 function printMembers({ members, missing }: LocalCluster, json: boolean): void {
@@ -88,6 +90,6 @@ function printMembers({ members, missing }: LocalCluster, json: boolean): void {
   }
   for (const name of missing)
     process.stderr.write(
-      `${name} is a member too, according to the data directories, but cannot be reached: start it, or remove it with rkv admin force-remove ${name}\n`,
+      `The data directories list ${name} as a member, but it cannot be reached. Start it, or remove it with rkv admin force-remove ${name}\n`,
     );
 }

@@ -1,6 +1,6 @@
 /**
- * The flags of every command that connects to a server: its address, the login and TLS. A password comes from
- * RKV_PASSWORD or from a file, never from an argument, which every user of the machine can read.
+ * Flags shared by every command that connects to a server: address, credentials and TLS. The password comes
+ * from RKV_PASSWORD or a file. It is never an argument, because every user on the machine can read those.
  */
 import { readFile } from 'node:fs/promises';
 import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
@@ -25,9 +25,9 @@ export const connectionFlags = {
   port: { type: 'number', default: 7001, describe: 'client port of that node' },
   user: {
     type: 'string',
-    describe: `user to log in as, with the password in RKV_PASSWORD [default: RKV_USER, or ${defaultUser}]`,
+    describe: `user to log in as; set the password in RKV_PASSWORD [default: RKV_USER, or ${defaultUser}]`,
   },
-  'password-file': { type: 'string', describe: 'file with the password, instead of RKV_PASSWORD' },
+  'password-file': { type: 'string', describe: 'read the password from this file instead of RKV_PASSWORD' },
   tls: {
     type: 'boolean',
     default: false,
@@ -35,23 +35,23 @@ export const connectionFlags = {
   },
   'tls-ca': {
     type: 'string',
-    describe: 'CA certificates for verifying the server (PEM) [default: those of Node.js]',
+    describe: "CA certificates for verifying the server (PEM) [default: Node.js's built-in CAs]",
   },
   'tls-cert': { type: 'string', describe: 'client certificate (PEM), if the server requires one' },
   'tls-key': { type: 'string', describe: 'private key of the client certificate (PEM)' },
   'tls-server-name': {
     type: 'string',
-    describe: "name in the server's certificate, if it is not --host",
+    describe: "name to expect in the server's certificate [default: --host]",
   },
 } as const;
 
-/** Rejects with a ServerError if the flags do not go together, or a file cannot be read. */
+/** Rejects with a ServerError if the flags conflict or a file cannot be read. */
 export async function connectionOf(given: ConnectionArguments): Promise<ClientOptions> {
   const { host, port } = given;
   return { host, port, login: await loginOf(given), tls: await tlsOf(given) };
 }
 
-/** Undefined if there is no password. */
+/** Returns the credentials, or undefined if no password is set. */
 export async function loginOf({
   user,
   passwordFile,
@@ -90,19 +90,18 @@ async function tlsOf(given: ConnectionArguments): Promise<ClientTls | undefined>
   return { ca, cert, key, serverName: tlsServerName };
 }
 
-/** The whole file, except for the line ends behind it. */
+/** Reads the whole file and strips trailing newlines. */
 async function readPasswordFile(path: string): Promise<string> {
   const password = await readFile(path)
     .then(decodeSecret)
     .catch((error: Error) => {
       throw definiteError('bad-users', `The password file ${path} ${whyUnreadable(error)}.`);
     });
-  if (password === '')
-    throw definiteError('bad-users', `The password file ${path} is empty: write the password into it.`);
+  if (password === '') throw definiteError('bad-users', `The password file ${path} is empty.`);
   return password;
 }
 
-/** Continues a sentence that begins with the name of the file. */
+/** Returns the rest of a sentence that starts with the file name. */
 export function whyUnreadable(error: Error): string {
   return error instanceof TextEncodingError ? error.message : `cannot be read: ${error.message}`;
 }

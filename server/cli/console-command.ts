@@ -1,17 +1,19 @@
 /**
- * `rkv console`: a prompt at any node, with history and completion, for the commands of the tutorial's session and those
- * of `rkv admin`. One connection runs one command per line. Lines from a pipe run without a prompt; then the exit code is
- * 3 if one of them failed.
+ * `rkv console` is an interactive prompt with history and completion, for the tutorial's commands and those
+ * of `rkv admin`. It runs one command per line over a single connection. Piped input runs without a prompt,
+ * and the exit code is 3 if any line failed.
  */
+
 import { createInterface } from 'node:readline';
 import type { CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { adminVerbs } from '../admin/admin-verbs.js';
 import type { Reply } from '../client/reply-parser.js';
 import { type QuorumOptions, RkvClient } from '../client/rkv-client.js';
 import { type ConnectionArguments, connectionFlags, connectionOf } from './connection-flags.js';
 import { getValue, quorumLines, resultLine } from './key-commands.js';
 
-/** Longer than the highest timeout of a quorum request. */
+/** Longer than the maximum timeout of a quorum request. */
 const replyTimeoutMs = 65_000;
 
 export const consoleCommand: CommandModule<object, ConnectionArguments> = {
@@ -45,14 +47,14 @@ async function runConsole(given: ConnectionArguments): Promise<void> {
       const output = await runConsoleLine(client, text);
       if (output === undefined) break;
       if (output.text !== '') (output.isOk ? process.stdout : process.stderr).write(`${output.text}\n`);
-      if (!output.isOk && !isTerminal) process.exitCode = 3;
+      if (!output.isOk && !isTerminal) process.exitCode = ExitCode.invalidInput;
       if (client.isClosed) {
-        process.exitCode = 3;
+        process.exitCode = ExitCode.invalidInput;
         break;
       }
       if (isTerminal) lines.prompt();
     }
-    // Ctrl-D leaves the cursor behind the prompt.
+    // Ctrl-D leaves the cursor on the prompt line.
     if (isTerminal) process.stdout.write('\n');
   } finally {
     lines.close();
@@ -85,24 +87,24 @@ const commands: Readonly<Record<string, ConsoleCommand>> = {
   },
   delete: {
     usage: 'delete KEY',
-    describe: 'delete a key; succeeds also if it does not exist',
+    describe: 'delete a key; succeeds even if it does not exist',
     run: async (client, [key = '']) => resultLine({ ...(await client.delete(key)), result: 'ok' }),
   },
   get_quorum: {
     usage: 'get_quorum KEY N R TIMEOUT',
-    describe: 'get the first R replies of N vnodes; TIMEOUT in ms',
+    describe: 'read from N vnodes and print the first R replies; TIMEOUT is in ms',
     run: async (client, [key = '', ...numbers]) =>
       quorumLines(await client.getQuorum(key, quorumOptions(numbers))),
   },
   put_quorum: {
     usage: 'put_quorum KEY VALUE N W TIMEOUT',
-    describe: 'store N copies, and wait for W vnodes; TIMEOUT in ms',
+    describe: 'write to N vnodes and wait for W of them; TIMEOUT is in ms',
     run: async (client, [key = '', value = '', ...numbers]) =>
       quorumLines(await client.putQuorum(key, value, quorumOptions(numbers))),
   },
   delete_quorum: {
     usage: 'delete_quorum KEY N W TIMEOUT',
-    describe: 'delete N copies, and wait for W vnodes; TIMEOUT in ms',
+    describe: 'delete from N vnodes and wait for W of them; TIMEOUT is in ms',
     run: async (client, [key = '', ...numbers]) =>
       quorumLines(await client.deleteQuorum(key, quorumOptions(numbers))),
   },
@@ -122,11 +124,11 @@ export const consoleWords: readonly string[] = [
   'exit',
 ].sort();
 
-/** Runs one line. Undefined: the user wants to exit. After an error the session continues. */
+/** Runs one line, and returns undefined if the user wants to exit. An error does not end the session. */
 export async function runConsoleLine(client: RkvClient, text: string): Promise<ConsoleOutput | undefined> {
   const [first, ...rest] = splitWords(text);
   if (first === undefined) return { isOk: true, text: '' };
-  // The tutorial writes member_status.
+  // The tutorial spells commands with underscores, such as member_status.
   const typed = first.toLowerCase();
   const name = Object.hasOwn(commands, typed) ? typed : typed.replaceAll('_', '-');
   if (name === 'exit' || name === 'quit') return undefined;
@@ -138,11 +140,11 @@ export async function runConsoleLine(client: RkvClient, text: string): Promise<C
       return { isOk: true, text: await command.run(client, rest) };
     }
     if (adminVerbs.some((verb) => verb.name === name)) {
-      // A flag of `rkv admin`, as in `ring --legend`, is a plain word for the node.
+      // The node expects an `rkv admin` flag, such as --legend, as a plain word.
       const reply = await client.administer(name, ...rest.map((one) => one.replace(/^--/, '')));
       return { isOk: reply.isOk, text: reply.text };
     }
-    // Commands of users have a dot in their names.
+    // Custom commands have a dot in their name.
     if (name.includes('.')) return { isOk: true, text: replyLine(await client.send(first, ...rest)) };
   } catch (error) {
     return { isOk: false, text: (error as Error).message };
@@ -155,7 +157,7 @@ function replyLine(reply: Reply): string {
   return reply === null ? 'nil' : String(reply);
 }
 
-/** Words are separated by blanks; one in double quotes may contain blanks, \" and \\. */
+/** Splits a line at whitespace. A double-quoted word may contain spaces, \" and \\. */
 export function splitWords(text: string): string[] {
   return [...text.matchAll(/"((?:[^"\\]|\\.)*)"|(\S+)/g)].map(
     ([, quoted, plain]) => plain ?? (quoted ?? '').replace(/\\(.)/g, '$1'),
@@ -167,7 +169,7 @@ export function helpText(): string {
     ...Object.values(commands),
     ...adminVerbs.map(({ name, usage, describe }) => ({ usage: `${name} ${usage}`.trim(), describe })),
     { usage: 'help', describe: 'show this list' },
-    { usage: 'exit', describe: 'exit, as Ctrl-D does' },
+    { usage: 'exit', describe: 'exit (same as Ctrl-D)' },
   ];
   const width = Math.max(...lines.map(({ usage }) => usage.length));
   return lines.map(({ usage, describe }) => `${usage.padEnd(width)}  ${describe}`).join('\n');

@@ -1,12 +1,12 @@
 /**
- * The commands of the server by name, for `bin/main.ts`. Each is loaded only when it is used, so that `rkv get` does not
- * wait for the code of a server.
+ * The server's CLI commands by name, for `bin/main.ts`. Each is loaded lazily, so that `rkv get` does not
+ * have to load the whole server.
  */
 import type { CommandModule } from 'yargs';
 
 const keyCommands = () => import('./key-commands.js');
 
-// Each command has its own arguments, so there is no common type: yargs checks them.
+// The commands share no argument type. yargs validates the arguments of each.
 export const serverVerbs = {
   server: async () => (await import('./server-command.js')).serverCommand,
   cluster: async () => (await import('./cluster-command.js')).clusterCommand,

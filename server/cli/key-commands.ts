@@ -1,11 +1,15 @@
 /**
- * `rkv ping`, `rkv get`, `rkv put` and `rkv delete`: one request each. They print the result with the node and the
- * partition that replied, as the tutorial's Service does. With a quorum flag (-n, -r, -w, --pr, --pw, --nodes,
- * --consistency, --timeout) they print a reason and one line for each vnode, as the tutorial's *_quorum functions do.
+ * `rkv ping`, `rkv get`, `rkv put` and `rkv delete` each send one request. Like the tutorial's Service, they
+ * print the result with the node and partition that replied. With a quorum flag (-n, -r, -w, --pr, --pw,
+ * --nodes, --consistency, --timeout), they print the outcome and one line per vnode, like the tutorial's
+ * *_quorum functions.
  *
- * Exit codes: 0 done, 1 the key has no value (get), 3 no server, an error reply, or a quorum not met.
+ * Exit codes: 0 on success; 1 if `get` finds no value; 3 for an unreachable server, an error reply or a
+ * failed quorum.
  */
+
 import type { Argv, CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { type QuorumAnswer, type QuorumOptions, RkvClient, type VnodeAnswer } from '../client/rkv-client.js';
 import { type Consistency, consistencies } from '../coordinator/quorum.js';
 import { type ConnectionArguments, connectionFlags, connectionOf } from './connection-flags.js';
@@ -31,13 +35,13 @@ interface WriteArguments extends QuorumArguments {
   pw: number | undefined;
 }
 
-/** The result of a request, or of one vnode. */
+/** The result of a whole request or of a single vnode. */
 interface Result extends VnodeAnswer {
   readonly result: string;
   readonly value?: string | number;
 }
 
-/** Longer than the server takes to report its own timeout. */
+/** Extra time, so that the server can report its own timeout first. */
 const replyMarginMs = 5000;
 
 export const pingCommand: CommandModule<object, RequestArguments & { value: number }> = {
@@ -53,7 +57,7 @@ export const pingCommand: CommandModule<object, RequestArguments & { value: numb
 
 export const getCommand: CommandModule<object, GetArguments & { key: string }> = {
   command: 'get <key>',
-  describe: 'Get the value of a key; exit code 1 if it has none',
+  describe: 'Get the value of a key; exits with code 1 if the key does not exist',
   builder: (yargs) =>
     quorumFlags(keyFlags(yargs), 'r')
       .example('$0 get k1', 'prints: ok v1  node1@127.0.0.1  <partition>')
@@ -71,7 +75,7 @@ export const putCommand: CommandModule<object, WriteArguments & { key: string; v
   builder: (yargs) =>
     quorumFlags(keyFlags(yargs), 'w')
       .positional('value', { type: 'string', demandOption: true, describe: 'text to store' })
-      .example('$0 put k1 v1 --port 7002', 'through any node of the cluster') as never,
+      .example('$0 put k1 v1 --port 7002', 'send the request through any node in the cluster') as never,
   handler: ({ key, value, ...connection }) => {
     const quorum = quorumOptions(connection, connection.w, connection.pw);
     if (isGiven(quorum))
@@ -82,7 +86,7 @@ export const putCommand: CommandModule<object, WriteArguments & { key: string; v
 
 export const deleteCommand: CommandModule<object, WriteArguments & { key: string }> = {
   command: 'delete <key>',
-  describe: 'Delete a key; succeeds also if it does not exist',
+  describe: 'Delete a key; succeeds even if it does not exist',
   builder: (yargs) =>
     quorumFlags(keyFlags(yargs), 'w').example(
       '$0 delete k1',
@@ -100,33 +104,33 @@ function keyFlags(yargs: Argv) {
   return requestFlags(yargs).positional('key', {
     type: 'string',
     demandOption: true,
-    describe: 'text that identifies the value',
+    describe: 'the key',
   });
 }
 
 function requestFlags(yargs: Argv) {
   return yargs.options({
     ...connectionFlags,
-    json: { type: 'boolean', default: false, describe: 'result as one line of JSON' },
+    json: { type: 'boolean', default: false, describe: 'print the result as one line of JSON' },
   });
 }
 
-/** What is not given is the cluster's. */
+/** Adds the quorum flags. Omitted ones default to the cluster's settings. */
 function quorumFlags(yargs: Argv, needed: 'r' | 'w') {
   return yargs
     .options({
-      n: { type: 'number', describe: 'copies of the value' },
+      n: { type: 'number', describe: 'number of replicas' },
       [needed]: {
         type: 'number',
         describe: needed === 'r' ? 'vnodes that must reply' : 'vnodes that must acknowledge the write',
       },
       [`p${needed}`]: { type: 'number', describe: `minimum number of primaries among the ${needed} vnodes` },
       nodes: { type: 'number', describe: `minimum number of distinct nodes among the ${needed} vnodes` },
-      consistency: { choices: consistencies, describe: 'consistency of this request' },
+      consistency: { choices: consistencies, describe: 'consistency level for this request' },
       timeout: { type: 'number', describe: 'timeout in milliseconds' },
     })
     .epilogue(
-      `With -n, -${needed}, --p${needed}, --nodes, --consistency or --timeout, the request has its own quorum: the output is the reply of each vnode. What is not given is as in the cluster.`,
+      `With -n, -${needed}, --p${needed}, --nodes, --consistency or --timeout, the request uses its own quorum and prints each vnode's reply. Omitted values default to the cluster's settings.`,
     );
 }
 
@@ -154,7 +158,7 @@ async function request(
         ? `${JSON.stringify({ result, value, node, partition })}\n`
         : `${resultLine({ result, value, node, partition })}\n`,
     );
-    if (result === 'not_found') process.exitCode = 1;
+    if (result === 'not_found') process.exitCode = ExitCode.failure;
   } finally {
     client.close();
   }
@@ -175,8 +179,8 @@ async function requestQuorum(
         ? `${JSON.stringify({ reason, results: results.map(({ value, ...rest }) => ({ ...rest, value: value?.toString() })) })}\n`
         : `${quorumLines(reply)}\n`,
     );
-    if (reason !== 'finished') process.exitCode = 3;
-    else if (results.every(({ result }) => result === 'not_found')) process.exitCode = 1;
+    if (reason !== 'finished') process.exitCode = ExitCode.invalidInput;
+    else if (results.every(({ result }) => result === 'not_found')) process.exitCode = ExitCode.failure;
   } finally {
     client.close();
   }
@@ -189,12 +193,12 @@ export async function getValue(client: RkvClient, key: string): Promise<Result> 
     : { ...vnode, result: 'ok', value: value.toString() };
 }
 
-/** A reason, and a line for each vnode that replied. */
+/** Formats the outcome, followed by one line for each vnode that replied. */
 export function quorumLines({ reason, results }: QuorumAnswer): string {
   return [reason, ...results.map((one) => resultLine({ ...one, value: one.value?.toString() }))].join('\n');
 }
 
-/** `ok v1  node1@127.0.0.1  <partition>`. */
+/** Formats a result as `ok v1  node1@127.0.0.1  <partition>`. */
 export function resultLine({
   result,
   value,

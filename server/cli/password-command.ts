@@ -1,8 +1,10 @@
-/** `rkv password`: reads a password without showing it, and prints its hash for a users file. */
+/** `rkv password` reads a password without echoing it and prints its hash for a users file. */
+
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import type { CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { hashPassword } from '../security/users.js';
 import { definiteError } from '../server-error.js';
 
@@ -16,25 +18,25 @@ export const passwordCommand: CommandModule = {
   handler: async () => {
     const password = process.stdin.isTTY ? await promptTwice() : await readInput();
     if (password === '')
-      throw definiteError('bad-users', 'The password is empty: type one, or pipe it to standard input.');
+      throw definiteError('bad-users', 'The password is empty. Type one, or pipe it to standard input.');
     process.stdout.write(`${await hashPassword(Buffer.from(password))}\n`);
   },
 };
 
 async function promptTwice(): Promise<string> {
   const password = await prompt('Password: ');
-  if ((await prompt('Repeat it: ')) !== password)
-    throw definiteError('bad-users', 'The two passwords differ: try again.');
+  if ((await prompt('Repeat password: ')) !== password)
+    throw definiteError('bad-users', 'The passwords do not match. Try again.');
   return password;
 }
 
-/** Standard output is for the hash alone, so the prompt goes to standard error. What is typed is not shown. */
+/** Prompts on standard error, so that standard output contains only the hash. Input is not echoed. */
 async function prompt(question: string): Promise<string> {
   process.stderr.write(question);
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true });
   try {
-    const interrupted = once(terminal, 'SIGINT').then(() => process.exit(130));
+    const interrupted = once(terminal, 'SIGINT').then(() => process.exit(ExitCode.interrupted));
     return await Promise.race([terminal.question(''), interrupted]);
   } finally {
     terminal.close();
@@ -42,7 +44,7 @@ async function prompt(question: string): Promise<string> {
   }
 }
 
-/** All of standard input, except for one line end. */
+/** Reads all of standard input and strips one trailing newline. */
 async function readInput(): Promise<string> {
   let text = '';
   for await (const chunk of process.stdin.setEncoding('utf8')) text += chunk;

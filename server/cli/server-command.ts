@@ -1,11 +1,12 @@
 /**
- * `rkv server`: one server, which is a cluster of its own until it joins another, or one of the members that are listed
- * at the start. All flags, and all files that they name, are checked before a port is opened or a data directory touched,
- * and all mistakes are reported at once.
+ * `rkv server` runs one server, either as a single-node cluster that can join another, or as one of a fixed
+ * list of members. All flags and the files they name are validated before any port is opened or the data
+ * directory is touched, and all errors are reported together.
  */
 
 import { stringify } from 'yaml';
 import type { CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { parseJoinPlace } from '../admin/join.js';
 import type { Quorum } from '../coordinator/index.js';
 import type { JoinPlace } from '../environment.js';
@@ -51,24 +52,24 @@ const readyTimeoutMs = 24 * 3600 * 1000;
 
 export const serverCommand: CommandModule<object, ServerArguments> = {
   command: 'server',
-  describe: 'Start one server: a cluster of one node until it joins another (rkv admin join)',
+  describe: 'Start one server, which forms a single-node cluster until it joins another (rkv admin join)',
   builder: (yargs) =>
     yargs
       .options({ ...configFlags, ...flagsWithoutDefaults })
-      .example('$0 server --port 7001', 'one node, for any Redis client')
+      .example('$0 server --port 7001', 'start one node that any Redis client can use')
       .example(
         '$0 server --name node2@127.0.0.1 --port 7002 --join 127.0.0.1:7001',
-        'a second node for its cluster; then run rkv admin plan and rkv admin commit',
+        'add a second node to that cluster; then run rkv admin plan and rkv admin commit',
       )
       .example(
         '$0 server --name node1@127.0.0.1 --port 7001 --member node1@127.0.0.1=127.0.0.1:7001/8001 --member node2@127.0.0.1=127.0.0.1:7002/8002',
-        'the first of two members; start the second with the same list',
+        'start the first of two members; start the second with the same list',
       )
       .example('$0 server --config node1.yaml --check-config', 'check a configuration file')
-      .example('$0 server --metrics-port 9101', 'with /metrics, /health/live and /health/ready')
+      .example('$0 server --metrics-port 9101', 'also serve /metrics, /health/live and /health/ready')
       .example(
         '$0 server --transfer-rate 20',
-        'send at most 20 MB/s to other members, to leave room for clients',
+        'limit transfers to other members to 20 MB/s, leaving bandwidth for clients',
       ) as never,
   handler: runServer,
 };
@@ -91,8 +92,8 @@ async function runServer({ config, checkConfig, ...given }: ServerArguments): Pr
 }
 
 /**
- * A timer or a socket of a user's module would keep the process alive. The command line has printed an error, and set the
- * exit code, before the next timer runs.
+ * Forces an exit, because a timer or socket in a user's module could keep the process alive. By the time the
+ * timer fires, the CLI has printed any error and set the exit code.
  */
 function exitAfterOutput(): void {
   setTimeout(() => process.stdout.write('', () => process.stderr.write('', () => process.exit()))).unref();
@@ -128,16 +129,16 @@ async function serve(settings: BoundSettings, prepared: PreparedServer): Promise
   });
   try {
     const membersCount = await begin(server, settings, prepared);
-    // Without a users file SIGHUP keeps its usual effect: the terminal has gone, and its programs end.
+    // Without a users file, SIGHUP keeps its default behaviour and terminates the process.
     if (readUsers !== undefined) process.on('SIGHUP', () => server.reloadUsers());
     await runUntilSignal(server, settings, membersCount);
   } finally {
     await server.stop();
   }
-  process.exit(0);
+  process.exit(ExitCode.success);
 }
 
-/** Resolves with the number of members when the server serves clients. */
+/** Resolves with the number of members once the server is serving clients. */
 async function begin(
   server: RunningServer,
   { name, host, clusterId, ringSize, consistency, join: joinTexts }: BoundSettings,
@@ -159,13 +160,16 @@ async function begin(
     join,
   });
   print(`${name} serves clients on ${host}:${clientPort}`);
-  if (join.length > 0) print('If it is a new member, run rkv admin plan and rkv admin commit to let it in');
+  if (join.length > 0) print('If this is a new member, run rkv admin plan and rkv admin commit to add it');
   if (metricsPort !== undefined)
     print(`${name} serves metrics at http://${reachableHost(host, name)}:${metricsPort}/metrics`);
   return members.length;
 }
 
-/** Returns when the open requests are finished; rejects with a ServerError if the disk fails. */
+/**
+ * Returns after a signal, once in-flight requests have finished. Rejects with a ServerError if the disk
+ * fails.
+ */
 async function runUntilSignal(
   server: RunningServer,
   { name, host }: BoundSettings,
@@ -182,7 +186,7 @@ async function runUntilSignal(
     print(`${name} sees all ${membersCount} members`);
   const reason = await ended;
   if (reason instanceof ServerError) throw reason;
-  print(`${name} is finishing open requests; send ${reason} again to stop now`);
+  print(`${name} is finishing in-flight requests; send ${reason} again to stop now`);
   await server.drain();
 }
 
@@ -190,31 +194,30 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** A server that listens on all addresses is reached at the host in its name. */
+/** A server that listens on all addresses is reachable at the host in its node name. */
 function reachableHost(host: string, name: string): string {
   return host === '0.0.0.0' || host === '::' ? name.slice(name.indexOf('@') + 1) : host;
 }
 
-/** The settings as a server takes them, with the files read that they name. */
+/** The validated settings, with the contents of the files they name. */
 interface PreparedServer {
   readonly data: DataOptions | undefined;
   readonly limits: SetLimits;
   readonly handoffLimits: Partial<HandoffLimits>;
-  /** Undefined for the default. */
   readonly shutdownDelayMs: number | undefined;
-  /** Undefined without logins. */
+  /** Undefined if authentication is off. */
   readonly users: readonly User[] | undefined;
   readonly readUsers: (() => Promise<readonly User[]>) | undefined;
   readonly clusterSecret: ClusterSecret | undefined;
   readonly tls: ServerTls | undefined;
-  /** Empty for a server that begins alone. */
+  /** Empty for a server that starts as a single-node cluster. */
   readonly members: readonly ServerMember[];
-  /** Servers of the cluster to join, with the login for them; may be empty. */
+  /** Servers of the cluster to join, with their credentials. May be empty. */
   readonly join: readonly JoinPlace[];
   readonly quorum: Quorum;
 }
 
-/** Rejects with a ServerError, or RingError, that has a line for each mistake. */
+/** Rejects with a ServerError or RingError that has one line per problem. */
 async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
   const mistakes: (ServerError | RingError)[] = [];
   const attempt = async <Value>(read: () => Value | Promise<Value>): Promise<Value | undefined> => {
@@ -230,12 +233,13 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
   const { port, linkPort, metricsPort } = settings;
   await attempt(() => nodeName(name));
   await attempt(() => checkPort(port));
-  // By default the link port follows from the port, and is wrong with it.
+  // The link port defaults to an offset from the client port, so an invalid client port would be reported
+  // twice.
   if (port <= portMax) await attempt(() => checkPort(linkPort, 'link port'));
   if (metricsPort !== undefined) await attempt(() => checkPort(metricsPort, 'metrics port'));
   await attempt(() => ringSize === undefined || checkedRingSize(ringSize));
   const data = await attempt(() => dataOf(settings));
-  // The server loads them again, which costs nothing.
+  // Loads the modules now to validate them. The server gets them from the module cache later.
   const { storage, vnode } = settings;
   if (data !== undefined && storage !== undefined) await attempt(() => loadStorage(storage));
   if (vnode !== undefined) await attempt(() => vnodeCommandsOf(vnode));
@@ -250,7 +254,7 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
     readClusterSecret(settings.clusterSecretFile, settings.otherClusterSecretFile),
   );
   const tls = await attempt(() => serverTlsOf(settings));
-  // A file that could not be read must not be reported as missing too.
+  // Skip this check after other errors, so that an unreadable file is not also reported as missing.
   if (mistakes.length === 0)
     await attempt(() =>
       checkProtection({
@@ -292,7 +296,7 @@ async function placesOf({ join, member }: ServerSettings): Promise<JoinPlace[]> 
   if (join.length > 0 && member.length > 0)
     throw definiteError(
       'bad-members',
-      'Use either --join, to join a running cluster, or --member, to list the members of a new one.',
+      '--join and --member cannot be combined. Use --join for a running cluster, or --member to list the members of a new one.',
     );
   const login = await loginOf({ user: undefined, passwordFile: undefined });
   return join.map((text) => {
@@ -300,7 +304,7 @@ async function placesOf({ join, member }: ServerSettings): Promise<JoinPlace[]> 
     if (place === undefined)
       throw definiteError(
         'bad-members',
-        `--join ${text}: write HOST:PORT, the address for clients of a server in the cluster.`,
+        `Invalid --join ${text}. Use HOST:PORT, the client address of a server in the cluster.`,
       );
     return { ...place, login };
   });
@@ -313,8 +317,8 @@ async function usersOf(file: string | undefined): Promise<User[] | undefined> {
 }
 
 /**
- * The settings as a configuration file (YAML) with the same effect. It never contains a secret: only the names of files,
- * and which secrets come from the environment.
+ * Formats the settings as an equivalent YAML configuration file. The output never contains a secret, only
+ * file names and notes on which secrets come from the environment.
  */
 export function settingsText(
   { limit, ...settings }: ServerSettings,
@@ -323,10 +327,10 @@ export function settingsText(
   const isSet = (name: string) => (environment[name] ?? '') !== '';
   const remarks = [
     ...(settings.users === undefined && isSet('RKV_PASSWORD')
-      ? ['# The user "default" has the password in RKV_PASSWORD.\n']
+      ? ['# The password of the user "default" comes from RKV_PASSWORD.\n']
       : []),
     ...(settings.clusterSecretFile === undefined && isSet('RKV_CLUSTER_SECRET')
-      ? ['# The cluster secret is the one in RKV_CLUSTER_SECRET.\n']
+      ? ['# The cluster secret comes from RKV_CLUSTER_SECRET.\n']
       : []),
   ];
   const limits = Object.fromEntries(

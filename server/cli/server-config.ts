@@ -1,7 +1,7 @@
 /**
- * Configuration files of `rkv server`: YAML or JSON with the flags as keys. All mistakes of a file are reported at once,
- * each with its place, what was found and what is right. What a key means, and which values are right, is declared with
- * its flag (server-flags.ts).
+ * Reads `rkv server` configuration files, which are YAML or JSON with the flags as keys. All errors in a file
+ * are reported together, each with its path, the value found and the value expected. Each key's meaning and
+ * valid values are declared with its flag in server-flags.ts.
  */
 
 import { readFile } from 'node:fs/promises';
@@ -14,16 +14,16 @@ import { definiteError } from '../server-error.js';
 import { whyUnreadable } from './connection-flags.js';
 import { type GivenSettings, keyOfFlag, serverFlags } from './server-flags.js';
 
-/** A configuration has some thirty keys: a larger file is something else. */
+/** A configuration has about thirty keys, so a larger file cannot be one. */
 const configBytesMax = 1024 * 1024;
-/** Longer values are cut in messages. */
+/** Longer values are truncated in error messages. */
 const shownLengthMax = 80;
-/** The value of such a key may be a secret in the wrong place, and is not shown. */
+/** Values of keys that match are redacted in errors, because they may be misplaced secrets. */
 const secretKey = /pass|secret|key|token/i;
 
 const flagsByKey = new Map(Object.entries(serverFlags).map(([name, flag]) => [keyOfFlag(name), flag]));
 
-/** `$schema` is for editors. */
+/** `$schema` is allowed for editor support. */
 export const serverConfigSchema = z.strictObject({
   $schema: z.string().optional(),
   ...Object.fromEntries(
@@ -31,20 +31,20 @@ export const serverConfigSchema = z.strictObject({
   ),
 });
 
-/** The content of rkv-server.schema.json. */
+/** Generates the content of rkv-server.schema.json. */
 export function serverJsonSchema(): Record<string, unknown> {
   return {
     ...z.toJSONSchema(serverConfigSchema, { io: 'input' }),
     title: 'Configuration of rkv server',
     description:
-      'Every key is a flag of rkv server, and optional. `rkv server --config FILE --check-config` validates a file.',
+      'Every key is optional and corresponds to a flag of rkv server. Validate a file with `rkv server --config FILE --check-config`.',
   };
 }
 
-/** Rejects with a ServerError if the file cannot be read, or has mistakes. */
+/** Rejects with a ServerError if the file is unreadable or invalid. */
 export async function readServerConfig(path: string): Promise<GivenSettings> {
   if (path === '')
-    throw definiteError('bad-config', '--config is empty: name a file, for example --config node1.yaml.');
+    throw definiteError('bad-config', '--config is empty. Specify a file, for example --config node1.yaml.');
   const text = await readFile(path)
     .then(decodeText)
     .catch((error: Error) => {
@@ -53,18 +53,21 @@ export async function readServerConfig(path: string): Promise<GivenSettings> {
   if (text.length > configBytesMax)
     throw definiteError(
       'bad-config',
-      `${path} is too large for a configuration: ${text.length} bytes, and at most ${configBytesMax} are allowed.`,
+      `The configuration ${path} is too large: ${text.length} bytes (the limit is ${configBytesMax}).`,
     );
   return serverConfigOf(text, path);
 }
 
-/** Throws a ServerError with a line for each mistake. */
+/** Throws a ServerError with one line per problem. */
 export function serverConfigOf(text: string, path: string): GivenSettings {
   const value = parsedYaml(text, path) ?? {};
   const parsed = serverConfigSchema.safeParse(value);
   if (!parsed.success) {
     const lines = parsed.error.issues.flatMap((issue) => describeIssue(issue, value));
-    throw definiteError('bad-config', [`The configuration ${path} is wrong:`, ...new Set(lines)].join('\n'));
+    throw definiteError(
+      'bad-config',
+      [`The configuration ${path} is invalid:`, ...new Set(lines)].join('\n'),
+    );
   }
   const { $schema: _, ...settings } = parsed.data;
   return settings;
@@ -99,8 +102,9 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown): string[] {
     const known = place.length === 0 ? [...flagsByKey.keys()] : serviceLimits.map(({ name }) => name);
     return issue.keys.map((key) => {
       const nearest = nearestName(key, known);
-      const hint = nearest === undefined ? `known are ${known.join(', ')}` : `did you mean "${nearest}"?`;
-      return `${[...place, key].join('.')}: there is no such key; ${hint}`;
+      const hint =
+        nearest === undefined ? `valid keys are ${known.join(', ')}` : `did you mean "${nearest}"?`;
+      return `${[...place, key].join('.')}: unknown key; ${hint}`;
     });
   }
   const found = shown(place, valueAt(value, issue.path));
@@ -112,7 +116,7 @@ function valueAt(value: unknown, place: readonly PropertyKey[]): unknown {
 }
 
 function shown(place: readonly string[], value: unknown): string {
-  if (secretKey.test(place.join('.'))) return `a hidden value (${value === null ? 'null' : typeof value})`;
+  if (secretKey.test(place.join('.'))) return `a redacted value (${value === null ? 'null' : typeof value})`;
   const text = JSON.stringify(value) ?? 'nothing';
   return text.length > shownLengthMax ? `${text.slice(0, shownLengthMax - 3)}...` : text;
 }

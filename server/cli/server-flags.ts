@@ -1,7 +1,7 @@
 /**
- * The flags of `rkv server`, each declared once: name, type, default, help, and its value in a configuration file,
- * where the key is the name in camel case. The command line takes precedence over the file, and the file over the
- * defaults. The functions below the table turn flags that belong together into the options of a server.
+ * The flags of `rkv server`. Each is declared once, with its type, default, help text and schema. In a
+ * configuration file, the key is the flag's name in camel case. The command line overrides the file, which
+ * overrides the defaults. The functions below the table combine related flags into server options.
  */
 
 import * as z from 'zod';
@@ -25,15 +25,15 @@ interface Flag {
   readonly array?: true;
   readonly nargs?: 1;
   readonly default?: unknown;
-  /** A noun phrase. It ends with the default where `default` cannot express it. */
+  /** The help text, as a noun phrase. It ends with the default if `default` cannot express it. */
   readonly describe: string;
-  /** The value in a configuration file. */
+  /** Validates the value in a configuration file. */
   readonly schema: z.ZodType;
-  /** The same in words, for error messages. */
+  /** Describes the valid values in error messages. */
   readonly expected: string;
 }
 
-/** For `rkv server` alone: a configuration file cannot have them. */
+/** These flags are only valid on the command line, not in a configuration file. */
 export const configFlags = {
   config: {
     type: 'string',
@@ -80,11 +80,11 @@ function oneOf<const Choices extends readonly [string, ...string[]]>(choices: Ch
   return { choices, schema: z.enum(choices), expected: `one of ${choices.join(', ')}` } as const;
 }
 
-/** For `rkv server` and `rkv cluster`. */
+/** Shared by `rkv server` and `rkv cluster`. */
 export const quorumFlags = {
   'ring-size': {
     type: 'number',
-    describe: `number of partitions of a new cluster, a power of two from ${ringSizeMin} to ${ringSizeMax} [default: ${ringSizeDefault}, or as in the data directory]`,
+    describe: `number of partitions in a new cluster, a power of two from ${ringSizeMin} to ${ringSizeMax} [default: the data directory's, or ${ringSizeDefault}]`,
     schema: z
       .int()
       .min(ringSizeMin)
@@ -95,7 +95,7 @@ export const quorumFlags = {
   n: {
     ...replicas,
     default: quorumDefault.n,
-    describe: `copies of each value, 1 to ${replicasMax}; at most one per member`,
+    describe: `replicas of each value, 1 to ${replicasMax}; capped at the number of members`,
   },
   r: { ...replicas, describe: 'members that must reply to a get [default: 2, or n if lower]' },
   w: { ...replicas, describe: 'members that must acknowledge a write [default: 2, or n if lower]' },
@@ -103,45 +103,45 @@ export const quorumFlags = {
     ...oneOf(consistencies),
     default: consistencyDefault,
     describe:
-      'consistency of plain requests: sloppy (fallbacks count towards the quorum), strict (only primaries count) or atomic (linearizable per key)',
+      'default consistency level: sloppy (fallbacks count towards the quorum), strict (only primaries count) or atomic (linearizable per key)',
   },
 } as const satisfies Record<string, Flag>;
 
 const durabilities = ['sync', 'batch', 'os'] as const;
 const batchWindowMsMax = 60_000;
 
-/** For `rkv server` and `rkv cluster`. */
+/** Shared by `rkv server` and `rkv cluster`. */
 export const dataFlags = {
   storage: {
     ...path('./my-storage.ts'),
     describe:
-      'storage engine of your own, a module that exports defineStorage({ ... }) (rkv new storage writes one) [default: none, rkv keeps the data]',
+      'custom storage engine: a module that exports defineStorage({ ... }); rkv new storage generates one [default: the built-in engine]',
   },
   vnode: {
     ...path('./counter.ts'),
     describe:
-      'commands of your own, a module that exports defineVnode({ ... }) (rkv new vnode writes one); the same for all members [default: none]',
+      'custom commands: a module that exports defineVnode({ ... }), the same on all members; rkv new vnode generates one [default: none]',
   },
   'data-dir': {
     type: 'string',
     describe: 'data directory [default: none, data is kept in memory]',
     schema: z.string().min(1),
-    expected: 'the path of a folder, for example "./data"',
+    expected: 'the path of a directory, for example "./data"',
   },
   durability: {
     ...oneOf(durabilities),
     describe:
-      'what acknowledged writes survive, with --data-dir: sync (power loss), batch (power loss, except for the last --batch-window) or os (a killed process) [default: sync]',
+      'what acknowledged writes survive (needs --data-dir): sync (a power loss), batch (a power loss, except for the last --batch-window) or os (a process crash) [default: sync]',
   },
   'batch-window': {
     type: 'number',
-    describe: `milliseconds of writes that a power loss may cost, with --durability batch [default: ${batchWindowMsDefault}]`,
+    describe: `milliseconds between flushes with --durability batch; a power loss can lose this much [default: ${batchWindowMsDefault}]`,
     schema: z.int().min(1).max(batchWindowMsMax),
     expected: `a whole number of milliseconds from 1 to ${batchWindowMsMax}`,
   },
 } as const satisfies Record<string, Flag>;
 
-/** Named as Redis names its settings. */
+/** The names follow Redis's TLS settings. */
 const tlsFlags = {
   'tls-cert': { ...path('node1.pem'), describe: 'server certificate (PEM); turns on TLS for clients' },
   'tls-key': { ...path('node1.key'), describe: 'private key of the server certificate (PEM)' },
@@ -150,11 +150,11 @@ const tlsFlags = {
   'tls-cluster': {
     ...toggle,
     describe:
-      'TLS between nodes too; the certificate of each node must be signed by --tls-ca and include the host in its --name',
+      "also use TLS between nodes; each node's certificate must be signed by --tls-ca and cover the host in its --name",
   },
 } as const satisfies Record<string, Flag>;
 
-/** Megabytes per second: more than any network carries. */
+/** In megabytes per second, and higher than any real network. */
 const transferRateMax = 100_000;
 
 const transferFlags = {
@@ -173,7 +173,7 @@ const transferFlags = {
   },
 } as const satisfies Record<string, Flag>;
 
-/** An hour: no load balancer takes longer. */
+/** One hour, which is more than any load balancer needs. */
 const shutdownDelayMax = 3600;
 
 const limitsSchema = z.strictObject(
@@ -218,8 +218,7 @@ export const serverFlags = {
   },
   'other-cluster-secret-file': {
     ...path('old-secret'),
-    describe:
-      'file with a second cluster secret that other nodes may have, while the secret is being changed',
+    describe: 'file with a second cluster secret to accept from other nodes while you rotate the secret',
   },
   ...tlsFlags,
   'trusted-network': {
@@ -229,8 +228,8 @@ export const serverFlags = {
   },
   limit: {
     ...list,
-    describe: `limit on what clients may use, NAME=NUMBER; repeatable. Defaults: ${serviceLimits.map((limit) => `${limit.name}=${limit.default}`).join(', ')}`,
-    // The same texts as on the command line.
+    describe: `resource limit for clients, as NAME=NUMBER; repeatable. Defaults: ${serviceLimits.map((limit) => `${limit.name}=${limit.default}`).join(', ')}`,
+    // Converts the limits to the NAME=NUMBER strings that the command line uses.
     schema: limitsSchema.transform((limits) =>
       Object.entries(limits).map(([name, value]) => `${name}=${value}`),
     ),
@@ -239,9 +238,9 @@ export const serverFlags = {
   'cluster-id': {
     type: 'string',
     describe:
-      'cluster ID; nodes of other clusters are refused [default: a random one, or "local" with --member]',
+      'cluster ID; nodes from other clusters are rejected [default: a random ID, or "local" with --member]',
     schema: z.string().min(1),
-    expected: 'a text, for example "orders"',
+    expected: 'a string, for example "orders"',
   },
   member: {
     ...list,
@@ -265,13 +264,13 @@ export const serverFlags = {
   'shutdown-delay': {
     type: 'number',
     describe:
-      'seconds to go on serving after SIGTERM while /health/ready says 503, so that load balancers move clients away [default: 2 with --metrics-port, else 0]',
+      'seconds to keep serving after SIGTERM while /health/ready returns 503, so load balancers can move clients away [default: 2 with --metrics-port, otherwise 0]',
     schema: z.number().min(0).max(shutdownDelayMax),
     expected: `a number of seconds from 0 to ${shutdownDelayMax}`,
   },
   'accept-loss': {
     ...toggle,
-    describe: 'start with --data-dir although the disk has lost acknowledged writes',
+    describe: 'start even if the data directory has lost acknowledged writes',
   },
 } as const satisfies Record<string, Flag>;
 
@@ -279,7 +278,7 @@ type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Tail}`
   ? `${Head}${Capitalize<CamelCase<Tail>>}`
   : Name;
 
-/** A value for each flag by its key; undefined only where there is no default. */
+/** Maps each flag's key to its value, which can only be undefined if the flag has no default. */
 export type SettingsOf<Flags extends Record<string, Flag>> = {
   -readonly [Name in keyof Flags & string as CamelCase<Name>]:
     | z.output<Flags[Name]['schema']>
@@ -288,12 +287,15 @@ export type SettingsOf<Flags extends Record<string, Flag>> = {
 
 export type ServerSettings = SettingsOf<typeof serverFlags>;
 
-/** From the command line, or from a file. */
+/** Settings from the command line or from a file. */
 export type GivenSettings = { [Key in keyof ServerSettings]?: ServerSettings[Key] | undefined };
 
 const flags: readonly (readonly [string, Flag])[] = Object.entries(serverFlags);
 
-/** For yargs, which shows the defaults but leaves undefined what is not given: a file may have it. */
+/**
+ * The flags as passed to yargs. Help shows the defaults, but omitted flags stay undefined so that a
+ * configuration file can set them.
+ */
 export const flagsWithoutDefaults = Object.fromEntries(
   flags.map(([name, { default: value, ...flag }]) => [
     name,
@@ -303,23 +305,26 @@ export const flagsWithoutDefaults = Object.fromEntries(
   ]),
 );
 
-/** `link-port` is the key `linkPort`. */
+/** Converts a flag name such as `link-port` to its key, `linkPort`. */
 export function keyOfFlag(name: string): string {
   return name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** Throws a ServerError if a flag that takes one value is given several times: yargs makes a list of it. */
+/** Throws a ServerError if a single-valued flag is repeated, which yargs would turn into an array. */
 export function checkGivenOnce(given: Readonly<Record<string, unknown>>): void {
   const single = flags.filter(([, { array }]) => array !== true).map(([name]) => name);
   const mistakes = [...Object.keys(configFlags), ...single].flatMap((name) => {
     const value = given[keyOfFlag(name)];
     const flag = name.length === 1 ? `-${name}` : `--${name}`;
-    return Array.isArray(value) ? [`${flag} is given ${value.length} times: give it once.`] : [];
+    return Array.isArray(value) ? [`${flag} was given ${value.length} times, but is only allowed once.`] : [];
   });
   if (mistakes.length > 0) throw definiteError('bad-config', mistakes.join('\n'));
 }
 
-/** Limits add up, and the last of each name counts; other lists of the command line replace those of the file. */
+/**
+ * Merges the settings. Limits are combined, and the last value for each name wins. Other lists on the command
+ * line replace those in the file.
+ */
 export function settingsOf(given: GivenSettings, file: GivenSettings): ServerSettings {
   const settings: Record<string, unknown> = {};
   for (const [name, flag] of flags) {
@@ -330,7 +335,7 @@ export function settingsOf(given: GivenSettings, file: GivenSettings): ServerSet
   return settings as unknown as ServerSettings;
 }
 
-/** Undefined for memory. Throws a ServerError on flags that do not go together. */
+/** Returns undefined for in-memory storage. Throws a ServerError if the flags conflict. */
 export function dataOf({
   storage,
   dataDir,
@@ -341,7 +346,7 @@ export function dataOf({
     if (dataDir === undefined && durability === undefined && batchWindow === undefined) return { storage };
     throw definiteError(
       'bad-data',
-      '--storage does not go together with --data-dir, --durability or --batch-window: where and how safely the data are kept is up to the storage.',
+      '--storage cannot be combined with --data-dir, --durability or --batch-window: a custom engine manages its own persistence.',
     );
   }
   if (dataDir === undefined) {
@@ -353,7 +358,10 @@ export function dataOf({
     return undefined;
   }
   if (dataDir === '')
-    throw definiteError('bad-data', '--data-dir is empty: name a directory, for example --data-dir ./data.');
+    throw definiteError(
+      'bad-data',
+      '--data-dir is empty. Specify a directory, for example --data-dir ./data.',
+    );
   if (batchWindow !== undefined && durability !== 'batch')
     throw definiteError('bad-data', '--batch-window needs --durability batch.');
   if (batchWindow !== undefined && !(batchWindow >= 1 && batchWindow <= batchWindowMsMax))
@@ -364,7 +372,7 @@ export function dataOf({
   return { directory: dataDir, durability: durabilityOf(durability ?? 'sync', batchWindow) };
 }
 
-/** Undefined without --tls-cert; rejects with a ServerError on flags that do not go together. */
+/** Returns undefined without --tls-cert. Rejects with a ServerError if the flags conflict. */
 export async function serverTlsOf(given: SettingsOf<typeof tlsFlags>): Promise<ServerTls | undefined> {
   const { tlsCert: cert, tlsKey: key, tlsCa: ca, tlsClientAuth: clientAuth, tlsCluster: cluster } = given;
   if (cert !== undefined && key !== undefined) return readServerTls({ cert, key, ca, clientAuth, cluster });
@@ -372,11 +380,11 @@ export async function serverTlsOf(given: SettingsOf<typeof tlsFlags>): Promise<S
     return undefined;
   throw definiteError(
     'bad-tls',
-    'TLS needs both --tls-cert FILE and --tls-key FILE: the certificate of this server, and its private key.',
+    "TLS needs both --tls-cert FILE and --tls-key FILE (this server's certificate and private key).",
   );
 }
 
-/** Leaves out what is not given. Throws a ServerError on numbers out of range. */
+/** Returns only the limits that were set. Throws a ServerError if one is out of range. */
 export function transferLimitsOf({
   transferRate,
   transferLimit,
@@ -395,7 +403,7 @@ export function transferLimitsOf({
   };
 }
 
-/** Undefined for the default. Throws a ServerError on a number out of range. */
+/** Returns undefined if the flag is not set. Throws a ServerError if it is out of range. */
 export function shutdownDelayMsOf({
   shutdownDelay,
 }: Pick<ServerSettings, 'shutdownDelay'>): number | undefined {
@@ -405,13 +413,13 @@ export function shutdownDelayMsOf({
   throw definiteError('bad-limit', `--shutdown-delay ${shutdownDelay}: expected ${expected}.`);
 }
 
-/** Reads a value of --member; throws a ServerError that shows a right one. */
+/** Parses a --member value. Throws a ServerError with a valid example if it is malformed. */
 export function parseMember(text: string): ServerMember {
   const match = memberPattern.exec(text);
   if (match === null)
     throw definiteError(
       'bad-members',
-      `--member ${text}: write name=host:clientPort/linkPort, for example node2@127.0.0.1=127.0.0.1:7002/8002.`,
+      `Invalid --member ${text}. Use name=host:clientPort/linkPort, for example node2@127.0.0.1=127.0.0.1:7002/8002.`,
     );
   const [, name, host, clientPort, linkPort] = match as unknown as [string, string, string, string, string];
   return { name, host, clientPort: Number(clientPort), linkPort: Number(linkPort) };

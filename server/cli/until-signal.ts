@@ -1,4 +1,4 @@
-/** For commands that run until a signal: resolves with the first SIGINT or SIGTERM; a second one ends the process. */
+/** Resolves on the first SIGINT or SIGTERM. A second signal terminates the process. */
 export function untilSignal(): Promise<'SIGINT' | 'SIGTERM'> {
   return new Promise((resolve) => {
     const onSignal = (signal: 'SIGINT' | 'SIGTERM') => {

@@ -1,4 +1,4 @@
-/** The client for programs: a small client for one server, and the routing table of a cluster. */
+/** A small client for a single server, and the cluster's routing table. */
 export { ErrorReply, type Reply, ReplyParser } from './reply-parser.js';
 export {
   type ClientOptions,

@@ -73,6 +73,6 @@ describe('the parser of replies', () => {
   it('refuses what is no reply', () => {
     const parser = new ReplyParser();
     parser.push(Buffer.from('HTTP/1.1 400 Bad Request\r\n'));
-    expect(() => parser.next()).toThrow('not in the Redis protocol: "HTTP/1.1 400 Bad Request"');
+    expect(() => parser.next()).toThrow('not valid Redis protocol: "HTTP/1.1 400 Bad Request"');
   });
 });

@@ -1,10 +1,10 @@
 /**
- * Parses replies into values, for the command line and other occasional callers. It makes an object for every value;
- * the load generator has a reader of its own, which does not. Reads RESP2, and of RESP3 what rkv sends: maps are arrays
- * of keys and values in turn, and so are sets and messages that no command has asked for.
+ * Parses replies into values for the CLI and other low-volume callers. It allocates an object per value, so
+ * the load generator uses its own parser. It supports RESP2 and the RESP3 types that rkv sends. Maps become
+ * flat arrays of alternating keys and values, and sets and push messages become arrays.
  */
 
-/** An error line: its first word is its code. */
+/** An error reply from the server. The first word of its message is the error code. */
 export class ErrorReply {
   readonly text: string;
 
@@ -13,27 +13,29 @@ export class ErrorReply {
   }
 }
 
-/** Bulk strings are bytes. Status lines are strings, and so are integers that a number does not hold exactly. */
+/**
+ * A parsed reply. Bulk strings are Buffers. Simple strings, and integers too large for a number, are strings.
+ */
 export type Reply = string | number | Buffer | null | ErrorReply | Reply[];
 
 const carriageReturn = 13;
 const bufferBytesMin = 64 * 1024;
 
-/** An array whose elements have not all come. */
+/** An array whose elements have not all arrived yet. */
 interface OpenArray {
   readonly replies: Reply[];
   readonly count: number;
 }
 
-/** Reads each byte once, however many chunks a reply comes in. */
+/** An incremental parser that reads each byte once, however many chunks a reply spans. */
 export class ReplyParser {
-  /** Replies are views of this buffer, so bytes that were read are never overwritten. */
+  /** Replies are views into this buffer, so parsed bytes are never overwritten. */
   #buffer: Buffer = Buffer.alloc(0);
   #at = 0;
   #end = 0;
-  /** Bytes from `#at` on without which there is nothing to read. */
+  /** Parsing cannot continue until this many bytes are available from `#at`. */
   #needed = 0;
-  /** From the outermost to the innermost. */
+  /** Ordered from outermost to innermost. */
   readonly #open: OpenArray[] = [];
 
   push(chunk: Buffer): void {
@@ -47,7 +49,7 @@ export class ReplyParser {
     this.#end += chunk.copy(this.#buffer, this.#end);
   }
 
-  /** The next whole reply, or undefined; throws an Error on bytes that are not a reply. */
+  /** Returns the next complete reply, or undefined if more bytes are needed. Throws on invalid input. */
   next(): Reply | undefined {
     while (this.#end - this.#at >= this.#needed) {
       let reply = this.#readOne();
@@ -63,9 +65,11 @@ export class ReplyParser {
     return undefined;
   }
 
-  /** A reply, or an array that was opened; undefined if it is not whole, and then nothing is consumed. */
+  /**
+   * Reads one value or the header of an array. Returns undefined, and consumes nothing, if it is incomplete.
+   */
   #readOne(): Reply | OpenArray | undefined {
-    // The only carriage return of a line is at its end.
+    // A line contains no carriage return except at its end.
     const lineEnd = this.#buffer.subarray(0, this.#end).indexOf(carriageReturn, this.#at);
     if (lineEnd < 0 || lineEnd + 1 >= this.#end) return undefined;
     const line = this.#buffer.toString('utf8', this.#at, lineEnd);
@@ -103,7 +107,7 @@ export class ReplyParser {
       }
       default:
         throw new Error(
-          `The reply of the server is not in the Redis protocol: ${JSON.stringify(`${type}${rest}`.slice(0, 40))}.`,
+          `The server's reply is not valid Redis protocol: ${JSON.stringify(`${type}${rest}`.slice(0, 40))}.`,
         );
     }
   }

@@ -1,6 +1,6 @@
 /**
- * A small client for one server: one connection, a promise per request, replies in order. It is for the command line
- * and for set-up work; the load generator has a faster one of its own.
+ * A small client for a single server, meant for the CLI and for setup work. The load generator has its own,
+ * faster client.
  */
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -9,24 +9,25 @@ import type { Consistency } from '../coordinator/index.js';
 import { ServerError } from '../server-error.js';
 import { ErrorReply, type Reply, ReplyParser } from './reply-parser.js';
 
+/** Where and how `RkvClient` connects. */
 export interface ClientOptions {
   readonly host: string;
   readonly port: number;
-  /** Undefined: the client does not log in. */
+  /** Credentials to authenticate with. Omit them if the server has no users. */
   readonly login?: Login | undefined;
-  /** Undefined: the connection is not encrypted. */
+  /** Omit this for an unencrypted connection. */
   readonly tls?: ClientTls | undefined;
-  /** For connecting, and for each request. */
+  /** Timeout for connecting and for each request. */
   readonly timeoutMs?: number;
 }
 
-/** Certificates and keys for a server with TLS, in PEM. */
+/** PEM certificates and keys for connecting over TLS. */
 export interface ClientTls {
-  /** The authorities to trust; default: those of Node.js. */
+  /** The CA certificates to trust. Defaults to Node.js's built-in CAs. */
   readonly ca?: Buffer | undefined;
   readonly cert?: Buffer | undefined;
   readonly key?: Buffer | undefined;
-  /** The name that the server's certificate must have; default: the host that is connected to. */
+  /** The name to expect in the server's certificate. Defaults to the host. */
   readonly serverName?: string | undefined;
 }
 
@@ -35,48 +36,48 @@ export interface Login {
   readonly password: string;
 }
 
-/** The vnode that replied. */
+/** Identifies the vnode that answered a request. */
 export interface VnodeAnswer {
   readonly node: string;
   /** The partition's index in decimal. */
   readonly partition: string;
 }
 
-/** The quorum of one request; options that are not given are the cluster's. */
+/** The quorum for one request. Omitted options default to the cluster's settings. */
 export interface QuorumOptions {
-  /** Copies. */
+  /** Number of replicas. */
   readonly n?: number | undefined;
-  /** Vnodes that must reply: the r of a get, the w of a write. */
+  /** Number of vnodes that must reply: r for a read, w for a write. */
   readonly needed?: number | undefined;
-  /** How many of them must be primaries: pr of a get, pw of a write. */
+  /** How many of those vnodes must be primaries: pr for a read, pw for a write. */
   readonly primaries?: number | undefined;
-  /** How many distinct nodes must be among them. */
+  /** How many distinct nodes those vnodes must be on. */
   readonly nodes?: number | undefined;
   readonly consistency?: Consistency | undefined;
   readonly timeoutMs?: number | undefined;
 }
 
 export interface QuorumVnodeAnswer extends VnodeAnswer {
-  /** `ok`, or the reason of a failure: `not_found`, `down`, `failed`, `overloaded`. */
+  /** Either `ok` or the reason for the failure: `not_found`, `down`, `failed` or `overloaded`. */
   readonly result: string;
-  /** Of a get that found a value. */
+  /** Set if a get found a value. */
   readonly value?: Buffer;
 }
 
 export interface QuorumAnswer {
-  /** `finished`, or `timeout` or `insufficient`: then a write may still take effect. */
+  /** `finished`, `timeout` or `insufficient`. After the last two, a write may still take effect. */
   readonly reason: string;
   readonly results: readonly QuorumVnodeAnswer[];
 }
 
-/** The result of an operator's command. */
+/** The result of an admin command. */
 interface AdminReply {
-  /** False if the command was refused or has failed. */
+  /** False if the command was rejected or failed. */
   readonly isOk: boolean;
-  /** For people. */
+  /** The human-readable output. */
   readonly text: string;
   readonly data: Readonly<Record<string, unknown>>;
-  /** All of it as one line of JSON. */
+  /** The whole result as one line of JSON. */
   readonly json: string;
 }
 
@@ -87,6 +88,15 @@ interface PendingReply {
   reject(error: ServerError): void;
 }
 
+/**
+ * A client for one rkv server. It uses a single connection and returns a promise for each request.
+ *
+ * @example
+ * const client = await RkvClient.connect({ host: '127.0.0.1', port: 7001 });
+ * await client.put('greeting', 'hello');
+ * const { value, node } = await client.get('greeting');
+ * client.close();
+ */
 export class RkvClient {
   readonly #socket: Socket;
   readonly #timeoutMs: number;
@@ -112,7 +122,7 @@ export class RkvClient {
     );
   }
 
-  /** Connects, and logs in; rejects with a ServerError whose message is one sentence. */
+  /** Connects and authenticates. Rejects with a ServerError on failure. */
   static async connect(options: ClientOptions): Promise<RkvClient> {
     const client = await RkvClient.#open(options);
     if (options.login === undefined) return client;
@@ -157,7 +167,7 @@ export class RkvClient {
     });
   }
 
-  /** Sends one command; rejects with a ServerError for an error reply, or without a reply. */
+  /** Sends any command. Rejects with a ServerError on an error reply, a timeout or a closed connection. */
   async send(...words: readonly (string | Buffer | number)[]): Promise<Exclude<Reply, ErrorReply>> {
     if (this.#failure !== undefined) throw this.#failure;
     const parts = words.map((word) => (Buffer.isBuffer(word) ? word : Buffer.from(String(word))));
@@ -170,13 +180,13 @@ export class RkvClient {
     throw new ServerError('error-reply', reply.text, { definite: code !== 'UNCERTAIN' });
   }
 
-  /** Pings the first vnode of the key `ping<value>`; its reply is value + 1. */
+  /** Pings the first vnode of the key `ping<value>`, which replies with value + 1. */
   async ping(value = 1): Promise<VnodeAnswer & { value: number }> {
     const [, pong, node, partition] = asArray(await this.send('RKV.PING', value));
     return { value: Number(pong), node: String(node), partition: String(partition) };
   }
 
-  /** The value, or null if the key has none. */
+  /** Reads a key. `value` is null if the key does not exist. */
   async get(key: string | Buffer): Promise<VnodeAnswer & { value: Buffer | null }> {
     const [value, node, partition] = asArray(await this.send('RKV.GET', key));
     return { value: Buffer.isBuffer(value) ? value : null, node: String(node), partition: String(partition) };
@@ -187,13 +197,13 @@ export class RkvClient {
     return { node: String(node), partition: String(partition) };
   }
 
-  /** Deletes a key, which need not exist. */
+  /** Deletes a key. Succeeds even if the key does not exist. */
   async delete(key: string | Buffer): Promise<VnodeAnswer> {
     const [, node, partition] = asArray(await this.send('RKV.DEL', key));
     return { node: String(node), partition: String(partition) };
   }
 
-  /** As the tutorial's get_quorum: the result of each vnode. */
+  /** Reads a key with its own quorum and returns each vnode's result, like the tutorial's get_quorum. */
   async getQuorum(key: string | Buffer, options: QuorumOptions): Promise<QuorumAnswer> {
     return quorumAnswer(await this.send('RKV.GET', key, ...quorumWords('R', options)));
   }
@@ -211,8 +221,9 @@ export class RkvClient {
   }
 
   /**
-   * Runs an operator's command, as `rkv admin VERB ...`; a refusal is a result, too. For a join, the node logs in at
-   * the other server as this client has here: users of a cluster are the same at all of its nodes.
+   * Runs an admin command, like `rkv admin VERB ...`. A rejected command resolves with `isOk: false`. For a
+   * join, the node authenticates to the other server with this client's credentials, since all nodes in a
+   * cluster have the same users.
    */
   async administer(verb: string, ...words: readonly string[]): Promise<AdminReply> {
     const login = this.#login;
@@ -222,16 +233,17 @@ export class RkvClient {
         : [];
     const json = String(await this.send(`RKV.${verb.toUpperCase()}`, ...words, ...more, 'JSON'));
     try {
-      // Checked by hand: a library for that would take a third of the time in which `rkv admin` starts.
+      // Validated by hand, because loading a schema library would take a third of the startup time of `rkv
+      // admin`.
       const { ok, text, ...data } = JSON.parse(json) as Record<string, unknown>;
-      if (typeof ok !== 'boolean' || typeof text !== 'string') throw new TypeError('no reply to an operator');
+      if (typeof ok !== 'boolean' || typeof text !== 'string') throw new TypeError('not a valid admin reply');
       return { isOk: ok, text, data, json };
     } catch (cause) {
       throw new ServerError('error-reply', unexpectedText, { cause });
     }
   }
 
-  /** The connection has ended: every request fails from here on. */
+  /** Whether the connection has closed. All later requests fail. */
   get isClosed(): boolean {
     return this.#failure !== undefined;
   }
@@ -309,19 +321,22 @@ function asArray(reply: Reply): Reply[] {
 }
 
 const lineEnd = Buffer.from('\r\n');
-const unexpectedText = 'The reply of the server is not one to this command.';
+const unexpectedText = 'The server sent an unexpected reply to this command.';
 const closedText = 'The server closed the connection.';
-/** The error when a connection without TLS ends before anything was received on it. */
+/** The error for an unencrypted connection that closes before anything is received. */
 export const closedWithoutReplyText =
-  'The server closed the connection without a reply. If it requires TLS, use --tls, with --tls-ca FILE for the authority of its certificate.';
+  'The server closed the connection without a reply. If it requires TLS, use --tls, and pass its CA certificate with --tls-ca FILE.';
 
-/** The error when a connection ends before anything was received on it, with what may be missing. */
+/**
+ * Describes a connection that closed before anything was received, and suggests which TLS option may be
+ * missing.
+ */
 function silentCloseText(tls: ClientTls | undefined): string {
   if (tls === undefined) return closedWithoutReplyText;
   const advice =
     tls.cert === undefined
-      ? 'If it asks for a certificate, give --tls-cert FILE and --tls-key FILE.'
-      : 'It may not accept the certificate of --tls-cert: its log says why.';
+      ? 'If it requires a client certificate, use --tls-cert FILE and --tls-key FILE.'
+      : 'It may have rejected the --tls-cert certificate; check its log.';
   return `The server closed the connection without a reply. ${advice}`;
 }
 
@@ -334,7 +349,10 @@ function openSocket({ host, port, tls }: { host: string; port: number; tls: Clie
   return socket;
 }
 
-/** Whether no server was reached; any other error before a connection is encrypted is a matter of trust. */
+/**
+ * Whether the server could not be reached at all. Any other error during the TLS handshake is treated as a
+ * trust failure.
+ */
 function isNetworkError({ code = '' }: NodeJS.ErrnoException): boolean {
   return /^(ECONN|ETIMEDOUT|EHOST|ENET|ENOTFOUND|EAI_|EADDR)/.test(code);
 }
@@ -345,13 +363,13 @@ function untrusted(place: string, error: NodeJS.ErrnoException): ServerError {
   if (why === withoutTlsText)
     return new ServerError(
       'untrusted',
-      `The server on ${place} does not use TLS: leave out --tls and its flags, or start the server with --tls-cert and --tls-key.`,
+      `The server on ${place} does not use TLS. Remove the --tls flags, or start the server with --tls-cert and --tls-key.`,
       { definite: true, cause: error },
     );
   const hint = /SELF_SIGNED|UNABLE_TO|ISSUER/.test(code)
-    ? ': give the authority of its certificate with --tls-ca FILE'
+    ? ': pass its CA certificate with --tls-ca FILE'
     : code.startsWith('ERR_SSL') || code === 'EPROTO'
-      ? ': it may not use TLS, or require a certificate (--tls-cert and --tls-key)'
+      ? ': it may not use TLS, or it may require a client certificate (--tls-cert and --tls-key)'
       : '';
   return new ServerError('untrusted', `The server on ${place} is not trusted (${why})${hint}.`, {
     definite: true,

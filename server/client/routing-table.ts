@@ -1,8 +1,11 @@
 /**
- * The routing table of a cluster: the owners of all partitions, and where the members serve clients. With it a client
- * can send each request to an owner of its key. `RingWatch` keeps it up to date while members come and go.
+ * A cluster's routing table lists the owner of each partition and the client address of each member. A client
+ * can use it to send each request straight to an owner of the key. `RingWatch` keeps it current as members
+ * join and leave.
  */
+
 import * as z from 'zod';
+import { reasonOf } from '../../platform/rkv-error.js';
 import { type Quorum, quorumDefault } from '../coordinator/quorum.js';
 import { decodeRing, KeyPlacement, type Ring } from '../ring/index.js';
 import { ServerError } from '../server-error.js';
@@ -10,9 +13,9 @@ import { type ClientOptions, RkvClient } from './rkv-client.js';
 
 export interface RoutingTable {
   readonly ring: Ring;
-  /** The cluster's quorum, capped at its members. */
+  /** The cluster's quorum, capped at the number of members. */
   readonly quorum: Quorum;
-  /** In the order of `ring.members`: the place is the member's number. */
+  /** In the same order as `ring.members`, so the index is the member's number. */
   readonly members: readonly { readonly name: string; readonly host: string; readonly port: number }[];
 }
 
@@ -22,7 +25,14 @@ const schema = z.object({
   members: z.array(z.object({ name: z.string(), host: z.string(), port: z.int() })),
 });
 
-/** Reads the ring from a server. Rejects with a ServerError if it cannot be reached, or does not send a ring. */
+/**
+ * Fetches the routing table from a server. Rejects with a ServerError if the server is unreachable or its
+ * reply is invalid.
+ *
+ * @example
+ * const table = await fetchRing({ host: '127.0.0.1', port: 7001 });
+ * console.log(table.members.map(({ name }) => name));
+ */
 export async function fetchRing(options: ClientOptions): Promise<RoutingTable> {
   const client = await RkvClient.connect(options);
   try {
@@ -33,7 +43,12 @@ export async function fetchRing(options: ClientOptions): Promise<RoutingTable> {
   }
 }
 
-/** Reads the reply of RKV.RING. */
+/**
+ * Parses the reply to RKV.RING, for callers that use their own Redis client.
+ *
+ * @example
+ * const table = parseRingView(await redis.call('RKV.RING'));
+ */
 export function parseRingView(text: string): RoutingTable {
   try {
     const { ring: ringValue, quorum, members } = schema.parse(JSON.parse(text));
@@ -45,39 +60,56 @@ export function parseRingView(text: string): RoutingTable {
     });
     return { ring, quorum, members: inOrder };
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw new ServerError('error-reply', `The server's ring cannot be read: ${why}.`, { cause });
+    const why = reasonOf(cause);
+    throw new ServerError('error-reply', `Cannot parse the server's ring: ${why}.`, { cause });
   }
 }
 
-/** A function from a key's bytes, `key[start..end)`, to the number of the member that is its first primary. */
+/**
+ * Returns a function that maps the key in `key[start..end)` to the index of its first primary in `members`.
+ *
+ * @example
+ * const route = routeOf(table);
+ * const key = Buffer.from('user:1');
+ * const { host, port } = table.members[route(key, 0, key.length)];
+ */
 export function routeOf({ ring }: RoutingTable): (key: Buffer, start: number, end: number) => number {
   const placement = new KeyPlacement(ring.ringSize);
   return (key, start, end) => ring.owners[placement.position(key, start, end)]!;
 }
 
-/** A member that has not replied within this time is given up for another one. */
+/** If a member does not reply within this time, the watch switches to another one. */
 const timeoutMs = 2000;
 
 interface RingWatchOptions {
-  /** The first table. */
+  /** The initial routing table. */
   readonly view: RoutingTable;
   readonly access: Pick<ClientOptions, 'login' | 'tls'>;
   readonly everyMs: number;
-  /** Partitions have other owners now. */
+  /** Called when partitions have changed owners. */
   onChange(view: RoutingTable): void;
 }
 
 /**
- * Reads the ring from one member now and then, over a connection that is kept; and from another one if that does not
- * reply, has an older ring than is known here, or has left, and is a cluster of one.
+ * Polls one member for the ring over a persistent connection. It switches to another member if that one does
+ * not reply, reports an older ring, or has left the cluster.
+ *
+ * @example
+ * let route = routeOf(table);
+ * const watch = new RingWatch({
+ *   view: table,
+ *   access: {},
+ *   everyMs: 1000,
+ *   onChange: (next) => (route = routeOf(next)),
+ * });
+ * watch.close();
  */
 export class RingWatch {
   readonly #options: RingWatchOptions;
   #view: RoutingTable;
   #text = '';
   #client: RkvClient | undefined;
-  /** The place of the member that is read from; counts up, modulo the number of members. */
+  /** Index of the member being polled, modulo the number of members. */
   #memberIndex = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -107,14 +139,14 @@ export class RingWatch {
     this.#timer.unref();
   }
 
-  /** Reads the ring once; false if another member should be tried. */
+  /** Polls once. Returns false if another member should be tried. */
   async #poll(): Promise<boolean> {
     const { members } = this.#view;
     const { host, port } = members[this.#memberIndex % members.length]!;
     this.#client ??= await RkvClient.connect({ host, port, timeoutMs, ...this.#options.access });
     const text = String(await this.#client.send('RKV.RING'));
     if (this.#isClosed) return false;
-    // Nearly always nothing has changed, and the text need not be parsed.
+    // The ring rarely changes, so skip parsing when the text is the same.
     if (text === this.#text) return true;
     const view = parseRingView(text);
     const known = this.#view.ring;

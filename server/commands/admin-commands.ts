@@ -51,7 +51,7 @@ function replyState(client: ClientSession, view: NodeView): void {
   }
   const challenge = argument(reader, 1);
   if (reader.count > 2 || !/^[0-9a-f]{64}$/.test(challenge)) {
-    refuse(client, 'ERR a challenge is 64 hexadecimal digits');
+    refuse(client, 'ERR the challenge must be 64 hexadecimal digits');
     return;
   }
   const proof = view.proveOffer(challenge, text);

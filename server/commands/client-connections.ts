@@ -391,7 +391,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     let greediest: ClientSession | undefined;
     for (const client of this.#clients)
       if (client.heldBytes > (greediest?.heldBytes ?? 0)) greediest = client;
-    assert(greediest !== undefined, 'somebody holds the bytes');
+    assert(greediest !== undefined, 'some client must hold the bytes');
     const { id, port, heldBytes } = greediest;
     const event = { client: id, from: port.address ?? '', heldBytes, ofAllClients: this.#heldBytes };
     this.#options.environment.log({ level: 'warn', event: 'client-evicted', ...event });

@@ -64,7 +64,7 @@ describe('COMMAND DOCS', () => {
 
   it('describes subcommands under their own names', () => {
     expect(ask('COMMAND', 'DOCS', 'acl')).toContain(
-      'subcommands acl|load summary Reads the users file again group server arguments  acl|users summary',
+      'subcommands acl|load summary Reloads the users file group server arguments  acl|users summary',
     );
   });
 });

@@ -26,7 +26,7 @@ import type { CommandStatistics } from './command-statistics.js';
 import { type InfoView, infoText } from './info-text.js';
 
 /** The version in HELLO and INFO; a test holds it to package.json, which pure code cannot read. */
-export const productVersion = '0.1.0';
+export const productVersion = '0.2.0';
 
 /** Counters and settings of the node that runs the commands, read when a command needs them. */
 export interface NodeView extends InfoView {
@@ -73,7 +73,7 @@ function runConfig(
       return;
     case 'set':
       if (reader.count < 4) writer.error(wrongArityText('config|set'));
-      else writer.error('ERR CONFIG SET is not supported by rkv: settings are given at the start');
+      else writer.error('ERR CONFIG SET is not supported by rkv: settings can only be set at startup');
       return;
     case 'resetstat':
       if (reader.count > 2) writer.error(wrongArityText('config|resetstat'));
@@ -212,7 +212,7 @@ function moduleDoc({ arity, flags }: CommandSpec): CommandDoc {
   const verb = flags.includes('readonly') ? 'Reads' : 'Changes';
   return [
     `key${given}${arity < 0 ? ' [argument ...]' : ''}`,
-    `${verb} a key, as the server's --vnode module defines`,
+    `${verb} a key, as defined by the server's --vnode module`,
   ];
 }
 

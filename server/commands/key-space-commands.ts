@@ -64,7 +64,7 @@ export class KeySpaceCommands {
       page: (keys) => {
         for (const { key } of keys) found.add(key);
         if (found.bytes <= keysBytesMax) return client.isClosed ? 'stop' : 'more';
-        reply.fail(`ERR the keys have more than ${keysBytesMax} bytes together: use SCAN`);
+        reply.fail(`ERR the matching keys exceed ${keysBytesMax} bytes in total: use SCAN`);
         return 'stop';
       },
       ended: () => {
@@ -190,7 +190,7 @@ export class KeySpaceCommands {
       client.onPart = undefined;
       if (tracking.isOn) tracking.allChanged();
       if (failure === undefined) reply.write((writer) => writer.ok());
-      else reply.fail(`UNCERTAIN some of the keys may be deleted: ${failure}`);
+      else reply.fail(`UNCERTAIN some of the keys may have been deleted: ${failure}`);
     };
     const pump = () => {
       if (isPumping) return;
@@ -222,7 +222,7 @@ export class KeySpaceCommands {
       failed: (text) => {
         client.onPart = undefined;
         if (tracking.isOn) tracking.allChanged();
-        reply.fail(`UNCERTAIN some of the keys may be deleted: ${text}`);
+        reply.fail(`UNCERTAIN some of the keys may have been deleted: ${text}`);
       },
     });
   }

@@ -198,7 +198,7 @@ describe('the options of CLIENT TRACKING', () => {
 it('the prefixes of a node have a limit, since each write is compared with them', () => {
   const { heard, client } = oneNode();
   const prefixes = Array.from({ length: 101 }, (_, i) => ` PREFIX ${i + 100}`).join('');
-  expect(heard(client, `CLIENT TRACKING ON BCAST${prefixes}`)[0]).toContain('100 prefixes together');
+  expect(heard(client, `CLIENT TRACKING ON BCAST${prefixes}`)[0]).toContain('the limit is 100 per node');
 });
 
 describe('a cluster of several members', () => {
@@ -213,7 +213,7 @@ describe('a cluster of several members', () => {
     client.send('CLIENT', 'TRACKING', 'ON');
     const [on, refused, off, , again] = client.replies;
     expect([on, off]).toEqual(['OK', 'OK']);
-    expect(refused).toMatch(/^ERR CLIENT TRACKING is served only by a node that is the only member/);
+    expect(refused).toMatch(/^ERR CLIENT TRACKING is only supported on a single-node cluster/);
     expect(again).toBe(refused);
   });
 

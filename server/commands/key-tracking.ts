@@ -131,7 +131,7 @@ export class KeyTracking {
     this.#clients.clear();
     this.#prefixes.clear();
     this.#clear();
-    const reason = 'another member joins, and writes may go through it';
+    const reason = 'another member is joining, so writes may bypass this node';
     this.#options.log({ level: 'info', event: 'tracking-ended', clients: closed, reason });
   }
 

@@ -91,7 +91,7 @@ export class KeyUpdates {
 }
 
 const atomicText =
-  'ERR not supported with atomic consistency: this command or option depends on the present value of the key';
+  "ERR not supported with atomic consistency: this command or option depends on the key's current value";
 
 /** Writes what the update has returned as a string; null for a key that had no value. */
 export function writeReturned(writer: ReplyWriter, { returned }: { returned: Buffer | undefined }): void {

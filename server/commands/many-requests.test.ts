@@ -112,12 +112,14 @@ describe('a command that cannot be served', () => {
     const names = ['EVAL', 'multi', 'HSET', 'SUBSCRIBE', 'CLUSTER', 'JSON.SET', 'nonsense'];
     for (const name of names) client.send(name, 'x');
     expect(client.replies).toEqual([
-      expect.stringMatching(/^ERR unknown command 'EVAL': rkv runs no scripts, .*Locks/),
-      expect.stringMatching(/^ERR unknown command 'multi': rkv has no transactions, /),
-      expect.stringMatching(/^ERR unknown command 'HSET': the values of rkv are strings/),
-      expect.stringMatching(/^ERR unknown command 'SUBSCRIBE': rkv sends no messages/),
-      expect.stringMatching(/^ERR unknown command 'CLUSTER': rkv is no Redis Cluster, .* ordinary client/),
-      expect.stringMatching(/^ERR unknown command 'JSON.SET': rkv has none of the commands of .* modules/),
+      expect.stringMatching(/^ERR unknown command 'EVAL': rkv does not support scripts, .*locks/),
+      expect.stringMatching(/^ERR unknown command 'multi': rkv does not support transactions, /),
+      expect.stringMatching(/^ERR unknown command 'HSET': rkv only stores strings/),
+      expect.stringMatching(/^ERR unknown command 'SUBSCRIBE': rkv does not support Pub/),
+      expect.stringMatching(
+        /^ERR unknown command 'CLUSTER': rkv is not a Redis Cluster: .* standalone client/,
+      ),
+      expect.stringMatching(/^ERR unknown command 'JSON.SET': rkv does not support Redis module commands/),
       "ERR unknown command 'nonsense', with args beginning with: 'x' ",
     ]);
   });

@@ -53,7 +53,7 @@ export function readQuorumOptions(
   }
   const timeoutMs = numbers.get('TIMEOUT') ?? timeoutMsDefault;
   if (timeoutMs < 1 || timeoutMs > timeoutMsMax)
-    return `ERR TIMEOUT is ${timeoutMs}, and must be from 1 to ${timeoutMsMax} ms`;
+    return `ERR TIMEOUT must be from 1 to ${timeoutMsMax} ms, got ${timeoutMs}`;
   return { consistency, n, needed, isNeededNamed: count !== undefined, primaries, nodes, timeoutMs };
 }
 
@@ -76,13 +76,12 @@ function readOptions(reader: CommandReader, first: number, isWrite: boolean): Gi
     if (i + 1 === reader.count) return `ERR ${name} needs a ${isNumber ? 'number' : 'name'}`;
     const value = argument(reader, i + 1, 'latin1');
     if (isNumber) {
-      if (!/^[0-9]{1,9}$/.test(value))
-        return `ERR ${name} is '${value.slice(0, 32)}', and must be an integer`;
+      if (!/^[0-9]{1,9}$/.test(value)) return `ERR ${name} must be an integer, got '${value.slice(0, 32)}'`;
       numbers.set(name, Number(value));
     } else if (isConsistency(value.toLowerCase())) {
       consistency = value.toLowerCase() as Consistency;
     } else {
-      return `ERR CONSISTENCY is '${value.slice(0, 32)}', and must be ${consistencies.join(', ')}`;
+      return `ERR CONSISTENCY must be one of ${consistencies.join(', ')}, got '${value.slice(0, 32)}'`;
     }
   }
   return consistency === undefined ? { numbers } : { numbers, consistency };
@@ -100,7 +99,7 @@ function unknownOption(text: string, names: readonly string[], isWrite: boolean)
 }
 
 function tooMany(noun: string, count: number, n: number): string | undefined {
-  return count > n ? `${noun} is ${count}, and must be at most n, which is ${n}.` : undefined;
+  return count > n ? `${noun} must be at most n (${n}), got ${count}.` : undefined;
 }
 
 /** All atomic requests for a key must go to the same members, and need replies of more than half of them. */
@@ -110,9 +109,8 @@ function atomicMistake(
   count: number | undefined,
   quorum: Quorum,
 ): string | undefined {
-  if (n !== quorum.n)
-    return `N is ${n}, and must be the cluster's n with atomic consistency, which is ${quorum.n}.`;
+  if (n !== quorum.n) return `N must equal the cluster's n (${quorum.n}) with atomic consistency, got ${n}.`;
   if (count !== undefined && count < majority(n))
-    return `${counted} is ${count}, and must be from ${majority(n)} to ${n}: atomic consistency needs a majority.`;
+    return `${counted} must be from ${majority(n)} to ${n} because atomic consistency needs a majority, got ${count}.`;
   return undefined;
 }

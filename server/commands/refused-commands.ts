@@ -6,20 +6,20 @@
 const reasons: readonly (readonly [names: string, reason: string])[] = [
   [
     'eval evalsha eval_ro evalsha_ro script fcall fcall_ro',
-    'rkv runs no scripts, since the keys of a script may be on different nodes. Locks that are released by a script need another store',
+    'rkv does not support scripts, because their keys may be on different nodes. Use another store for locks that are released by a script',
   ],
   [
     'multi exec discard watch unwatch',
-    'rkv has no transactions, since their keys may be on different nodes. Turn them off in the client, and use a pipeline',
+    'rkv does not support transactions, because their keys may be on different nodes. Turn them off in the client and use a pipeline',
   ],
   [
     'msetnx msetex rename renamenx copy lcs',
-    'rkv has no commands that combine keys, since these may be on different nodes',
+    'rkv does not support commands that combine keys, because the keys may be on different nodes',
   ],
-  ['move swapdb', 'rkv has one database, 0'],
+  ['move swapdb', 'rkv only has database 0'],
   [
     'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe publish spublish pubsub monitor',
-    'rkv sends no messages to clients',
+    'rkv does not support Pub/Sub or MONITOR',
   ],
   [
     [
@@ -34,25 +34,25 @@ const reasons: readonly (readonly [names: string, reason: string])[] = [
       'pfadd pfcount pfmerge geoadd geopos geodist geohash geosearch geosearchstore',
       'georadius georadius_ro georadiusbymember georadiusbymember_ro sort sort_ro',
     ].join(' '),
-    'the values of rkv are strings: it has no hashes, lists, sets or streams',
+    'rkv only stores strings, not hashes, lists, sets or streams',
   ],
-  ['setbit getbit bitcount bitpos bitop bitfield bitfield_ro', 'rkv has no commands for single bits'],
+  ['setbit getbit bitcount bitpos bitop bitfield bitfield_ro', 'rkv does not support bit operations'],
   [
     'cluster readonly readwrite asking',
-    'rkv is no Redis Cluster, and any of its nodes serves all keys. Use the ordinary client instead of the one for clusters',
+    'rkv is not a Redis Cluster: every node serves all keys. Use a standalone client instead of a cluster client',
   ],
   [
     'replicaof slaveof failover role wait waitaof psync sync replconf',
-    'rkv keeps its copies by itself; see rkv admin',
+    'rkv manages replication itself; see rkv admin',
   ],
   [
     'save bgsave bgrewriteaof lastsave dump restore migrate',
-    'rkv saves each write by itself when it has --data-dir, and has no dumps',
+    'rkv does not support snapshots or dumps; with --data-dir it persists every write',
   ],
-  ['shutdown', 'end the process of the server, by Ctrl-C or SIGTERM'],
-  ['object memory', 'rkv tells nothing about how a value is stored. STRLEN has its length'],
-  ['slowlog latency', 'rkv keeps no log of slow commands. INFO and --metrics-port have its counters'],
-  ['module', 'commands of your own are given by --vnode'],
+  ['shutdown', 'stop the server with Ctrl-C or SIGTERM'],
+  ['object memory', 'rkv does not report how a value is stored. Use STRLEN for its length'],
+  ['slowlog latency', 'rkv has no slow log. Use INFO or --metrics-port for statistics'],
+  ['module', 'use --vnode to add custom commands'],
 ];
 
 const reasonOf = new Map(
@@ -64,5 +64,5 @@ const ofModule = /^(json|ft|bf|cf|cms|topk|tdigest|ts)\./;
 
 /** Why a command of Redis is not here, by its name in lower case; undefined if Redis has no such command either. */
 export function reasonForRefusal(name: string): string | undefined {
-  return ofModule.test(name) ? "rkv has none of the commands of Redis' modules" : reasonOf.get(name);
+  return ofModule.test(name) ? 'rkv does not support Redis module commands' : reasonOf.get(name);
 }

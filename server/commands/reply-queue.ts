@@ -158,7 +158,7 @@ export class ReplyQueue {
     if (sum.error === undefined && sum.reply === 'ok') writer.ok();
     else if (sum.error === undefined) writer.integer(sum.total);
     else if (sum.reply === 'count') writer.error(sum.error);
-    else writer.error(`UNCERTAIN some of the keys may be written: ${sum.error}`);
+    else writer.error(`UNCERTAIN some of the keys may have been written: ${sum.error}`);
     this.end(ticket);
   }
 
@@ -174,7 +174,7 @@ export class ReplyQueue {
       this.waitingBytes += value.length;
     }
     if (gather.bytes > gatherBytesMax)
-      gather.error ??= `ERR the values have more than ${gatherBytesMax} bytes together: get fewer keys at once`;
+      gather.error ??= `ERR the values exceed ${gatherBytesMax} bytes in total: request fewer keys at a time`;
     if (gather.error !== undefined && gather.bytes > 0) {
       this.waitingBytes -= gather.bytes;
       gather.bytes = 0;

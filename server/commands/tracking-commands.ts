@@ -106,13 +106,13 @@ function refusalOf(
   const hasEffect = words.size > 0 || redirect !== undefined || replies.protocol === 3;
   if (hasEffect && !keys.isPossible) return severalMembersText;
   if (redirect !== undefined && redirect.replies.protocol !== 3)
-    return 'ERR the client to redirect to must use RESP3 (HELLO 3): rkv has no SUBSCRIBE, by which RESP2 would be told';
+    return 'ERR the redirect target must use RESP3 (HELLO 3), because rkv does not support SUBSCRIBE';
   return keys.hasRoomFor(prefixes) ? undefined : tooManyPrefixesText;
 }
 
 export const severalMembersText =
-  'ERR CLIENT TRACKING is served only by a node that is the only member of its cluster: here keys may change through other members, and nobody would tell this client';
-const tooManyPrefixesText = `ERR the clients of a node may track ${prefixesMax} prefixes together`;
+  'ERR CLIENT TRACKING is only supported on a single-node cluster, because this node would miss writes made through other members';
+const tooManyPrefixesText = `ERR too many tracked prefixes: the limit is ${prefixesMax} per node`;
 
 function trackingOf(
   { words, prefixes, redirect }: TrackingOptions,

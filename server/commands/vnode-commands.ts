@@ -97,7 +97,7 @@ export class VnodeCommandRunner {
     if ((rights & needed) !== needed) return notPermittedText(nameIn(reader));
     const sizeBytes = argumentsBytes(reader);
     if (sizeBytes > callBytesMax)
-      return `ERR arguments of ${sizeBytes} bytes are too large: at most ${callBytesMax} together`;
+      return `ERR arguments of ${sizeBytes} bytes are too large: the limit is ${callBytesMax} in total`;
     const { closedBecause } = this.#options.served;
     return closedBecause && `UNAVAILABLE ${closedBecause}; nothing was done.`;
   }

@@ -151,6 +151,6 @@ export function decodeUpdate({ flags, record }: LinkMessage): ConditionalUpdate 
 
 /** The reply for an update that the key's coordinator does not know, since it runs an older version. */
 export function unknownUpdate(): RequestFailure {
-  const cause = "the key's coordinator runs an older version of rkv, without this command";
-  return notDone('unavailable', cause, 'Update all members first.');
+  const cause = "the key's coordinator runs an older version of rkv that does not support this command";
+  return notDone('unavailable', cause, 'Upgrade all members first.');
 }

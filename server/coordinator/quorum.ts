@@ -22,11 +22,9 @@ export const replicasMax = 8;
 /** What is wrong with a quorum, as a sentence; undefined if nothing is. */
 export function quorumMistake({ n, r, w }: Quorum): string | undefined {
   if (!Number.isInteger(n) || n < 1 || n > replicasMax)
-    return `n is ${n}, and must be an integer from 1 to ${replicasMax}.`;
-  if (!Number.isInteger(r) || r < 1 || r > n)
-    return `r is ${r}, and must be an integer from 1 to n, which is ${n}.`;
-  if (!Number.isInteger(w) || w < 1 || w > n)
-    return `w is ${w}, and must be an integer from 1 to n, which is ${n}.`;
+    return `n must be an integer from 1 to ${replicasMax}, got ${n}.`;
+  if (!Number.isInteger(r) || r < 1 || r > n) return `r must be an integer from 1 to n (${n}), got ${r}.`;
+  if (!Number.isInteger(w) || w < 1 || w > n) return `w must be an integer from 1 to n (${n}), got ${w}.`;
   return undefined;
 }
 

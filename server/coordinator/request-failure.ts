@@ -34,11 +34,11 @@ export function maybeDone(cause: string): RequestFailure {
 }
 
 export function tooManyRequests(requestsMax: number): RequestFailure {
-  return notDone('busy', `${requestsMax} requests are waiting, the most this node allows`);
+  return notDone('busy', `${requestsMax} requests are pending, which is this node's limit`);
 }
 
 export function tooManyHeldBytes(bytesMax: number): RequestFailure {
-  return notDone('busy', `waiting requests hold ${bytesMax} bytes of values, the most this node allows`);
+  return notDone('busy', `pending requests hold ${bytesMax} bytes of values, which is this node's limit`);
 }
 
 export const storageFull = notDone(
@@ -51,25 +51,25 @@ export const storageFull = notDone(
 export const storageRefused = notDone(
   'unavailable',
   "this node's storage refused the write",
-  'Check the log of the node.',
+  "Check the node's log.",
 );
 
 /** `voters` names what is counted: members, primaries, vnodes. */
 export function tooFewReachable(reachable: number, needed: number, voters: string): RequestFailure {
-  const cause = `only ${reachable} of the ${needed} ${voters} needed can be reached`;
+  const cause = `only ${reachable} of the ${needed} required ${voters} can be reached`;
   return notDone('unavailable', cause, 'Retry when more members are up.');
 }
 
 /** A write whose version would have to be above one that this node's clock must not follow. */
 export function clockBehind(): RequestFailure {
-  const cause = "the key's version is further ahead of this node's clock than clocks may differ";
-  return notDone('unavailable', cause, 'Check the clocks of the members.');
+  const cause = "the key's version is ahead of this node's clock by more than the maximum clock skew";
+  return notDone('unavailable', cause, "Check the members' clocks.");
 }
 
 /** The cause of a failure for want of replies; without `withinMs`, too many members failed before the deadline. */
 export function tooFewReplies(replied: number, needed: number, voters: string, withinMs?: number): string {
   const end = withinMs === undefined ? ', and too many others failed' : ` within ${withinMs} ms`;
-  return `only ${replied} of the ${needed} ${voters} needed replied${end}`;
+  return `only ${replied} of the ${needed} required ${voters} replied${end}`;
 }
 
 /** The cause of a failure where only fallbacks could be read, which have no value. */

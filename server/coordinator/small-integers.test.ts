@@ -6,8 +6,8 @@ import { FrameWriter, frameHeaderBytes, LinkMessage } from '../protocol/index.js
 import { KeyPlacement, nodeName, PreferenceLists } from '../ring/index.js';
 import { emptyRecordView } from '../storage/index.js';
 import { isSmallInteger } from '../testing/is-small-integer.js';
-import { FullDisks } from './full-disks.js';
 import { FallbackRetries, RequestBytes } from './fallback-retries.js';
+import { FullDisks } from './full-disks.js';
 import type { RingHolder } from './request-ring.js';
 import { RequestTable } from './request-table.js';
 

@@ -120,8 +120,8 @@ export class UpdateCoordinator {
     for (const [name, queue] of this.#queues) {
       while (queue.updates.length > 0 && queue.updates[0]!.deadlineMs <= nowMs) {
         const cause = queue.isRunning
-          ? 'earlier updates of the key took the whole timeout'
-          : "this node's clock was not ready for writes in time";
+          ? 'the request timed out behind earlier updates of the same key'
+          : "the request timed out while this node's clock was not ready for writes";
         queue.updates.shift()!.done(notDone('unavailable', cause));
       }
       this.#advance(name, queue);

@@ -90,7 +90,7 @@ describe('an update that computes the new value', () => {
     // It replies that nothing was stored (1), without an old value (2).
     here.forwarder.onMessage(1, message(updateReply, { ref, flags: 2, content: Buffer.alloc(0) }));
     expect(outcomes).toMatchObject([{ kind: 'failed', code: 'unavailable' }]);
-    expect(outcomes).toMatchObject([{ message: expect.stringContaining('Update all members first') }]);
+    expect(outcomes).toMatchObject([{ message: expect.stringContaining('Upgrade all members first') }]);
   });
 
   it('is refused by a member that does not know its kind', () => {

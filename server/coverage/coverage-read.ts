@@ -105,7 +105,7 @@ export class CoverageReads {
     const { readsMax } = this.#options.limits;
     if (this.#reads.size >= readsMax) {
       consumer.failed(
-        `BUSY ${readsMax} commands over all keys are running, the most this node allows. Retry later.`,
+        `BUSY ${readsMax} keyspace scans are running, which is this node's limit. Retry later.`,
       );
       return () => {};
     }
@@ -341,12 +341,11 @@ export class RangeRead {
   /** Once done: the error, if too few members have replied. */
   get failure(): string | undefined {
     const { needed } = this.#primaries;
-    if (this.#reason === 'pattern')
-      return 'ERR the pattern needs too many steps on some key; use fewer stars';
+    if (this.#reason === 'pattern') return 'ERR the pattern is too expensive to match; use fewer wildcards';
     if (this.#primariesReplied >= needed && this.pages.length + this.#counts.length > 0) return undefined;
-    const cause = `only ${this.#primariesReplied} of the ${needed} primaries needed returned the keys of a partition`;
+    const cause = `only ${this.#primariesReplied} of the ${needed} required primaries returned the keys of a partition`;
     return this.#reason === 'busy'
-      ? `BUSY ${cause}, since others are busy with such reads. Retry later.`
+      ? `BUSY ${cause}, because the others are busy with other scans. Retry later.`
       : `UNAVAILABLE ${cause}, so keys would be missing. Retry when more members are up.`;
   }
 

@@ -141,7 +141,7 @@ describe('all keys of a cluster', () => {
     cluster.crash(2);
     cluster.run(100);
     for (const words of [['KEYS', '*'], ['DBSIZE'], ['SCAN', '0', 'COUNT', '1000']])
-      expect(ask(cluster, client, ...words)).toMatch(/^UNAVAILABLE only [01] of the [12] primaries needed/);
+      expect(ask(cluster, client, ...words)).toMatch(/^UNAVAILABLE only [01] of the [12] required primaries/);
     expect(ask(cluster, client, 'FLUSHALL')).toMatch(/^UNCERTAIN .*UNAVAILABLE/);
   });
 
@@ -150,7 +150,7 @@ describe('all keys of a cluster', () => {
     const client = cluster.client(0);
     cluster.crash(1);
     cluster.runUntil('down', () => cluster.logs.some((log) => log.event === 'link-down'));
-    expect(ask(cluster, client, 'KEYS', '*')).toMatch(/^UNAVAILABLE only 0 of the 1 primaries/);
+    expect(ask(cluster, client, 'KEYS', '*')).toMatch(/^UNAVAILABLE only 0 of the 1 required primaries/);
   });
 
   it('end with an error at the deadline when a member is silent', () => {
@@ -210,7 +210,7 @@ describe('all keys of a cluster', () => {
     const cluster = clusterWith(['a'.repeat(3000)], { coverageLimits: { patternStepsMax: 10_000 } });
     const client = cluster.client(0);
     expect(ask(cluster, client, 'KEYS', `*${'a'.repeat(1000)}b`)).toMatch(
-      /^ERR the pattern needs too many steps/,
+      /^ERR the pattern is too expensive/,
     );
     expect(ask(cluster, client, 'KEYS', 'a'.repeat(5000))).toMatch(/^ERR pattern of 5000 bytes is too long/);
     expect(ask(cluster, client, 'DBSIZE')).toBe('1');

@@ -118,7 +118,7 @@ describe('rkv server --config', () => {
         `rkv: The configuration ${config} is wrong:`,
         'rkv: ringSize: found 63, expected a power of two from 8 to 1024, for example 64',
         'rkv: logLevel: found "warm", expected one of debug, info, warn, error',
-        'rkv: prot: there is no such key; did you mean "port"?',
+        'rkv: prot: unknown key; did you mean "port"?',
         '',
       ].join('\n'),
     });
@@ -138,19 +138,19 @@ describe('rkv server --config', () => {
     const lines = err.trimEnd().split('\n');
     expect(lines).toEqual([
       'rkv: node1@127.0.0.1 is missing from the list of members: add it, or give this node the name of a member.',
-      'rkv: r is 4, and must be an integer from 1 to n, which is 3.',
+      'rkv: r must be an integer from 1 to n (3), got 4.',
       expect.stringMatching(/^rkv: The users file \S+no-users cannot be read/),
       expect.stringMatching(/^rkv: The cluster secret in \S+secret has 5 bytes/),
     ]);
     const flags = await server(['--port', 'abc', '--metrics-port', '-1', '-n', '9', '--check-config']);
     expect(flags.code).toBe(3);
     expect(flags.err).toContain('rkv: Invalid port NaN');
-    expect(flags.err).toContain('rkv: n is 9, and must be');
+    expect(flags.err).toContain('rkv: n must be an integer from 1 to 8, got 9');
     const twice = await server(['--config', 'a', '--config', 'b', '-n', '1', '-n', '2']);
     expect(twice).toEqual({
       code: 3,
       out: '',
-      err: 'rkv: --config is given 2 times: give it once.\nrkv: -n is given 2 times: give it once.\n',
+      err: 'rkv: --config was given 2 times, but is only allowed once.\nrkv: -n was given 2 times, but is only allowed once.\n',
     });
     const chosen = await server(['--log-level', 'loud', '--log-format', 'xml', '--check-config']);
     expect(chosen).toMatchObject({ code: 3, out: '' });
@@ -159,6 +159,6 @@ describe('rkv server --config', () => {
     );
     const open = await server(['--config', fileOf('open.yaml', 'host: 0.0.0.0\n'), '--check-config']);
     expect(open.code).toBe(3);
-    expect(open.err).toMatch(/^rkv: A server on 0\.0\.0\.0 can be reached .* no protection/);
+    expect(open.err).toMatch(/^rkv: A server on 0\.0\.0\.0 can be reached .* unprotected/);
   });
 });

@@ -80,7 +80,7 @@ describe('servers with data directories', () => {
     await cluster.stop();
     const other = await refusal('--data-dir', own, '--name', 'other@127.0.0.1');
     expect(other).toMatchObject({ code: 3 });
-    expect(other.told).toMatch(/^rkv: .* belongs to node node1@127.0.0.1, and this is node other@127.0.0.1/);
+    expect(other.told).toMatch(/^rkv: .* belongs to node node1@127.0.0.1, but this is node other@127.0.0.1/);
     const flags = await refusal('--durability', 'os');
     expect(flags).toMatchObject({ code: 3 });
     expect(flags.told).toMatch(/^rkv: --durability and --batch-window need --data-dir DIR/);

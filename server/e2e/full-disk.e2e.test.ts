@@ -61,31 +61,39 @@ const accepts = (client: RkvClient, value: string) => () =>
   );
 
 describe('a server on a full disk', () => {
-  it.for([3000, 200_000])('recovers through deletes after values of %i bytes filled it', async (bytes, context) => {
-    const disk = smallDisk(20 * 2 ** 20);
-    if (disk === undefined) context.skip('mounting a tmpfs is not permitted here');
-    const directory = join(disk!, 'data');
-    const value = 'v'.repeat(bytes);
-    const first = await start(directory);
-    const stored = await fill(first.client, value);
-    expect(stored.length * bytes).toBeGreaterThan(4 * 2 ** 20);
-    await first.stop();
+  it.for([3000, 200_000])(
+    'recovers through deletes after values of %i bytes filled it',
+    async (bytes, context) => {
+      const disk = smallDisk(20 * 2 ** 20);
+      if (disk === undefined) context.skip('mounting a tmpfs is not permitted here');
+      const directory = join(disk!, 'data');
+      const value = 'v'.repeat(bytes);
+      const first = await start(directory);
+      const stored = await fill(first.client, value);
+      expect(stored.length * bytes).toBeGreaterThan(4 * 2 ** 20);
+      await first.stop();
 
-    const { clientPort, linkPort } = first.server;
-    const { client } = await start(directory, { clientPort, linkPort });
-    for (const key of stored) expect((await client.get(key)).value?.length).toBe(bytes);
-    await Promise.all(stored.map((key) => client.delete(key)));
-    await until('space for writes', accepts(client, value));
-  });
+      const { clientPort, linkPort } = first.server;
+      const { client } = await start(directory, { clientPort, linkPort });
+      for (const key of stored) expect((await client.get(key)).value?.length).toBe(bytes);
+      await Promise.all(stored.map((key) => client.delete(key)));
+      await until('space for writes', accepts(client, value));
+    },
+  );
 
   it('accepts deletes after another program has taken the reserve', async (context) => {
     const disk = smallDisk(sizeBytes);
     if (disk === undefined) context.skip('mounting a tmpfs is not permitted here');
     const { client, server } = await start(join(disk!, 'data'));
     const value = 'v'.repeat(10_000);
-    const stored = await fill(client, value);
+    // Few enough to be still in the log, and too many for the table once the disk is full.
+    const stored = Array.from({ length: 400 }, (_, i) => `key${i}`);
+    await Promise.all(stored.map((key) => client.put(key, value)));
     expect(() => writeFileSync(join(disk!, 'filler'), Buffer.alloc(sizeBytes))).toThrow('ENOSPC');
-    for (const key of stored) await client.delete(key);
+    await until('the full disk to be noticed', () => server.log.some(({ event }) => event === 'disk-full'));
+    await Promise.all(stored.map((key) => client.delete(key)));
+    expect((await client.get('key0')).value).toBeNull();
+    rmSync(join(disk!, 'filler'));
     await until('space for writes', accepts(client, value));
     const events = server.log.map(({ event }) => event).filter((event) => event.startsWith('disk-'));
     expect([events[0], events.at(-1)]).toEqual(['disk-full', 'disk-has-space']);

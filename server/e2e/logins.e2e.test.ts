@@ -46,7 +46,7 @@ describe('a cluster with users', () => {
       [[place, 'AUTH', 'default', 'wrong'], 'WRONGPASS'],
     ] as const) {
       const told = await refusal(...words);
-      expect(told).toContain(`Failed: ${place} does not let this node join: ${why}`);
+      expect(told).toContain(`Failed: ${place} rejected the join: ${why}`);
       expect(told).toContain('RKV_PASSWORD');
     }
     expect(await refusal(place, 'AUTH', 'x')).toContain('Usage: join HOST:PORT');

@@ -77,22 +77,30 @@ describe('a cluster whose secret is being changed', () => {
 
 describe('a node that does not know the secret', () => {
   it.each([
-    ['another', right, wrong, 'its cluster has another secret than this node'],
-    ['none', right, undefined, 'its cluster has a secret, and this node has none (--cluster-secret-file)'],
-    ['one, and the cluster none', undefined, right, 'its cluster has no secret, and this node has one'],
+    ['another', right, wrong, 'its cluster uses a different secret'],
+    ['none', right, undefined, 'its cluster uses a secret, but this node has none (--cluster-secret-file)'],
+    [
+      'one, and the cluster none',
+      undefined,
+      right,
+      'this node has a cluster secret, but that cluster does not use one',
+    ],
   ])('does not join: it has %s', async (_, ofFirst, ofSecond, why) => {
     const [first, second] = [
       await started(1, { clusterSecret: ofFirst }),
       await started(2, { clusterSecret: ofSecond }),
     ];
-    expect(await join(second, first)).toContain(
-      `127.0.0.1:${first.clientPort} does not let this node join: ${why}`,
-    );
+    expect(await join(second, first)).toContain(`127.0.0.1:${first.clientPort} rejected the join: ${why}`);
   });
 
   it.each([
-    ['another', wrong, 'it refuses this node: their cluster secrets differ', 'it has another cluster secret'],
-    ['none', undefined, undefined, 'it sent no proof of the cluster secret'],
+    [
+      'another',
+      wrong,
+      'it rejected this node because the cluster secrets differ',
+      'it uses a different cluster secret',
+    ],
+    ['none', undefined, undefined, 'it did not authenticate'],
   ])(
     'has no link although it was told the members, and both logs say why: it has %s',
     async (_, secret, of2, of1) => {
@@ -137,7 +145,7 @@ describe('a node that does not know the secret', () => {
       await once(socket, 'close');
     }
     expect(new Set(refusals(server))).toEqual(
-      new Set(['it sent no proof of the cluster secret: it has none, or is not a node']),
+      new Set(['it did not authenticate: it has no cluster secret, or is not an rkv node']),
     );
     const idle = await Promise.all(Array.from({ length: 70 }, opened));
     for (const socket of idle) socket.resume();
@@ -208,7 +216,7 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     const third = await startTestServer({ name: 'node3@127.0.0.1', tls: elsewhere, members: told, cluster });
     endings.push(() => third.stop());
     await until('the one of elsewhere is refused', () =>
-      refusals(first).includes('its certificate is not for 127.0.0.1, the host in its name'),
+      refusals(first).includes('its certificate does not cover 127.0.0.1, the host in its node name'),
     );
     expect(first.log.map(({ event }) => event)).not.toContain('link-up');
   });
@@ -235,8 +243,8 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     await expect(readServerTls({ ...files, cert: '/nowhere' })).rejects.toThrow(
       '--tls-cert /nowhere cannot be read',
     );
-    await expect(readServerTls({ ...files, cert: key })).rejects.toThrow('is not a certificate in PEM');
-    await expect(readServerTls({ ...files, key: other })).rejects.toThrow(`not the one of ${cert}`);
+    await expect(readServerTls({ ...files, cert: key })).rejects.toThrow('is not a PEM certificate');
+    await expect(readServerTls({ ...files, key: other })).rejects.toThrow(`does not match ${cert}`);
     await expect(readServerTls({ ...files, ca: undefined, cluster: true })).rejects.toThrow(
       '--tls-cluster needs --tls-ca',
     );

@@ -126,7 +126,7 @@ describe.skipIf(keyv === undefined)('keyv (skipped where @keyv/redis is not inst
     expect(await one.get('b')).toBeUndefined();
     expect(errors).toEqual([]);
     await one.setMany([{ key: 'c', value: 1 }]).catch((error: Error) => errors.push(error.message));
-    expect(errors.join()).toContain('rkv has no transactions');
+    expect(errors.join()).toContain('rkv does not support transactions');
   });
 });
 

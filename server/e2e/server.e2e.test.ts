@@ -231,7 +231,9 @@ describe('a launcher', () => {
     await expect(server.startLocalCluster({ nodes: 0 })).rejects.toThrow(/1 to 64 nodes/);
     await expect(server.startLocalCluster({ nodes: 1, ringSize: 12 })).rejects.toThrow(/power of two/);
     for (const definition of [{ vnode: {} as never }, { data: { storage: {} as never } }])
-      await expect(server.startLocalCluster({ nodes: 1, ...definition })).rejects.toThrow(/give the path of/);
+      await expect(server.startLocalCluster({ nodes: 1, ...definition })).rejects.toThrow(
+        /must be the path of/,
+      );
     await expect(server.startLocalCluster({ nodes: 1, n: 2, r: 3 })).rejects.toThrow(/^r is 3/);
   });
 });
@@ -291,7 +293,7 @@ describe('the quorum flags of rkv put, get and delete', () => {
       (await rkv('delete', 'k', '--w', '1', '--json', '--port', port)).out,
     );
     expect([reason, results[0].result]).toEqual(['finished', 'ok']);
-    expect((await rkv('get', 'k', '--n', '2', '--r', '3', '--port', port)).err).toContain('n, which is 2');
+    expect((await rkv('get', 'k', '--n', '2', '--r', '3', '--port', port)).err).toContain('n (2), got 3');
   });
 });
 
@@ -307,7 +309,7 @@ describe.skipIf(redisCli.code !== 0)('redis-cli (skipped where it is not install
     expect((await cli('-3', 'GET', 'none')).out).toBe('\n');
     expect((await cli('DEL', 'k', 'none')).out).toBe('1\n');
     expect((await cli('LPUSH', 'k', 'v')).out).toMatch(
-      /^ERR unknown command 'LPUSH': the values of rkv are strings/,
+      /^ERR unknown command 'LPUSH': rkv only stores strings/,
     );
   });
 });

@@ -72,9 +72,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
 
   it('is trusted by nobody who does not know its authority, or looks for another name', async () => {
     const server = await started();
-    await expect(connected(server, {})).rejects.toThrow(
-      'give the authority of its certificate with --tls-ca FILE',
-    );
+    await expect(connected(server, {})).rejects.toThrow('pass its CA certificate with --tls-ca FILE');
     await expect(connected(server, { ca: ca(), serverName: 'elsewhere.example' })).rejects.toThrow(
       'is not trusted',
     );
@@ -111,7 +109,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     const server = await startTestServer({});
     endings.push(() => server.stop());
     await expect(connected(server, { ca: ca() })).rejects.toThrow(
-      /^The server on \S+ does not use TLS: leave out --tls/,
+      /^The server on \S+ does not use TLS\. Remove the --tls/,
     );
   });
 
@@ -121,7 +119,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     const known = await connected(server, { ca: ca(), cert: read('cert'), key: read('key') });
     await known.put('k', 'v');
     await expect(connected(server, { ca: ca() }).then((client) => client.get('k'))).rejects.toThrow(
-      'If it asks for a certificate, give --tls-cert FILE and --tls-key FILE',
+      'If it requires a client certificate, use --tls-cert FILE and --tls-key FILE',
     );
     const strangers = createAuthority();
     endings.push(() => strangers.remove());

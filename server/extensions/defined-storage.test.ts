@@ -29,7 +29,7 @@ test('a put that throws fails its request alone, and is reported by name', () =>
   write(storage, 'k', 'v');
   isBroken = true;
   expect(() => write(storage, 'k', 'longer')).toThrow(StorageError);
-  expect(mistakes).toEqual(["The storage's function put failed: no more room."]);
+  expect(mistakes).toEqual(['The storage function put failed: no more room.']);
   expect([storage.count, read(storage, 'k')]).toEqual([1, 'v']);
   isBroken = false;
   write(storage, 'k', 'again');
@@ -45,14 +45,16 @@ test('a client is sent to the log when a put throws, and is not told that the st
   const client = cluster.client(0);
   client.send('SET', 'k', 'v');
   cluster.runUntil('the reply', () => client.replies.length === 1);
-  expect(client.replies[0]).toMatch(/^UNAVAILABLE this node's storage refused the write; .* Check the log/);
+  expect(client.replies[0]).toMatch(
+    /^UNAVAILABLE this node's storage refused the write; .* Check the node's log/,
+  );
 });
 
 test('a promise and a wrong value are named as what they are', () => {
   const cases: [Partial<StorageDefinition>, RegExp][] = [
-    [{ get: async () => undefined } as never, /function get failed: it returned a promise, and must be/],
-    [{ get: () => 'text' } as never, /function get failed: it gave something else than the bytes/],
-    [{ get: () => Buffer.alloc(3) }, /function get failed: it gave something else than the bytes/],
+    [{ get: async () => undefined } as never, /function get failed: it returned a promise, but must be/],
+    [{ get: () => 'text' } as never, /function get failed: it returned different bytes/],
+    [{ get: () => Buffer.alloc(3) }, /function get failed: it returned different bytes/],
   ];
   for (const [wrong, message] of cases) {
     const storage = new DefinedStorage({ ...mapStorage, ...wrong }, { ...options, onMistake: () => {} });
@@ -72,7 +74,7 @@ test('after a reduce that throws the storage refuses everything, and says so onc
   expect(storage.reduce((sum) => sum + 1, 0)).toBe(0);
   expect(() => read(storage, 'k')).toThrow(StorageError);
   expect(() => write(storage, 'k', 'v')).toThrow(StorageError);
-  expect(failures).toEqual(["The storage's function reduce failed: oh."]);
+  expect(failures).toEqual(['The storage function reduce failed: oh.']);
 });
 
 test('what an earlier start has left is removed', () => {

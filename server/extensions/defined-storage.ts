@@ -1,9 +1,9 @@
 /**
- * Makes a storage engine of the server from the seven functions of a user (storage-definition.ts): turns records into
- * bytes and back, counts them, and scans them in order.
+ * Adapts a user's seven storage functions (storage-definition.ts) to the server's `Storage` interface. It
+ * encodes and decodes records, counts them and provides ordered scans.
  *
- * A get or a put that throws fails its request, and is reported. When another function throws, nobody can tell what the
- * storage still holds: it refuses everything from then on, and the node must end.
+ * If `get` or `put` throws, only that request fails, and the error is reported. If any other function throws,
+ * the storage's contents are unknown, so it rejects all further calls and the node must stop.
  */
 import { reasonOf } from '../../platform/rkv-error.js';
 import { positionOf, ringSizeOf } from '../ring/index.js';
@@ -23,7 +23,10 @@ import {
 import { OrderedKeys } from './ordered-keys.js';
 import type { StorageDefinition } from './storage-definition.js';
 
-/** In the first byte of a record's bytes. The version follows, then the expiry if there is one, then the value. */
+/**
+ * Flags in the first byte of an encoded record. They are followed by the version, the optional expiry and the
+ * value.
+ */
 const tombstoneFlag = 1;
 const expiresFlag = 2;
 const headerBytes = 1 + versionBytes;
@@ -31,13 +34,18 @@ const headerBytes = 1 + versionBytes;
 export interface DefinedStorageOptions {
   /** See StorageInit. */
   readonly uid: string;
-  /** A request has failed by a function of the user; the error says which, and why. */
+  /**
+   * Called when one of the user's functions made a request fail. The error names the function and the cause.
+   */
   onMistake(error: StorageError): void;
-  /** The storage can no longer be used, so the node must end. */
+  /** Called when the storage has become unusable and the node must stop. */
   onFailed(error: StorageError): void;
 }
 
-/** For the storage of a partition, by its id, at a node. Several nodes may share a folder. */
+/**
+ * Builds a unique name for one partition's storage. It includes the node name, because several nodes may
+ * share a directory.
+ */
 export function storageUid(node: string, partition: number): string {
   return `${node}-${ringSizeOf(partition)}-${positionOf(partition)}`;
 }
@@ -49,7 +57,7 @@ export class DefinedStorage implements Storage {
   readonly #options: DefinedStorageOptions;
   readonly #state: unknown;
   #failure: StorageError | undefined;
-  /** From the first scan until one has come to the end. */
+  /** Built by the first scan, and dropped when a scan completes. */
   #keys: OrderedKeys | undefined;
   #count = 0;
   #liveCount = 0;
@@ -74,7 +82,10 @@ export class DefinedStorage implements Storage {
     return this.#bytesUsed;
   }
 
-  /** By the count, so that a partition with records never looks empty. */
+  /**
+   * Uses the record count instead of the user's `isEmpty`, so that a partition with records never appears
+   * empty.
+   */
   isEmpty(): boolean {
     return this.#count === 0;
   }
@@ -155,7 +166,10 @@ export class DefinedStorage implements Storage {
     this.#orFail('dispose', undefined, () => this.#definition.dispose(this.#state));
   }
 
-  /** What a former start has left, in a file for example: the other members send what still counts. */
+  /**
+   * Removes records left by a previous run, for example in a file. The other members resend whatever is still
+   * valid.
+   */
   #removeLeftovers(): void {
     if (this.#orFail('isEmpty', true, () => this.#definition.isEmpty(this.#state))) return;
     for (const name of this.#names())
@@ -191,7 +205,7 @@ export class DefinedStorage implements Storage {
     this.#bytesUsed += sign * (name.length + bytes.length);
   }
 
-  /** Throws a StorageError if the function throws, or has failed for good before. */
+  /** Throws a StorageError if the function throws or the storage has already failed. */
   #orRefuse<Result>(name: FunctionName, code: StorageErrorCode, run: () => Result): Result {
     if (this.#failure !== undefined) throw this.#failure;
     try {
@@ -203,7 +217,7 @@ export class DefinedStorage implements Storage {
     }
   }
 
-  /** Returns `fallback` if the function throws; the storage is not usable then. */
+  /** If the function throws, marks the storage as failed and returns `fallback`. */
   #orFail<Result>(name: FunctionName, fallback: Result, run: () => Result): Result {
     if (this.#failure !== undefined) return fallback;
     try {
@@ -218,22 +232,22 @@ export class DefinedStorage implements Storage {
 
 function synchronous<Result>(result: Result): Result {
   if (!(result instanceof Promise)) return result;
-  // Nobody waits for it, and its error would end the process.
+  // Nothing awaits this promise, so a rejection would crash the process.
   result.catch(() => {});
-  throw new Error('it returned a promise, and must be synchronous');
+  throw new Error('it returned a promise, but must be synchronous');
 }
 
-/** The bytes that were put, as a Buffer: engines may keep them as another kind of array. */
+/** Returns the stored bytes as a Buffer, since an engine may keep them in another kind of array. */
 function checkedBytes(bytes: Uint8Array): Buffer {
   synchronous(bytes);
   if (!(bytes instanceof Uint8Array) || bytes.length < headerBytes)
-    throw new Error(`it gave something else than the bytes that were put`);
+    throw new Error('it returned different bytes from those that were stored');
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 function storageError(name: FunctionName, code: StorageErrorCode, cause: unknown): StorageError {
   const reason = reasonOf(cause).replace(/\.$/, '');
-  return new StorageError(code, `The storage's function ${name} failed: ${reason}.`, {
+  return new StorageError(code, `The storage function ${name} failed: ${reason}.`, {
     definite: true,
     cause,
   });

@@ -1,29 +1,30 @@
-/** Finds and loads the modules that users name with `--storage` and `--vnode`, in TypeScript or JavaScript. */
+/** Loads the TypeScript or JavaScript modules that users pass with `--storage` and `--vnode`. */
 
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { loadUserModule } from '../../bin/user-modules/load-user-module.js';
+import { ExitCode } from '../../platform/exit-codes.js';
 import { reasonOf } from '../../platform/rkv-error.js';
+import { loadUserModule } from '../../platform/user-modules/load-user-module.js';
 import { definiteError } from '../server-error.js';
 import type { VnodeCommands } from '../vnode/index.js';
 import { checkedStorage, type StorageDefinition } from './storage-definition.js';
 import { checkedVnode, type VnodeDefinition } from './vnode-definition.js';
 
-/** Rejects with a ServerError that says what is wrong with the file, or with what it exports. */
+/** Rejects with a ServerError if the file cannot be loaded or its export is invalid. */
 export async function loadStorage(file: string): Promise<StorageDefinition> {
   return checkedStorage(await load(file, 'storage'), file);
 }
 
-/** As `loadStorage`, for commands; `vnode` may also be what such a file exports. */
+/** Like `loadStorage`, but for custom commands. `vnode` is either a file path or the definition itself. */
 export async function vnodeCommandsOf(vnode: VnodeDefinition | string): Promise<VnodeCommands> {
   if (typeof vnode === 'string') return checkedVnode(await load(vnode, 'vnode'), vnode);
   return checkedVnode(vnode, 'The option "vnode"');
 }
 
 /**
- * For a server's own process. When a timer or a promise of one of these modules throws, the process ends with a sentence
- * and exit code 3. Errors from elsewhere keep their stack trace.
+ * Makes an uncaught error from one of these modules exit the process with a one-line message and exit code 3.
+ * Errors from other code keep their stack trace. Only call this in a dedicated server process.
  */
 export function endOnErrorsOf(files: readonly unknown[]): void {
   const paths = files.filter((file) => typeof file === 'string').map((file) => resolve(file));
@@ -32,13 +33,13 @@ export function endOnErrorsOf(files: readonly unknown[]): void {
     const place = error instanceof Error ? placeIn(paths, error) : undefined;
     if (place === undefined) return;
     process.stderr.write(
-      `rkv: ${place} threw in a timer, callback or promise of its own: ${reasonOf(error).replace(/\.$/, '')}. Catch the error there.\n`,
+      `rkv: uncaught error in a timer, callback or promise at ${place}: ${reasonOf(error).replace(/\.$/, '')}. Catch it in your module.\n`,
     );
-    process.exit(3);
+    process.exit(ExitCode.invalidInput);
   });
 }
 
-/** `path:line` of the innermost call in one of the files. */
+/** Returns `path:line` of the innermost stack frame in one of the files. */
 function placeIn(paths: readonly string[], { stack = '' }: Error): string | undefined {
   for (const call of stack.split('\n').filter((line) => /^\s+at /.test(line)))
     for (const path of paths) {
@@ -51,7 +52,7 @@ function placeIn(paths: readonly string[], { stack = '' }: Error): string | unde
 async function load(file: string, flag: string): Promise<unknown> {
   const path = resolve(file);
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
-    throw definiteError('bad-config', `--${flag} ${file}: there is no such file (${path}).`);
+    throw definiteError('bad-config', `--${flag} ${file}: file not found (${path}).`);
   try {
     return await loadUserModule(path);
   } catch (error) {

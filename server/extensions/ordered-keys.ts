@@ -1,6 +1,6 @@
 /**
- * The keys of a storage in the order of their bytes, for scans that continue where they stopped. Sorts only what was added
- * since the last scan. A removed key stays until it is added again: who reads the keys looks whether each still has a
+ * Keeps a storage's keys in byte order, so that a scan can resume where it stopped. Only keys added since the
+ * last scan need sorting. Removed keys stay in the list, so readers must check that each key still has a
  * record.
  */
 export class OrderedKeys {
@@ -15,7 +15,7 @@ export class OrderedKeys {
     this.#added.push(key);
   }
 
-  /** The keys behind `after`, or all of them. */
+  /** Yields the keys after `after`, or all keys if it is undefined. */
   *behind(after: string | undefined): Generator<string> {
     this.#merge();
     const sorted = this.#sorted;
@@ -37,7 +37,7 @@ export class OrderedKeys {
   }
 }
 
-/** Keys have one character for each byte, so the order of characters is that of bytes. */
+/** Keys have one character per byte, so string order equals byte order. */
 function byBytes(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

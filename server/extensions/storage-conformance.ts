@@ -1,17 +1,24 @@
 /**
- * The conformance suite of the storage engines that users write: what `rkv server --storage` relies on. It needs no test
- * framework of its own; it defines its tests with the `test` function of the user's:
- *
- *   import test from 'node:test'; // or { test } from 'vitest'
- *   storageConformance(myStorage, test);
+ * The conformance suite for custom storage engines. It checks everything that `rkv server --storage` relies
+ * on.
  */
 import assert from 'node:assert/strict';
 import { checkedStorage, type StorageDefinition } from './storage-definition.js';
 
-/** As of node:test, vitest, Jest and Mocha (`it`). */
+/** The function that defines a test: `test` in node:test, Vitest and Jest, or `it` in Mocha. */
 export type DefineTest = (title: string, check: () => void) => unknown;
 
-/** Defines the tests of an engine. They use partitions whose `uid` begins with `test-`. */
+/**
+ * Defines conformance tests for a custom storage engine, in the test framework of your choice. The tests use
+ * partitions whose `uid` starts with `test-`.
+ *
+ * @example
+ * import test from 'node:test';
+ * import { storageConformance } from 'rkv/server';
+ * import myStorage from './my-storage.js';
+ *
+ * storageConformance(myStorage, test);
+ */
 export function storageConformance<State>(storage: StorageDefinition<State>, test: DefineTest): void {
   const definition = withoutPromises(checkedStorage(storage, 'The tested object'));
   for (const [title, check] of Object.entries(checks))
@@ -29,7 +36,7 @@ export function storageConformance<State>(storage: StorageDefinition<State>, tes
     });
 }
 
-/** The same functions, each of which fails the test if it returns a promise, as it would fail a server. */
+/** Wraps each function so that returning a promise fails the test, as it would fail in a server. */
 function withoutPromises(definition: StorageDefinition): StorageDefinition {
   const checked = Object.entries(definition).map(([name, run]) => [
     name,
@@ -37,13 +44,13 @@ function withoutPromises(definition: StorageDefinition): StorageDefinition {
       const result: unknown = run(...values);
       if (!(result instanceof Promise)) return result;
       result.catch(() => {});
-      assert.fail(`${name} returned a promise, and must be synchronous`);
+      assert.fail(`${name} returned a promise, but must be synchronous`);
     },
   ]);
   return Object.fromEntries(checked);
 }
 
-/** One storage, with its functions as a caller uses them. */
+/** Binds the engine's functions to one storage instance. */
 class Opened {
   readonly #definition: StorageDefinition;
   readonly #state: unknown;
@@ -57,10 +64,7 @@ class Opened {
   get(key: string): string | undefined {
     const bytes = this.#definition.get(this.#state, key);
     if (bytes === undefined || bytes === null) return undefined;
-    assert(
-      bytes instanceof Uint8Array,
-      `get returned a ${typeof bytes}, and must return the bytes that were put`,
-    );
+    assert(bytes instanceof Uint8Array, `get returned a ${typeof bytes}, but must return the stored bytes`);
     return textOf(bytes);
   }
 
@@ -76,7 +80,7 @@ class Opened {
     return this.#definition.isEmpty(this.#state);
   }
 
-  /** What `reduce` visits, in the order of the keys. */
+  /** Returns the entries that `reduce` visits, sorted by key. */
   entries(): string[][] {
     const found = this.#definition.reduce<string[][]>(
       this.#state,
@@ -97,7 +101,7 @@ type Open = (uid?: string) => Opened;
 const checks: Readonly<Record<string, (open: Open) => void>> = {
   'a storage is empty at first': (open) => {
     const storage = open();
-    assert.equal(storage.isEmpty(), true, 'isEmpty() of a storage that init has just made');
+    assert.equal(storage.isEmpty(), true, 'isEmpty() right after init');
     assert.equal(storage.get('k1'), undefined, 'get() of a key that was never put');
     assert.deepEqual(storage.entries(), [], 'reduce() must return its initial value');
   },
@@ -158,11 +162,11 @@ const checks: Readonly<Record<string, (open: Open) => void>> = {
     assert.equal(other.get('k'), undefined);
     other.put('k', 'other');
     other.dispose();
-    assert.equal(one.get('k'), 'v', 'get() after another partition was disposed of');
+    assert.equal(one.get('k'), 'v', 'get() after another partition was disposed');
   },
 
   'a storage behaves like a Map, whatever the order of calls': (open) => {
-    // Short sequences first, so that a failure names a short one.
+    // Short sequences run first, so that a failure reports a short example.
     for (let seed = 1; seed <= 300; seed++) {
       const storage = open(`test-${seed}`);
       const steps = stepsOf(seed, Math.ceil(seed / 3));
@@ -182,11 +186,11 @@ const checks: Readonly<Record<string, (open: Open) => void>> = {
 
 type Step = readonly [name: 'put' | 'delete', key: string, text: string];
 
-/** The same steps for the same seed. */
+/** Generates the same steps for the same seed. */
 function stepsOf(seed: number, count: number): Step[] {
   let state = seed;
   const draw = (below: number) => {
-    // The multiplier and the modulus of Park and Miller.
+    // This is the Park-Miller random number generator.
     state = (state * 48_271) % 0x7fff_ffff;
     return state % below;
   };

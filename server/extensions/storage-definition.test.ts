@@ -6,13 +6,13 @@ import { checkedStorage } from './storage-definition.js';
 test('all missing functions are named at once', () => {
   const { isEmpty: _, dispose, ...rest } = template;
   expect(() => checkedStorage(rest, 'kv.ts')).toThrow(
-    /^kv\.ts is a storage without isEmpty, dispose: each of init, /,
+    /^kv\.ts is missing isEmpty, dispose\. .* functions: init, /,
   );
   expect(() => checkedStorage(undefined, 'kv.ts')).toThrow(
-    /^kv\.ts has no storage: export default defineStorage/,
+    /^kv\.ts does not export a storage engine\. Use export default defineStorage/,
   );
   expect(() => checkedStorage({ ...template, dispose: async () => {} }, 'kv.ts')).toThrow(
-    /^kv\.ts is a storage with async dispose: /,
+    /^kv\.ts declares dispose as async\. /,
   );
   const asInTheTutorial = { ...rest, dispose, is_empty: () => true };
   expect(checkedStorage(asInTheTutorial, 'kv.ts').isEmpty(new Map())).toBe(true);

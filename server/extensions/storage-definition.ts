@@ -1,49 +1,69 @@
 /**
- * A storage engine as a user writes it: the key-value behaviour of the Riak Core tutorial, seven functions on a state of
- * their own. `DefinedStorage` makes an engine of the server from it.
- *
- * A node calls `init` once for each partition that it runs. The functions are synchronous, and every request waits for
- * them. Keys are strings with one character for each byte, so that a Map can hold them; `Buffer.from(key, 'latin1')` has
- * the bytes. A storage starts empty: after a restart of the node, the other members send what belongs there.
+ * The interface for custom storage engines: the seven functions of the Riak Core tutorial's key-value
+ * behaviour. `DefinedStorage` adapts them to the server.
  */
 import { types } from 'node:util';
 import { definiteError } from '../server-error.js';
 
+/**
+ * A custom storage engine. A node calls `init` once for each partition that it runs, and passes the returned
+ * state to the other functions.
+ *
+ * All functions must be synchronous, and they block every request while they run. Keys are strings with one
+ * character per byte, so they work as Map keys; `Buffer.from(key, 'latin1')` returns the bytes. A storage
+ * always starts empty: after a restart, the other members resend its records.
+ */
 export interface StorageDefinition<State = unknown> {
   /** Returns an empty storage for one partition. */
   init(options: StorageInit): State;
-  /** The bytes that were put last under the key; undefined if there are none. */
+  /** Returns the bytes last stored under the key, or undefined if there are none. */
   get(state: State, key: string): Uint8Array | undefined;
   /**
-   * Keeps the bytes, in place of those that the key had: the value of a client behind its version. They do not change
-   * afterwards. Must change nothing if it throws.
+   * Stores the bytes under the key, replacing any previous ones. They contain the record's version followed
+   * by the client's value, and rkv never modifies them afterwards. If this throws, it must leave the storage
+   * unchanged.
    */
   put(state: State, key: string, bytes: Buffer): void;
-  /** Removes the key and its bytes, if it is there. */
+  /** Removes the key if it exists. */
   delete(state: State, key: string): void;
   isEmpty(state: State): boolean;
   /**
-   * Calls `visit` once for each key, in any order, with what the last call returned, at first with `initial`. Returns
-   * what the last call returned.
+   * Folds over all entries in any order. It calls `visit` once per key, starting
+   * with `initial`, and returns the final result.
    */
   reduce<Result>(
     state: State,
     visit: (entry: readonly [key: string, bytes: Uint8Array], accumulator: Result) => Result,
     initial: Result,
   ): Result;
-  /** Frees what the storage holds; it is not used afterwards. */
+  /** Releases the storage's resources. It is not used afterwards. */
   dispose(state: State): void;
 }
 
 export interface StorageInit {
   /**
-   * Differs from that of every other storage, and can be part of a file name: `node1@127.0.0.1-16-3` is partition 3 of a
-   * ring of 16, at that node.
+   * A unique name for this storage that is safe to use in a file name. For example, `node1@127.0.0.1-16-3` is
+   * partition 3 of a 16-partition ring on that node.
    */
   readonly uid: string;
 }
 
-/** For editors and compilers: checks the types of an engine, and returns it. */
+/**
+ * Defines a custom storage engine for `rkv server --storage`. It returns its argument, and exists for type
+ * checking.
+ *
+ * @example
+ * export default defineStorage({
+ *   init: () => new Map<string, Buffer>(),
+ *   get: (map, key) => map.get(key),
+ *   put: (map, key, bytes) => void map.set(key, bytes),
+ *   delete: (map, key) => void map.delete(key),
+ *   isEmpty: (map) => map.size === 0,
+ *   reduce: (map, visit, initial) =>
+ *     [...map].reduce((result, entry) => visit(entry, result), initial),
+ *   dispose: (map) => map.clear(),
+ * });
+ */
 export function defineStorage<State>(definition: StorageDefinition<State>): StorageDefinition<State> {
   return definition;
 }
@@ -51,17 +71,17 @@ export function defineStorage<State>(definition: StorageDefinition<State>): Stor
 const functionNames = ['init', 'get', 'put', 'delete', 'isEmpty', 'reduce', 'dispose'] as const;
 
 /**
- * What a module exports as an engine; the tutorial's `is_empty` counts as `isEmpty`. Throws a ServerError that names all
- * missing functions, or all asynchronous ones.
+ * Validates a module's export as a storage engine, accepting the tutorial's `is_empty` for `isEmpty`. Throws
+ * a ServerError that lists all missing or asynchronous functions.
  */
 export function checkedStorage(exported: unknown, source: string): StorageDefinition {
   if (typeof exported !== 'object' || exported === null)
     throw definiteError(
       'bad-data',
-      `${source} has no storage: export default defineStorage({ init, get, put, delete, isEmpty, reduce, dispose }).`,
+      `${source} does not export a storage engine. Use export default defineStorage({ init, get, put, delete, isEmpty, reduce, dispose }).`,
     );
   const given = exported as Partial<Record<(typeof functionNames)[number] | 'is_empty', unknown>>;
-  // Read one by one: an object of a class has its methods on the prototype.
+  // Look up each name, because a class instance has its methods on the prototype.
   const found = functionNames.map(
     (name) => [name, given[name] ?? (name === 'isEmpty' ? given.is_empty : undefined)] as const,
   );
@@ -69,13 +89,13 @@ export function checkedStorage(exported: unknown, source: string): StorageDefini
   if (missing.length > 0)
     throw definiteError(
       'bad-data',
-      `${source} is a storage without ${missing.join(', ')}: each of ${functionNames.join(', ')} must be a function.`,
+      `${source} is missing ${missing.join(', ')}. A storage engine needs these functions: ${functionNames.join(', ')}.`,
     );
   const asynchronous = found.filter(([, one]) => types.isAsyncFunction(one)).map(([name]) => name);
   if (asynchronous.length > 0)
     throw definiteError(
       'bad-data',
-      `${source} is a storage with async ${asynchronous.join(', ')}: all its functions must be synchronous; remove "async".`,
+      `${source} declares ${asynchronous.join(', ')} as async. Storage functions must be synchronous; remove "async".`,
     );
   return Object.fromEntries(
     found.map(([name, one]) => [name, (one as (...values: unknown[]) => unknown).bind(exported)]),

@@ -65,7 +65,7 @@ test('arguments that no message between nodes could hold are refused', () => {
   client.send('A.B', 'k', half, half);
   cluster.runUntil('the reply', () => client.replies.length === 1);
   expect(client.replies).toEqual([
-    'ERR arguments of 16777224 bytes are too large: at most 16777216 together',
+    'ERR arguments of 16777224 bytes are too large: the limit is 16777216 in total',
   ]);
 });
 
@@ -79,7 +79,7 @@ test('commands of a user are described and counted as those of a module of Redis
   const without = new SimulatedCluster({ nodes: 1, seed: 4 });
   expect(Number(ask(cluster, 0, 'COMMAND COUNT'))).toBe(Number(ask(without, 0, 'COMMAND COUNT')) + 2);
   expect(ask(cluster, 0, 'COMMAND DOCS counter.add')).toBe(
-    "counter.add summary Changes a key, as the server's --vnode module defines group module " +
+    "counter.add summary Changes a key, as defined by the server's --vnode module group module " +
       'arguments name key type string name argument type string module counter',
   );
   expect(ask(cluster, 0, 'COMMAND DOCS counter.get')).toMatch(/^counter.get summary Reads a key, /);
@@ -103,16 +103,16 @@ test('all mistakes of a module are named at once', () => {
   };
   expect(() => checkedVnode(wrong, 'my.ts')).toThrow(
     [
-      'my.ts: a command cannot be named "ADD"; write two words with a dot, as in COUNTER.ADD.',
-      'my.ts: a command cannot be named "RKV.ADD"; write two words with a dot, as in COUNTER.ADD.',
-      'my.ts: A.B has no function run(value, arguments).',
-      'my.ts: "arguments" of A.C is -1; write a number, or the fewest and the most.',
-      'my.ts: "arguments" of A.D is [2,1]; write a number, or the fewest and the most.',
-      'my.ts: "arguments" of A.E is null; write a number, or the fewest and the most.',
-      'my.ts: run of A.F is async, and must be synchronous; remove "async".',
-      'my.ts: A.B and a.b are the same command to clients; rename one of them.',
+      'my.ts: "ADD" is not a valid command name; use two words joined by a dot, such as COUNTER.ADD.',
+      'my.ts: "RKV.ADD" is not a valid command name; use two words joined by a dot, such as COUNTER.ADD.',
+      'my.ts: A.B is missing the function run(value, arguments).',
+      'my.ts: "arguments" of A.C must be a number or [min, max], got -1.',
+      'my.ts: "arguments" of A.D must be a number or [min, max], got [2,1].',
+      'my.ts: "arguments" of A.E must be a number or [min, max], got null.',
+      'my.ts: the run function of A.F must be synchronous; remove "async".',
+      'my.ts: A.B and a.b differ only in case; rename one of them.',
     ].join('\n'),
   );
   for (const nothing of [undefined, {}, 5])
-    expect(() => checkedVnode(nothing, 'my.ts')).toThrow(/my.ts has no commands/);
+    expect(() => checkedVnode(nothing, 'my.ts')).toThrow(/my.ts does not export any commands/);
 });

@@ -1,45 +1,62 @@
-/** Commands for the vnodes, as a user's module exports them. What a command may do is said in ../vnode/vnode-commands.ts. */
+/**
+ * Custom commands as a user's module exports them. See ../vnode/vnode-commands.ts for what a command may do.
+ */
 import { types } from 'node:util';
 import { definiteError } from '../server-error.js';
 import type { VnodeCommand, VnodeCommands } from '../vnode/index.js';
 
-/** By name, for example `COUNTER.ADD`: a word, a dot, and a word. Clients may write it in small letters, too. */
+/**
+ * Custom commands by name. A name is two words joined by a dot, such as `COUNTER.ADD`, and is
+ * case-insensitive.
+ */
 export type VnodeDefinition = Readonly<Record<string, VnodeCommand>>;
 
-/** For editors and compilers: checks the types of the commands, and returns them. */
+/**
+ * Defines custom commands for `rkv server --vnode`. It returns its argument, and exists for type checking.
+ *
+ * @example
+ * export default defineVnode({
+ *   'COUNTER.ADD': {
+ *     arguments: 1,
+ *     run(value, [amount]) {
+ *       const sum = Number(value ?? 0) + Number(amount);
+ *       return { value: sum, reply: sum };
+ *     },
+ *   },
+ * });
+ */
 export function defineVnode(definition: VnodeDefinition): VnodeDefinition {
   return definition;
 }
 
-/** With a dot, since Redis' own commands have none. */
+/** The dot prevents clashes with Redis's built-in commands. */
 const commandName = /^(?!rkv\.)[a-z][a-z0-9_-]*\.[a-z0-9_.-]+$/i;
 
-/** What a module exports as commands. Throws a ServerError with a line for each mistake. */
+/** Validates a module's export as custom commands. Throws a ServerError with one line per problem. */
 export function checkedVnode(exported: unknown, source: string): VnodeCommands {
   const commands = typeof exported === 'object' && exported !== null ? Object.entries(exported) : [];
   if (commands.length === 0)
     throw definiteError(
       'bad-config',
-      `${source} has no commands: export default defineVnode({ 'COUNTER.ADD': { arguments: 1, run(value, [amount]) { ... } } }).`,
+      `${source} does not export any commands. Use export default defineVnode({ 'COUNTER.ADD': { arguments: 1, run(value, [amount]) { ... } } }).`,
     );
   const mistakes = commands.flatMap(([name, command], place) => {
     if (!commandName.test(name))
       return [
-        `${source}: a command cannot be named "${name}"; write two words with a dot, as in COUNTER.ADD.`,
+        `${source}: "${name}" is not a valid command name; use two words joined by a dot, such as COUNTER.ADD.`,
       ];
     const twin = commands.slice(0, place).find(([other]) => other.toLowerCase() === name.toLowerCase());
     if (twin !== undefined)
-      return [`${source}: ${twin[0]} and ${name} are the same command to clients; rename one of them.`];
+      return [`${source}: ${twin[0]} and ${name} differ only in case; rename one of them.`];
     const { run, arguments: counts = 0 } = Object(command) as Partial<VnodeCommand>;
-    if (typeof run !== 'function') return [`${source}: ${name} has no function run(value, arguments).`];
+    if (typeof run !== 'function')
+      return [`${source}: ${name} is missing the function run(value, arguments).`];
     if (types.isAsyncFunction(run))
-      return [`${source}: run of ${name} is async, and must be synchronous; remove "async".`];
+      return [`${source}: the run function of ${name} must be synchronous; remove "async".`];
     const [fewest, most] = countsOf(counts);
     return Number.isInteger(fewest) && fewest >= 0 && most >= fewest
       ? []
-      : [
-          `${source}: "arguments" of ${name} is ${JSON.stringify(counts)}; write a number, or the fewest and the most.`,
-        ];
+      : [`${source}: "arguments" of ${name} must be a number or [min, max], got ${JSON.stringify(counts)}.`];
   });
   if (mistakes.length > 0) throw definiteError('bad-config', mistakes.join('\n'));
   return new Map(commands.map(([name, command]) => [name.toLowerCase(), command as VnodeCommand]));

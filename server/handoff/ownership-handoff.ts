@@ -88,7 +88,7 @@ export class OwnershipHandoff {
   sourceOf(position: number, target: NodeName, since: number): OwnershipSource {
     const known = this.#departing.get(position);
     if (known !== undefined && known.target === target && known.since === since) return known.source;
-    if (known !== undefined) this.#forget(position, known, 'the partition has another next owner');
+    if (known !== undefined) this.#forget(position, known, "the partition's next owner has changed");
     const vnode = this.#options.vnodes.at(position);
     const source = new OwnershipSource(vnode, this.#options.changedKeysMax);
     vnode.onChange = (key, keyStart, keyEnd) => {
@@ -127,7 +127,7 @@ export class OwnershipHandoff {
       // A new claimant may not know that the partition has moved: then this node owns it again, and all records stay.
       if (!departing.isDraining && this.#isDecided(position, departing)) this.#report(position, departing);
       else if (this.#options.ring.ownerOf(position) === departing.target) this.#drain(position, departing);
-      else this.#forget(position, departing, 'the partition stays, or has another next owner');
+      else this.#forget(position, departing, 'the partition is no longer moving to that member');
     }
   }
 
@@ -165,7 +165,7 @@ export class OwnershipHandoff {
     const isComingBack = this.#options.ring.transitions.get(position)?.nextOwner === this.#options.self;
     if (transfer?.state !== 'following' || isComingBack) {
       // It is unknown which records the receiver has: all are sent again, as hints. Or the partition comes back.
-      this.#forget(position, departing, 'the partition has another owner');
+      this.#forget(position, departing, "the partition's owner has changed");
       return;
     }
     departing.isDraining = true;

@@ -206,7 +206,7 @@ export class ResizeHandoff {
     const { ring, vnodes, futureVnodes, transfers } = this.#options;
     const { resize } = ring;
     if (this.#progress?.resize.since !== resize?.since) {
-      const why = 'the resize was given up';
+      const why = 'the resize was cancelled';
       for (const transfer of this.#end()) transfers.cancel(transfer, why);
       transfers.endReceiving('resize', why);
       if (resize !== undefined) {

@@ -202,10 +202,10 @@ function parsed<T extends z.ZodType>(schema: T, text: string): z.output<T> {
     if (result.success) return result.data;
     const issue = result.error.issues[0];
     const where = issue === undefined || issue.path.length === 0 ? '' : ` at ${issue.path.join('.')}`;
-    throw new MembershipError('bad-state-text', `it is wrong${where}: ${issue?.message}`);
+    throw new MembershipError('bad-state-text', `invalid value${where}: ${issue?.message}`);
   } catch (cause) {
     const why = (cause as Error).message;
-    throw new MembershipError('bad-state-text', `The text is no cluster state: ${why}.`, { cause });
+    throw new MembershipError('bad-state-text', `Invalid cluster state: ${why}.`, { cause });
   }
 }
 
@@ -219,7 +219,7 @@ function checkedLengths<T extends ClusterDelta>(delta: T): T {
   if (isWrong) {
     throw new MembershipError(
       'bad-state-text',
-      `The text is no cluster state: its lists do not fit a ring of ${ringSize} partitions.`,
+      `Invalid cluster state: its lists do not match a ring of ${ringSize} partitions.`,
     );
   }
   return delta;

@@ -98,12 +98,12 @@ describe('the text of a state', () => {
 
   it('is refused with one sentence when it is damaged', () => {
     const whole = text(createClusterState({ clusterId: 'rkv', ringSize: 8, name: names[0]! }));
-    expect(() => decodeState(whole.slice(0, -3))).toThrow(/no cluster state/);
+    expect(() => decodeState(whole.slice(0, -3))).toThrow(/Invalid cluster state/);
     expect(() => decodeState(whole.replace('"valid"', '"well"'))).toThrow(/members/);
     expect(() => decodeState(whole.replace('"owners":[0,', '"owners":[7,'))).toThrow(/no member 7/);
     expect(() => decodeState(whole.replace('"ringSize":8', '"ringSize":16'))).toThrow(/lists/);
     expect(() => decodeState(whole.replace('"clusterId":"rkv"', '"clusterId":"?"'))).toThrow(/cluster/);
-    expect(() => decodeDelta('{}')).toThrow(/no cluster state/);
+    expect(() => decodeDelta('{}')).toThrow(/Invalid cluster state/);
   });
 });
 

@@ -47,7 +47,7 @@ export function decodeDigest(text: string): ClusterDigest {
   try {
     return digestSchema.parse(JSON.parse(text));
   } catch (cause) {
-    throw new MembershipError('bad-state-text', 'The text is no digest of a cluster state.', { cause });
+    throw new MembershipError('bad-state-text', 'Invalid cluster state digest.', { cause });
   }
 }
 

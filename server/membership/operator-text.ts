@@ -216,7 +216,7 @@ function plannedText(plan: ClusterPlan, n: number): string {
     .map(([name]) => `WARNING: All of '${name}' replicas will be lost`);
   const downWarnings = unreached
     .filter((name) => !isForced(changes.get(name)))
-    .map((name) => `WARNING: '${name}' cannot be reached: its transfers wait until it is back`);
+    .map((name) => `WARNING: '${name}' cannot be reached. Its transfers will wait until it is back`);
   const notes = [...lossWarnings, ...downWarnings];
   const bar = '-'.repeat(columns);
   const count = transitions.length;
@@ -237,7 +237,7 @@ function plannedText(plan: ClusterPlan, n: number): string {
 
 function changeRow(name: NodeName, action: StageableAction, [first]: readonly PlannedTransition[]): string {
   if (action.kind === 'rebalance')
-    return 'rebalance      spread replicas over distinct nodes, for more transfers';
+    return 'rebalance      spread replicas over distinct nodes (needs more transfers)';
   if (action.kind === 'resize')
     return `${'resize-ring'.padEnd(14)} ${first!.state.ringSize} to ${action.ringSize} partitions`;
   const details = 'replacement' in action ? `'${name}' with '${action.replacement}'` : `'${name}'`;
@@ -268,7 +268,9 @@ function warnings({ decision }: ClusterState, n: number): string[] {
   return [
     'WARNING: Not all replicas will be on distinct nodes',
     `         (${count})`,
-    ...(repeated > fewest ? ["         'rkv admin rebalance' spreads them better, for more transfers."] : []),
+    ...(repeated > fewest
+      ? ["         'rkv admin rebalance' spreads them better, at the cost of more transfers."]
+      : []),
     '',
   ];
 }
@@ -358,8 +360,8 @@ export function refusalText(code: StagingRefusal, name: string, replacement = na
       return [
         `Failed: '${name}' is the claimant (see: rkv admin ring-status).`,
         'The claimant is the node responsible for initiating cluster changes,',
-        'and cannot forcefully remove itself. If it does not run, another node',
-        "becomes the claimant by itself, or at once after 'rkv admin down'.",
+        'and cannot forcefully remove itself. If it is stopped, another node takes',
+        "over automatically, or immediately after 'rkv admin down'.",
         'Staged changes are kept.',
       ].join('\n');
     case 'is_up':
@@ -404,8 +406,8 @@ export function clusterUnreachableText(
   return lines(
     `Failed: '${self}' is waiting to join a cluster, and none of its members can be reached:`,
     `${nameList(members)}${inBrackets(reason)}. ${outcome}`,
-    "To cancel the join, run 'rkv admin clear alone' here. The node is then a cluster",
-    'of its own again, with its data.',
+    "To cancel the join, run 'rkv admin clear alone' here. The node then becomes a",
+    'single-node cluster again and keeps its data.',
   );
 }
 
@@ -413,15 +415,15 @@ export function clusterUnreachableText(
 export function noLinkYetText(members: readonly NodeName[], reason: string | undefined): string {
   return lines(
     `WARNING: this node has no link to ${nameList(members)} yet${inBrackets(reason)}`,
-    '         The join goes on when there is one. If none comes, see the logs of those nodes.',
+    '         The join continues once they connect. If they do not, check the logs of those nodes.',
   );
 }
 
 /** Reply of `clear alone`; `isServing` is whether the node serves clients at once. */
 export function joinCancelledText(self: NodeName, members: readonly NodeName[], isServing: boolean): string {
   return lines(
-    `Success: '${self}' is a cluster of its own again, with its data`,
-    ...(isServing ? [] : ["It serves clients after 'rkv admin plan' and 'rkv admin commit' here."]),
+    `Success: '${self}' is a single-node cluster again and has kept its data`,
+    ...(isServing ? [] : ["Run 'rkv admin plan' and 'rkv admin commit' here to make it serve clients."]),
     `If ${nameList(members)} come back, remove this node there: with 'rkv admin clear'`,
     "if its join is still staged, and with 'rkv admin force-remove' if it was committed.",
   );

@@ -78,7 +78,7 @@ describe('the ring file', () => {
       expect(found).toEqual(content(2));
       expect(skipped).toMatchObject([{ file: 'ring-0000000003' }]);
       expect(skipped[0]!.why).toMatch(
-        /^The ring file (cannot be read: it|is of a newer version of rkv: it has format)/,
+        /^The ring file (cannot be read: (it|expected|checksum)|was written by a newer version of rkv: it has format)/,
       );
       expect(skipped[0]!.isNewer).toBe(skipped[0]!.why.includes('newer'));
       // The next save is newer than the damaged one.

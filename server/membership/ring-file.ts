@@ -110,14 +110,14 @@ export function decodeRingFile(bytes: Buffer, checksum: (bytes: Buffer) => numbe
   if (Number(head[1]) > format)
     throw new NewerFormatError(
       'bad-state-text',
-      `The ring file is of a newer version of rkv: it has format ${head[1]}, and this version reads ${format}.`,
+      `The ring file was written by a newer version of rkv: it has format ${head[1]}, but this version reads ${format}.`,
     );
-  if (Number(head[1]) !== format) throw wrong(`it has format ${head[1]}, and this version reads ${format}`);
+  if (Number(head[1]) !== format) throw wrong(`it has format ${head[1]}, but this version reads ${format}`);
   const body = bytes.subarray(headEnd + 1);
-  if (body.length !== Number(head[3])) throw wrong(`it has ${body.length} bytes, and should have ${head[3]}`);
-  if (checksum(body) !== Number.parseInt(head[2]!, 16)) throw wrong('its checksum is wrong');
+  if (body.length !== Number(head[3])) throw wrong(`expected ${head[3]} bytes, found ${body.length}`);
+  if (checksum(body) !== Number.parseInt(head[2]!, 16)) throw wrong('checksum mismatch');
   const content = contentSchema.safeParse(JSON.parse(body.toString()));
-  if (!content.success) throw wrong('a field is missing or wrong');
+  if (!content.success) throw wrong('a field is missing or invalid');
   const { node, copies, state } = content.data;
   return { node, copies, state: decodeState(JSON.stringify(state)) };
 }

@@ -66,7 +66,7 @@ describe('a member that is stopped', () => {
   it('may have a write that its fallback refused, so the client is told that it may take effect', () => {
     const cluster = formed({ seed: 3, quorum: { n: 1, r: 1, w: 1 }, syncMs: () => 5 });
     const client = cluster.client(0);
-    cluster.disks[0]!.isFull = true;
+    for (const fallback of [0, 1]) cluster.disks[fallback]!.isFull = true;
     for (const key of keys) client.send(...set('after')(key));
     cluster.run(3);
     // The write is there, and its acknowledgement is not.
@@ -160,7 +160,7 @@ describe('a strict request', () => {
     cluster.run(100);
     const client = cluster.client(0);
     const { replies } = all(cluster, client, set(''));
-    const refused = replies.filter((reply) => /^UNAVAILABLE only 1 of the 2 members needed/.test(reply));
+    const refused = replies.filter((reply) => /^UNAVAILABLE only 1 of the 2 required members/.test(reply));
     expect(replies.filter((reply) => reply === 'OK').length).toBe(keys.length - refused.length);
     expect(refused.length).toBeGreaterThan(0);
     expect(refused.length).toBeLessThan(keys.length / 2);

@@ -38,8 +38,8 @@ export class CatchUp {
     if (this.#cleanRounds >= cleanRoundsMin || others().length === 0) return undefined;
     const unseen = others().find((name) => !isUp(name));
     return unseen === undefined
-      ? 'other members still hand over what they took for this node'
-      : `${unseen} may have records for this node and cannot be reached; if it will not be back soon, mark it as down`;
+      ? 'other members are still handing off the writes they stored for this node'
+      : `${unseen} may hold records for this node but cannot be reached; if it will not be back soon, mark it as down`;
   }
 
   tick(nowMs: number): void {

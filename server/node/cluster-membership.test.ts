@@ -117,7 +117,7 @@ describe('a cluster of nodes with keys of their own', () => {
         /none of its members can be reached: \['node1@127.0.0.1'\]/,
       );
     expect(admin(cluster, 1, 'GET', 'mine')).toMatch(/^UNAVAILABLE/);
-    expect(admin(cluster, 1, 'RKV.CLEAR', 'ALONE')).toContain('is a cluster of its own again');
+    expect(admin(cluster, 1, 'RKV.CLEAR', 'ALONE')).toContain('is a single-node cluster again');
     expect(admin(cluster, 1, 'GET', 'mine')).toBe('v');
     // The others have heard of the join, and let in a node that is not theirs: it stays what it is.
     admin(cluster, 0, 'RKV.PLAN');
@@ -168,7 +168,9 @@ describe('a cluster of nodes with keys of their own', () => {
     expect(admin(cluster, 0, 'RKV.JOIN', '127.0.0.1:7099')).toContain(
       'ERR Failed: no server answers on 127.0.0.1:7099',
     );
-    expect(admin(cluster, 0, 'RKV.JOIN', 'nowhere')).toContain("ERR Failed: 'nowhere' is no HOST:PORT");
+    expect(admin(cluster, 0, 'RKV.JOIN', 'nowhere')).toContain(
+      "ERR Failed: 'nowhere' is not a valid HOST:PORT",
+    );
     const staged = admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001');
     // The answer may have been lost: whoever asks again is told the same.
     expect(admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001')).toBe(staged);
@@ -224,7 +226,7 @@ describe('a node whose disk refuses its ring file', () => {
     for (const isForgotten of [true, false]) {
       cluster.disks[1]!.isFull = true;
       expect(admin(cluster, 1, 'RKV.LEAVE', names[2])).toMatch(
-        /^ERR Failed: the disk of 'node2@.*' refuses writes/,
+        /^ERR Failed: 'node2@.*' cannot save the cluster state/,
       );
       cluster.run(3000);
       expect([staged(cluster, 0), staged(cluster, 1)]).toEqual([[], [names[2]]]);
@@ -251,7 +253,7 @@ describe('a node whose disk refuses its ring file', () => {
     admin(cluster, 1, 'RKV.LEAVE', names[2]);
     admin(cluster, 1, 'RKV.PLAN');
     cluster.disks[0]!.isFull = true;
-    expect(admin(cluster, 1, 'RKV.COMMIT')).toMatch(/^ERR Failed: the disk of 'node1@.*' refuses writes/);
+    expect(admin(cluster, 1, 'RKV.COMMIT')).toMatch(/^ERR Failed: 'node1@.*' cannot save the cluster state/);
     expect(decision(0).epoch).toBe(before.epoch + 1);
     expect([decision(1), decision(2)]).toEqual([before, before]);
     cluster.crash(0);
@@ -297,7 +299,7 @@ describe('what an operator is told', () => {
       limits: [{ node: names[0], limit: 1 }],
     });
     expect(admin(cluster, 2, 'RKV.TRANSFER-LIMIT')).toContain(`    1        '${names[0]}'`);
-    expect(admin(cluster, 2, 'RKV.TRANSFER-LIMIT')).toContain('A restart sets it back to --transfer-limit.');
+    expect(admin(cluster, 2, 'RKV.TRANSFER-LIMIT')).toContain('A restart resets it to --transfer-limit.');
     expect(json('RKV.TRANSFER-LIMIT', 'many')).toMatchObject({ ok: false, code: 'bad_limit' });
   });
 });

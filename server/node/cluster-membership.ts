@@ -147,7 +147,8 @@ export class ClusterMembership {
         event: 'former-cluster-found',
         clusterId,
         member: from,
-        reason: 'this node is a member there and has lost its data; it serves nobody until it is taken back',
+        reason:
+          'this node is a member of that cluster but has lost its data; it will not serve clients until it has rejoined',
       });
     const isWhole = partNames.every((part) => delta[part] !== undefined);
     const joined = isWhole

@@ -316,6 +316,6 @@ describe('a data directory that is put back from a copy', () => {
 
   it.each([1, 2])('is warned of after %i starts since the copy', (starts) => {
     for (const seed of [1, 2, 3])
-      expect(warningsAfter(starts, seed)[0]?.reason).toMatch(/keys that were deleted since may come back/);
+      expect(warningsAfter(starts, seed)[0]?.reason).toMatch(/keys deleted since then may reappear/);
   });
 });

@@ -56,13 +56,16 @@ describe('a cluster with a full member', () => {
     }
   });
 
-  it.each(['strict', 'atomic'] as const)('counts no fallback for %s writes, and names the disk', (consistency) => {
-    const cluster = clusterOf({ consistency });
-    cluster.disks[2]!.isFull = true;
-    const failures = repliesTo(cluster, 0, setAll('v')).filter((reply) => reply !== 'OK');
-    expect(failures.length).toBeGreaterThan(0);
-    for (const failure of failures) expect(failure).toMatch(/^UNCERTAIN .*disk full on node3@/);
-  });
+  it.each(['strict', 'atomic'] as const)(
+    'counts no fallback for %s writes, and names the disk',
+    (consistency) => {
+      const cluster = clusterOf({ consistency });
+      cluster.disks[2]!.isFull = true;
+      const failures = repliesTo(cluster, 0, setAll('v')).filter((reply) => reply !== 'OK');
+      expect(failures.length).toBeGreaterThan(0);
+      for (const failure of failures) expect(failure).toMatch(/^UNCERTAIN .*disk full on node3@/);
+    },
+  );
 
   it('reports the disk in ring-status, the health check and a metric until there is space again', () => {
     const cluster = clusterOf({});

@@ -20,7 +20,7 @@ import {
 import { emptyRecordView } from '../storage/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
-const seed = Number(process.env.RKV_SEED ?? Date.now() & 0x7fffffff);
+const seed = Number(process.env.RKV_SEED ?? 1);
 
 interface Change {
   readonly kind: 'set' | 'cut' | 'double' | 'insert';

@@ -23,7 +23,7 @@ function formed(nodes: number): SimulatedCluster {
 }
 
 const tooFew = (voters: string) =>
-  `UNAVAILABLE only 1 of the 2 ${voters} needed can be reached; nothing was done. Retry when more members are up.`;
+  `UNAVAILABLE only 1 of the 2 required ${voters} can be reached; nothing was done. Retry when more members are up.`;
 
 it('strict and atomic requests count members, and only primaries', () => {
   const one = formed(1);
@@ -71,7 +71,7 @@ it('an atomic write that ends before its second phase has certainly done nothing
   const told = replies(cluster, client, 'RKV.PUT v TIMEOUT 300 CONSISTENCY atomic');
   expect(
     [...told].every((text) =>
-      /^UNAVAILABLE only [01] of the 2 primaries needed replied within 300 ms; nothing/.test(text),
+      /^UNAVAILABLE only [01] of the 2 required primaries replied within 300 ms; nothing/.test(text),
     ),
   ).toBe(true);
 });

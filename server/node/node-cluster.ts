@@ -200,7 +200,7 @@ export class NodeCluster {
     if (this.state.members.get(this.name)?.status === 'leaving') return 'the node is leaving its cluster';
     if (!this.canAnswer) {
       const { up, needed } = this.#reach;
-      return `only ${up} of the ${needed} members that a request needs can be reached`;
+      return `only ${up} of the ${needed} members required for a quorum can be reached`;
     }
     const { owners, transitions } = this.state.decision;
     const isNew = !owners.includes(this.name) && transitions.some(({ nextOwner }) => nextOwner === this.name);
@@ -275,7 +275,7 @@ export class NodeCluster {
     const done = (result: JoinResult) => {
       this.#isRejoining = false;
       if (result.kind === 'joined') return;
-      const advice = `join it by hand: rkv admin join ${place.host}:${place.port}`;
+      const advice = `join it manually: rkv admin join ${place.host}:${place.port}`;
       const { environment } = this.#options;
       environment.log({ level: 'warn', event: 'not-taken-back', reason: result.message, advice });
     };
@@ -297,8 +297,8 @@ export class NodeCluster {
       start: node.incarnation,
       laterStart: later,
       reason:
-        'the data directory is an older copy of the one that this node used last: keys that were deleted since may come back',
-      advice: 'stop this node and start it with an empty data directory: the other members refill it',
+        'the data directory is an older copy of the one this node last used, so keys deleted since then may reappear',
+      advice: 'restart this node with an empty data directory; the other members will restore its data',
     });
   }
 
@@ -312,8 +312,8 @@ export class NodeCluster {
       event: 'data-directory-older',
       member,
       start,
-      reason: `the data directory of ${member} is an older copy of the one that it used last: keys that were deleted since may come back`,
-      advice: `stop ${member} and start it with an empty data directory: the other members refill it`,
+      reason: `the data directory of ${member} is an older copy of the one it last used, so keys deleted since then may reappear`,
+      advice: `restart ${member} with an empty data directory; the other members will restore its data`,
     });
   }
 

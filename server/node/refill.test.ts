@@ -59,7 +59,7 @@ describe('an operator', () => {
     const lost: Buffer[] = [];
     damaged.scan(undefined, 10, (key) => lost.push(Buffer.from(key)));
     for (const key of lost) damaged.delete(key, 0, key.length);
-    expect(ask('RKV.REPAIR', '12')).toMatch(/^ERR Failed: 12 is no partition of a ring of 16/);
+    expect(ask('RKV.REPAIR', '12')).toMatch(/^ERR Failed: 12 is not a partition in a ring of size 16/);
     const index = partitionName(cluster.ring.owners.indexOf(1), 16);
     expect(ask('RKV.REPAIR', index)).toBe(`Partition ${index} is being repaired; see 'rkv admin transfers'`);
     cluster.runUntil('repaired', () => damaged.count === count);

@@ -160,14 +160,14 @@ describe('three nodes', () => {
     client.send('GET', 'k');
     cluster.runUntil('an answer', () => client.replies.length === 2);
     expect(client.replies[0]).toMatch(
-      /^UNCERTAIN only 1 of the 3 members needed replied.*may still take effect/,
+      /^UNCERTAIN only 1 of the 3 required members replied.*may still take effect/,
     );
-    expect(client.replies[1]).toMatch(/^UNAVAILABLE only 1 of the 3 members needed replied/);
+    expect(client.replies[1]).toMatch(/^UNAVAILABLE only 1 of the 3 required members replied/);
     // The two others need not be suspected in the same moment.
     cluster.run(500);
     client.send('SET', 'k', 'v');
     expect(client.replies[2]).toMatch(
-      /^UNAVAILABLE only 1 of the 3 members needed can be reached; nothing was done/,
+      /^UNAVAILABLE only 1 of the 3 required members can be reached; nothing was done/,
     );
     cluster.heal();
     cluster.form();
@@ -195,7 +195,7 @@ describe('three nodes', () => {
     cluster.run(3000);
     expect(cluster.node(0).isReady).toBe(false);
     const reasons = cluster.logs.filter(({ event }) => event === 'link-refused').map(({ reason }) => reason);
-    expect(reasons).toContain('it belongs to cluster other, and this node to sim');
+    expect(reasons).toContain('it belongs to cluster other, but this node belongs to sim');
     expect(cluster.logs.filter(({ event }) => event === 'link-up').every(({ node }) => node !== 2)).toBe(
       true,
     );

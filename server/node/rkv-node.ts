@@ -290,7 +290,7 @@ export class RkvNode implements NodeView {
     if (this.#disk.isFull) return 'the disk is full';
     const { isSure, isRefilling } = this.#records.handoff;
     if (!isSure) return 'the node may have lost data';
-    return isRefilling ? 'the node is being refilled by the other members' : undefined;
+    return isRefilling ? 'the node is restoring its data from the other members' : undefined;
   }
 
   /** Whether this node serves, sees all other members, and no record may be missing. */

@@ -68,7 +68,7 @@ it('a member that has reached nobody for a while is not ready before it has what
   cluster.runUntil('it is ready', () => becauseOf(cluster, 2) === undefined);
   for (const other of [0, 1]) cluster.cut(2, other);
   cluster.runUntil('it knows', () => becauseOf(cluster, 2) !== undefined);
-  expect(becauseOf(cluster, 2)).toBe('only 1 of the 2 members that a request needs can be reached');
+  expect(becauseOf(cluster, 2)).toBe('only 1 of the 2 members required for a quorum can be reached');
   replies(cluster, cluster.client(0), (key) => ['SET', key, 'new']);
   cluster.heal();
   cluster.runUntil('it is ready again', () => becauseOf(cluster, 2) === undefined);

@@ -250,7 +250,7 @@ export class PeerLinks {
       if (link.isClosed) return;
       found = reader.next();
     }
-    if (found === frameBad) this.#refuse(link, `a frame cannot be read: ${reader.reason}`);
+    if (found === frameBad) this.#refuse(link, `invalid frame: ${reader.reason}`);
     else reader.endChunk();
   }
 
@@ -275,7 +275,7 @@ export class PeerLinks {
       peer.isDirty = false;
       peer.sendFrames();
       if (peer.port !== undefined && peer.port.queuedBytes > this.#options.outputBytesMax)
-        this.#disconnect(peer, `it has not read ${peer.port.queuedBytes} bytes`);
+        this.#disconnect(peer, `it is not reading, and ${peer.port.queuedBytes} bytes are queued`);
     }
   }
 
@@ -297,7 +297,7 @@ export class PeerLinks {
     let at = start;
     while (at < end) {
       at = message.read(body, at, end);
-      if (at === malformed) return 'a message cannot be read';
+      if (at === malformed) return 'malformed message';
       const mistake = this.#onMessage(link, message);
       if (mistake !== undefined) return mistake;
       // The message may have ended the link, for example of a member that has left.
@@ -330,7 +330,7 @@ export class PeerLinks {
       default:
         // Requests of a node that is no member, or is not known as one yet, get no reply.
         if (peer === undefined || this.#options.onMessage(peer, message)) return undefined;
-        return 'a message is invalid';
+        return 'invalid message';
     }
   }
 
@@ -344,7 +344,7 @@ export class PeerLinks {
     });
     if (typeof hello === 'string') return hello;
     if (this.#otherLinks.size >= strangersMax)
-      return `${strangersMax} nodes that are not members are linked already`;
+      return `too many connections from non-members (the limit is ${strangersMax})`;
     Object.assign(link, {
       name: hello.name,
       incarnation: hello.incarnation,
@@ -384,7 +384,7 @@ export class PeerLinks {
       case 'joined':
         return undefined;
       case 'asked':
-        return 'this node was a member of its cluster, and has asked to be taken back';
+        return 'this node was a member of that cluster and has asked to rejoin';
       case 'other':
         return otherClusterText(link.foreignCluster!, this.#options.hello());
     }
@@ -402,7 +402,7 @@ export class PeerLinks {
     if (peer.isUp && peer.incarnation !== link.incarnation) {
       // The process was started again before its old link was seen to end.
       peer.incoming = undefined;
-      this.#checkUp(peer, 'it was started again');
+      this.#checkUp(peer, 'it restarted');
     }
     const nowMs = environment.nowMs();
     link.member = member;
@@ -487,11 +487,11 @@ function readHello(
   if (kind !== messageKind.hello || hello === undefined) return 'its first message is not a hello';
   const { protocolOldest, protocolVersion, clusterId, nodeName } = hello;
   if (protocolVersion < own.protocolOldest)
-    return `it uses link protocol ${protocolVersion}, and this node ${own.protocolOldest} or newer: upgrade it first to a version that uses both`;
+    return `it uses link protocol ${protocolVersion}, but this node needs ${own.protocolOldest} or newer: upgrade it first to a version that supports both`;
   if (protocolOldest > own.protocolVersion)
-    return `it uses link protocol ${protocolOldest} or newer, and this node ${own.protocolVersion}: upgrade this node first to a version that uses both`;
+    return `it needs link protocol ${protocolOldest} or newer, but this node uses ${own.protocolVersion}: upgrade this node first to a version that supports both`;
   if (clusterId !== own.clusterId && !mayBeForeign) return otherClusterText(clusterId, own);
-  if (nodeName === own.nodeName) return `it has the name of this node, ${own.nodeName}`;
+  if (nodeName === own.nodeName) return `it has the same name as this node, ${own.nodeName}`;
   if (!isNodeName(nodeName)) return `${JSON.stringify(nodeName)} is not a node name`;
   const mistake = port.nameMistake?.(nodeName);
   if (mistake !== undefined) return mistake;
@@ -499,5 +499,5 @@ function readHello(
 }
 
 function otherClusterText(clusterId: string, own: Pick<Hello, 'clusterId'>): string {
-  return `it belongs to cluster ${clusterId}, and this node to ${own.clusterId}`;
+  return `it belongs to cluster ${clusterId}, but this node belongs to ${own.clusterId}`;
 }

@@ -43,7 +43,7 @@ export class ServedRing implements RingHolder {
   /** Why this node serves no keys; undefined while it does. */
   get closedBecause(): string | undefined {
     if (this.#closedBecause !== undefined || !this.#isReturning) return this.#closedBecause;
-    return 'this node has lost its data, and the other members refill it';
+    return 'this node has lost its data and is restoring it from the other members';
   }
 
   /** This node has lost its data, and the cluster with this id still counts on it. It serves nobody until `returned`. */
@@ -111,7 +111,7 @@ export class ServedRing implements RingHolder {
     const { self } = this.#options;
     if (mayServe(state, self)) return undefined;
     if (this.#formerCluster !== undefined)
-      return `this node is a member of cluster ${this.#formerCluster}, has lost its data, and waits to be taken back`;
+      return `this node has lost its data and is waiting to rejoin cluster ${this.#formerCluster}`;
     return hasLeft(state, self) || state.members.get(self)?.status === 'exiting'
       ? 'this node has left its cluster'
       : 'this node is joining a cluster and is not a member yet';

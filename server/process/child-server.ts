@@ -1,31 +1,32 @@
 /**
- * One forked server process, as its launcher sees it: the messages between the two, the last lines of its standard
- * error, and its end. Both sides parse what they receive. `server-process.ts` is the other side.
+ * The launcher's handle on one forked server process: its IPC messages, the last lines of its standard error,
+ * and its exit. Both sides validate the messages they receive. `server-process.ts` is the child's side.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import * as z from 'zod';
+import { serverV8Flags } from '../../platform/v8-flags.js';
 import { consistencies } from '../coordinator/index.js';
 import type { NodeLimits } from '../node-options.js';
 import { ServerError } from '../server-error.js';
 import type { DataOptions } from './node-storage.js';
 
-/** The only argument of a server process, as JSON. */
+/** A server process takes these options as JSON in its only argument. */
 export const processOptionsSchema = z.strictObject({
   name: z.string(),
   host: z.string(),
   clientPort: z.int(),
   linkPort: z.int(),
-  // Options of a storage engine are the engine's to check.
+  // The storage engine validates its own options.
   data: z.custom<DataOptions>((value) => typeof value === 'object' && value !== null).optional(),
-  /** The file with the user's commands. */
+  /** Path of the module with custom commands. */
   vnode: z.string().optional(),
 });
 export type ProcessOptions = z.infer<typeof processOptionsSchema>;
 
-/** From the launcher. */
+/** Messages from the launcher to a server process. */
 export const launcherMessageSchema = z.discriminatedUnion('kind', [
-  /** The ports of all members are known: begin. */
+  /** Sent once the ports of all members are known. */
   z.strictObject({
     kind: z.literal('members'),
     clusterId: z.string(),
@@ -38,34 +39,35 @@ export const launcherMessageSchema = z.discriminatedUnion('kind', [
     readyTimeoutMs: z.number(),
     limits: z.custom<Partial<NodeLimits>>((value) => typeof value === 'object' && value !== null).optional(),
   }),
-  /** Refuse new requests, and finish the open ones. */
+  /** Tells the server to reject new requests and finish those in flight. */
   z.strictObject({ kind: z.literal('drain') }),
 ]);
 type LauncherMessage = z.infer<typeof launcherMessageSchema>;
 
-/** From a server process. */
+/** Messages from a server process to the launcher. */
 const serverMessageSchema = z.discriminatedUnion('kind', [
-  /** Its ports are open. */
+  /** The server's ports are open. */
   z.strictObject({ kind: z.literal('listening'), clientPort: z.int(), linkPort: z.int() }),
-  /** Its links are up, except to the missing members. */
+  /** The server is linked to all members except the missing ones. */
   z.strictObject({ kind: z.literal('ready'), missing: z.array(z.string()) }),
-  /** Its clients have all their replies. */
+  /** All in-flight requests have finished. */
   z.strictObject({ kind: z.literal('drained') }),
-  /** It cannot continue, and ends. */
+  /** The server cannot continue and is about to exit. */
   z.strictObject({ kind: z.literal('failed'), message: z.string() }),
 ]);
 export type ServerMessage = z.infer<typeof serverMessageSchema>;
 
+/** How a server process exited. */
 export interface ChildExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The last lines of its standard error. */
+  /** The last lines that it wrote to standard error. */
   readonly errorLines: readonly string[];
 }
 
-/** Lines of standard error that are kept, to explain the end of a process. */
+/** Number of standard error lines kept to explain why a process exited. */
 const errorLinesMax = 20;
-/** Longer than `drainTimeoutMs` of the server. */
+/** Longer than the server's `drainTimeoutMs`. */
 const drainedTimeoutMs = 10_000;
 /** The time between SIGTERM and SIGKILL. */
 const stopTimeoutMs = 3000;
@@ -89,10 +91,9 @@ export class ChildServer {
     this.#onLog = onLog;
     const entry = fileURLToPath(new URL('./server-process.js', import.meta.url));
     this.#process = fork(entry, [JSON.stringify(options)], {
-      // Without the loaders, debuggers and profilers of the launcher.
-      // V8 would take a server that allocates little for idle, and stop it for full collections 8 s after its start.
-      execArgv: ['--no-memory-reducer'],
-      // Not an argument: every user of the machine can read those.
+      // The server must not inherit the launcher's loaders, debuggers or profilers.
+      execArgv: [...serverV8Flags],
+      // The secret is not passed as an argument, because every user on the machine can read those.
       env: { ...environmentOf(options), RKV_CLUSTER_SECRET: secret },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
@@ -103,7 +104,7 @@ export class ChildServer {
         this.#hasExited = true;
         resolve({ code, signal, errorLines: this.#lastErrors() });
       };
-      // After 'close' standard error has been read to its end.
+      // Standard error has been read completely by the time 'close' fires.
       this.#process.once('close', end);
       this.#process.once('error', (error) => {
         this.#errorLines.push(error.message);
@@ -128,7 +129,10 @@ export class ChildServer {
     if (this.#process.connected) this.#process.send(message);
   }
 
-  /** The next report of a kind; rejects with a ServerError if the process fails, dies or takes too long. */
+  /**
+   * Waits for the next message of this kind. Rejects with a ServerError if the process fails, exits or times
+   * out.
+   */
   async report<K extends ServerMessage['kind']>(
     kind: K,
     timeoutMs: number,
@@ -156,7 +160,7 @@ export class ChildServer {
     if (!this.#hasExited) this.#process.kill(signal);
   }
 
-  /** Lets the server finish open requests; resolves when it has, or has ended, or takes too long. */
+  /** Lets the server finish in-flight requests. Resolves when it is done, has exited or has timed out. */
   async drain(): Promise<void> {
     if (this.#hasExited) return;
     this.#process.kill('SIGCONT');
@@ -164,12 +168,12 @@ export class ChildServer {
     await this.report('drained', drainedTimeoutMs).catch(() => {});
   }
 
-  /** Ends the process, with SIGKILL if SIGTERM is not enough, and waits for its end. */
+  /** Stops the process with SIGTERM, then SIGKILL if necessary, and waits for it to exit. */
   async stop(): Promise<void> {
     if (this.#hasExited) return;
     this.#process.kill('SIGTERM');
     const timer = setTimeout(() => this.#process.kill('SIGKILL'), stopTimeoutMs);
-    // A process that was stopped with SIGSTOP receives SIGTERM only when it continues.
+    // A process paused by SIGSTOP only handles SIGTERM once it resumes.
     this.#process.kill('SIGCONT');
     await this.#exit;
     clearTimeout(timer);
@@ -209,12 +213,15 @@ export class ChildServer {
   }
 }
 
-/** `exited with code 3`, or `was ended by SIGKILL`. */
+/** Returns text such as `exited with code 3` or `was killed by SIGKILL`. */
 export function exitText({ code, signal }: Pick<ChildExit, 'code' | 'signal'>): string {
-  return signal === null ? `exited with code ${code}` : `was ended by ${signal}`;
+  return signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
 }
 
-/** Node.js reads all extra certificates when it starts. These servers use no TLS, unless a module of the user does. */
+/**
+ * Node.js loads extra CA certificates at startup, which is slow. These servers only need them if a user's
+ * module uses TLS.
+ */
 function environmentOf({ data, vnode }: ProcessOptions): NodeJS.ProcessEnv {
   const { NODE_OPTIONS: _, ...environment } = process.env;
   if (data?.storage === undefined && vnode === undefined) delete environment.NODE_EXTRA_CA_CERTS;

@@ -1,4 +1,7 @@
-/** Accepts clients, with or without TLS, and passes their bytes to the node. Limits how many may be connected. */
+/**
+ * Accepts client connections, with or without TLS, enforces the connection limit and passes received bytes to
+ * the node.
+ */
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { addressOf, rememberAddress, tlsFailureText } from '../../platform/tls-failure.js';
@@ -9,17 +12,20 @@ import { RateLimitedLog } from './log.js';
 import { readBytes, SocketPort } from './sockets.js';
 
 interface ClientListenerOptions {
-  /** Maximum number of clients; another one gets an error and is disconnected. Each costs a few kilobytes. */
+  /**
+   * Maximum number of clients, each of which costs a few kilobytes. Further clients get an error and are
+   * disconnected.
+   */
   connectionsMax: number;
-  /** Undefined until the node has begun: clients get an error until then, and are disconnected. */
+  /** Returns undefined until the node has started. Until then, clients get an error and are disconnected. */
   node(): RkvNode | undefined;
-  /** Undefined: no encryption. */
+  /** Undefined if connections are unencrypted. */
   tls: ServerTls | undefined;
   log(event: LogEvent): void;
 }
 
 const tlsHandshakeTimeoutMs = 10_000;
-/** Concurrent TLS handshakes; another connection is closed. */
+/** Maximum number of concurrent TLS handshakes. Further connections are closed. */
 const tlsHandshakesMax = 1024;
 
 export class ClientListener {
@@ -29,11 +35,11 @@ export class ClientListener {
   readonly #log: RateLimitedLog;
   /** Whether a client has ever connected. */
   hasServed = false;
-  /** Clients that were refused because there were too many. */
+  /** Counts clients rejected by the connection limit. */
   rejected = 0;
-  /** Clients whose TLS handshake failed, or whose certificate was refused. */
+  /** Counts clients whose TLS handshake failed or whose certificate was rejected. */
   handshakesRefused = 0;
-  /** During their TLS handshake. */
+  /** Sockets that are still in their TLS handshake. */
   readonly #inHandshake = new Set<Socket>();
 
   constructor(options: ClientListenerOptions) {
@@ -46,12 +52,12 @@ export class ClientListener {
         : this.#createTls(tls);
   }
 
-  /** Accepts no more clients; those that are connected stay. */
+  /** Stops accepting clients but keeps existing connections. */
   refuse(): void {
     this.server.close();
   }
 
-  /** Accepts no more clients, and disconnects all. */
+  /** Stops accepting clients and closes all connections. */
   close(): void {
     this.server.close();
     for (const socket of [...this.#sockets, ...this.#inHandshake]) socket.destroy();
@@ -64,7 +70,8 @@ export class ClientListener {
         key,
         ca,
         requestCert: clientAuth,
-        // Node.js would close the connection without a word about the cause: the listener checks it.
+        // The listener checks the certificate itself, because Node.js would close the connection without
+        // reporting why.
         rejectUnauthorized: false,
         minVersion: tlsVersionMin,
         handshakeTimeout: tlsHandshakeTimeoutMs,
@@ -104,7 +111,7 @@ export class ClientListener {
       return;
     }
     const socket = readBytes(accepted, (bytes, length) => node.clientBytes(client, bytes, 0, length));
-    // Broken connections are ordinary; 'close' follows.
+    // Connection errors are routine, and 'close' always follows.
     socket.on('error', () => {});
     this.#sockets.add(socket);
     this.hasServed = true;
@@ -117,7 +124,7 @@ export class ClientListener {
 
   #reject(socket: Socket, isEarly: boolean): void {
     socket.on('error', () => {});
-    // Node.js notices the end of a connection only while reading.
+    // Node.js only notices that a connection has closed while it is reading.
     socket.resume();
     if (isEarly) {
       socket.end('-LOADING this node has not joined its cluster yet\r\n');
@@ -130,7 +137,7 @@ export class ClientListener {
   }
 }
 
-/** Why the certificate of a client is not accepted. */
+/** Describes why a client's certificate was rejected. */
 function certificateMistake({ authorizationError }: TLSSocket): string {
   const cause = String(authorizationError);
   return cause === 'UNABLE_TO_GET_ISSUER_CERT'

@@ -1,7 +1,8 @@
 /**
- * `--join`: a new server gets the state of a cluster from one of its servers, as a client. It begins as a member that
- * waits for plan and commit, or as the member that it was before it lost its data. With a cluster secret the reply must
- * carry a proof, or a stranger could place this node into a cluster of its own.
+ * Implements `--join`. A new server connects to a member as a client and fetches the cluster state. It then
+ * starts either as a joining member that waits for plan and commit, or as the member it was before it lost
+ * its data. With a cluster secret, the reply must be signed, so that an impostor cannot pull this node into
+ * its own cluster.
  */
 import { type JoinContext, joinResult } from '../admin/join.js';
 import { type ClientOptions, RkvClient } from '../client/index.js';
@@ -13,7 +14,7 @@ import { definiteError, ServerError } from '../server-error.js';
 import { RateLimitedLog } from './log.js';
 
 interface JoinAtStartOptions {
-  /** Servers of the cluster; the first that replies decides. */
+  /** Servers in the cluster. The first one that replies is used. */
   readonly places: readonly JoinPlace[];
   readonly context: Omit<JoinContext, 'place' | 'isStarting'>;
   readonly fetchJoinOffer: Environment['fetchJoinOffer'];
@@ -21,12 +22,18 @@ interface JoinAtStartOptions {
 }
 
 const retryMs = 500;
-/** A refusal may be temporary for this long: the cluster may still be linked to the node's previous process. */
+/**
+ * Rejections are retried for this long, because the cluster may still be linked to this node's previous
+ * process.
+ */
 const refusalsMs = 10_000;
-/** A server that has not replied by then counts as unreachable. */
+/** A server that does not reply within this time counts as unreachable. */
 const timeoutMs = 3000;
 
-/** Tries the servers in turn until one replies, since all may just be starting; rejects if the cluster refuses the node. */
+/**
+ * Tries the servers in turn until one replies, since they may all still be starting. Rejects if the cluster
+ * refuses the node.
+ */
 export async function joinAtStart(options: JoinAtStartOptions): Promise<ClusterState> {
   const { places, context, fetchJoinOffer } = options;
   const log = new RateLimitedLog(options.log);
@@ -50,18 +57,18 @@ export async function joinAtStart(options: JoinAtStartOptions): Promise<ClusterS
 
 interface JoinOffersOptions {
   secret: ClusterSecret | undefined;
-  /** TLS for this connection; undefined where clients are not encrypted. */
+  /** Undefined if client connections are unencrypted. */
   tls: ClientOptions['tls'];
 }
 
-/** Requests the cluster's state from another server. */
+/** Returns a function that fetches the cluster state from another server. */
 export function joinOfferFetcher(options: JoinOffersOptions): Environment['fetchJoinOffer'] {
   return (place, done) => {
     requestOffer(place, options).then(done, (error: Error) => done(failedOffer(error)));
   };
 }
 
-/** Proves to a joining node that a reply to its challenge comes from a node with the cluster secret. */
+/** Signs an offer and the joining node's challenge with the cluster secret. */
 export function offerProof(secret: ClusterSecret, challenge: string, text: string): Buffer {
   return secret.proof('rkv join offer 1', Buffer.from(challenge), Buffer.from(text));
 }
@@ -77,13 +84,16 @@ async function requestOffer(
     const [text, proof] = Array.isArray(reply)
       ? reply.map((part) => (part === null ? null : String(part)))
       : [];
-    if (typeof text !== 'string') return { kind: 'refused', why: 'its reply is not the state of a cluster' };
+    if (typeof text !== 'string') return { kind: 'refused', why: 'its reply is not a cluster state' };
     if (secret === undefined)
       return typeof proof === 'string'
-        ? { kind: 'refused', why: 'its cluster has a secret, and this node has none (--cluster-secret-file)' }
+        ? {
+            kind: 'refused',
+            why: 'its cluster uses a secret, but this node has none (--cluster-secret-file)',
+          }
         : { kind: 'offered', text };
     if (typeof proof !== 'string')
-      return { kind: 'refused', why: 'its cluster has no secret, and this node has one' };
+      return { kind: 'refused', why: 'this node has a cluster secret, but that cluster does not use one' };
     const isProven = secret.isProof(
       Buffer.from(proof, 'hex'),
       'rkv join offer 1',
@@ -92,7 +102,7 @@ async function requestOffer(
     );
     return isProven
       ? { kind: 'offered', text }
-      : { kind: 'refused', why: 'its cluster has another secret than this node' };
+      : { kind: 'refused', why: 'its cluster uses a different secret' };
   } finally {
     client.close();
   }
@@ -108,7 +118,7 @@ function failedOffer(error: Error): JoinOffer {
   return { kind: 'refused', why: `${error.message.replace(/\.$/, '')}${hint}` };
 }
 
-/** The client's own hint names flags that a server does not have. */
+/** The client's own hint suggests flags that `rkv server` does not have. */
 const closedHint =
   'it closed the connection without a reply; if it uses TLS, start this node with --tls-cert, --tls-key and --tls-ca';
-const loginHint = ' (log in as a user of that cluster with the right admin: set RKV_USER and RKV_PASSWORD)';
+const loginHint = ' (set RKV_USER and RKV_PASSWORD to a user of that cluster with admin rights)';

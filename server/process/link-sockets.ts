@@ -1,6 +1,6 @@
 /**
- * The sockets of the links between nodes: accepts other nodes, and connects to members for the node. The other end must
- * prove its identity here, with the cluster secret or a certificate, before the node learns of the connection.
+ * Manages the sockets between nodes: accepts incoming links and opens outgoing ones. The other end must
+ * authenticate here, with the cluster secret or a certificate, before the node sees the connection.
  */
 import {
   connect as connectPlain,
@@ -36,13 +36,15 @@ const connectTimeoutMs = 2000;
 interface LinkSocketsOptions {
   /** The address on which this server listens. */
   host: string;
-  /** Undefined until the node has begun: connections are closed until then, and the members try again. */
+  /**
+   * Returns undefined until the node has started. Until then, connections are closed and the members retry.
+   */
   node(): RkvNode | undefined;
-  /** Undefined: no proof is needed. */
+  /** Undefined if nodes do not authenticate with a secret. */
   secret: ClusterSecret | undefined;
-  /** Undefined: no encryption. */
+  /** Undefined if links are unencrypted. */
   tls: ServerTls | undefined;
-  /** Maximum number of connections that have not yet proven the secret; another one is closed. */
+  /** Maximum number of connections that have not authenticated yet. Further ones are closed. */
   unprovenMax: number;
   log(event: LogEvent): void;
 }
@@ -52,10 +54,10 @@ export class LinkSockets {
   readonly #options: LinkSocketsOptions;
   readonly #sockets = new Set<Socket>();
   readonly #log: RateLimitedLog;
-  /** Members, by their address, that refused the cluster secret: the other one is tried with them next. */
+  /** Addresses of members that rejected the primary secret. The next attempt uses the second secret. */
   readonly #refusedBy = new Set<string>();
   #unproven = 0;
-  /** Links that ended for the lack of a proof or of a trusted certificate, at either end. */
+  /** Counts links that were closed, by either end, because authentication failed. */
   refused = 0;
   #isClosed = false;
 
@@ -76,7 +78,7 @@ export class LinkSockets {
         key,
         ca,
         requestCert: true,
-        // Refused below: Node.js would end the connection without a word of the cause.
+        // The certificate is checked below, because Node.js would close the connection without reporting why.
         rejectUnauthorized: false,
         minVersion: tlsVersionMin,
         handshakeTimeout: handshakeTimeoutMs,
@@ -100,7 +102,7 @@ export class LinkSockets {
     server.on('connection', (socket: Socket) => this.#track(socket));
   }
 
-  /** Connects to a member. The node gets `linkClosed` in any case, also if this fails. */
+  /** Connects to a member. The node always gets `linkClosed` eventually, even if the connection fails. */
   connect(member: number, address: MemberAddress): void {
     const node = this.#options.node();
     if (node === undefined || this.#isClosed) return;
@@ -108,7 +110,7 @@ export class LinkSockets {
     const socket = this.#open(address);
     this.#track(socket);
     let port: SocketPort | undefined;
-    let reason = 'the connection ended';
+    let reason = 'the connection closed';
     const timer = setTimeout(
       () => socket.destroy(new Error(`no connection within ${connectTimeoutMs} ms`)),
       connectTimeoutMs,
@@ -121,7 +123,7 @@ export class LinkSockets {
     const opened = () => {
       port = new SocketPort(socket, () => {});
       node.linkOpened(member, port);
-      // The other side sends nothing here, but Node.js notices its end only while reading.
+      // The other side sends nothing here, but Node.js only notices a closed connection while it is reading.
       socket.resume();
     };
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
@@ -156,7 +158,7 @@ export class LinkSockets {
     });
   }
 
-  /** Stops listening, and ends every connection. */
+  /** Stops listening and closes every connection. */
   close(): void {
     this.#isClosed = true;
     this.server.close();
@@ -165,7 +167,7 @@ export class LinkSockets {
 
   #open({ host, linkPort }: MemberAddress): Socket {
     const { tls, host: own } = this.#options;
-    // With several servers on one machine, a firewall can distinguish them by their addresses.
+    // Binding the source address lets a firewall tell apart several servers on one machine.
     const from = own.startsWith('127.') && host.startsWith('127.') ? { localAddress: own } : {};
     if (tls === undefined) return connectPlain({ host, port: linkPort, noDelay: true, ...from });
     const { cert, key, ca } = tls;
@@ -203,13 +205,13 @@ export class LinkSockets {
           serve(bytes, length);
           return;
         }
-        this.#logRefusal('it has a cluster secret, and this node has none (--cluster-secret-file)', socket);
+        this.#logRefusal('it uses a cluster secret, but this node has none (--cluster-secret-file)', socket);
         socket.destroy();
       };
       return;
     }
     if (this.#unproven >= unprovenMax) {
-      this.#logRefusal(`${unprovenMax} connections have not proven the cluster secret yet`, socket);
+      this.#logRefusal(`too many unauthenticated connections (the limit is ${unprovenMax})`, socket);
       socket.destroy();
       return;
     }
@@ -222,17 +224,17 @@ export class LinkSockets {
           receive = this.#serve(socket, node);
           return;
         }
-        if (!this.#isClosed) this.#logRefusal(failure ?? 'the connection ended', socket);
-        // After sending the refusal.
+        if (!this.#isClosed) this.#logRefusal(failure ?? 'the connection closed', socket);
+        // Close only after the rejection has been sent.
         socket.destroySoon();
       },
     });
     receive = (bytes, length) => prove(bytes.subarray(0, length));
   }
 
-  /** Hands the connection to the node; returns a function for the received bytes. */
+  /** Hands the connection to the node and returns a handler for received bytes. */
   #serve(socket: Socket, node: RkvNode): OnBytes {
-    let reason = 'the connection ended';
+    let reason = 'the connection closed';
     socket.on('error', (error) => {
       reason = error.message;
     });
@@ -256,13 +258,15 @@ export class LinkSockets {
   }
 }
 
-/** Why the certificate of the other side is not trusted: a code of OpenSSL, such as CERT_HAS_EXPIRED. */
+/**
+ * Describes why the peer's certificate is not trusted, usually as an OpenSSL code such as CERT_HAS_EXPIRED.
+ */
 function certificateMistake(socket: TLSSocket): string {
   const hasOne = Object.keys(socket.getPeerCertificate()).length > 0;
-  return hasOne ? String(socket.authorizationError) : 'it has sent none';
+  return hasOne ? String(socket.authorizationError) : 'it did not send one';
 }
 
-/** With certificates, the host in a node's name must be in its certificate. */
+/** With TLS, a node's certificate must cover the host in its node name. */
 function incomingPort(socket: Socket): IncomingPort {
   if (!(socket instanceof TLSSocket)) return socket;
   return {
@@ -270,7 +274,9 @@ function incomingPort(socket: Socket): IncomingPort {
     nameMistake: (name) => {
       const host = name.slice(name.indexOf('@') + 1);
       const mistake = checkServerIdentity(host, socket.getPeerCertificate());
-      return mistake === undefined ? undefined : `its certificate is not for ${host}, the host in its name`;
+      return mistake === undefined
+        ? undefined
+        : `its certificate does not cover ${host}, the host in its node name`;
     },
   };
 }

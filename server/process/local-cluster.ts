@@ -1,6 +1,7 @@
 /**
- * A cluster of server processes on this machine. Either all of them start or none is left, and they end with this
- * process, however it ends. While the cluster runs, servers can be killed, restarted, added and removed.
+ * Runs a cluster of server processes on this machine. Either all of them start or none is left running, and
+ * they exit with this process, however it exits. Servers can be killed, restarted, added and removed while
+ * the cluster runs.
  */
 import { join } from 'node:path';
 import {
@@ -18,72 +19,96 @@ import { joinLocally, leaveLocally } from './local-membership.js';
 import type { DataOptions } from './node-storage.js';
 import type { ServerMember } from './start-server.js';
 
-/** One machine runs no more servers than this in any useful way. */
+/** The maximum number of servers in a local cluster. */
 export const localNodesMax = 64;
 const readyTimeoutMsDefault = 30_000;
-/** For servers that start later, when the machine is under load. */
+/** Timeout for servers that are started later, when the machine may be under load. */
 const laterReadyTimeoutMs = 120_000;
 
+/** Options for `startLocalCluster`. */
 export interface LocalClusterOptions {
-  /** Number of servers: node1@127.0.0.1, node2@127.0.0.1 and so on. */
+  /** Number of servers. They are named node1@127.0.0.1, node2@127.0.0.1 and so on. */
   readonly nodes: number;
   readonly ringSize?: number;
   readonly n?: number | undefined;
-  /** Default: 2, or n if that is lower. */
+  /** Members that must reply to a read. Defaults to 2, or n if that is lower. */
   readonly r?: number | undefined;
-  /** Default: 2, or n if that is lower. */
+  /** Members that must acknowledge a write. Defaults to 2, or n if that is lower. */
   readonly w?: number | undefined;
-  /** Of plain requests; default: sloppy. */
+  /** The default consistency level of requests. Defaults to sloppy. */
   readonly consistency?: Consistency;
-  /** Node i uses basePort + i - 1 for clients, and the port 1000 above it for other nodes; default: 0, free ports. */
+  /**
+   * Node i serves clients on basePort + i - 1, and links on that port + 1000. The default, 0, picks free
+   * ports.
+   */
   readonly basePort?: number;
-  /** Node i listens on 127.0.0.i (Linux), so that a firewall can separate them; default: all on 127.0.0.1. */
+  /**
+   * Makes node i listen on 127.0.0.i (Linux only), so that a firewall can separate the nodes. By default all
+   * use 127.0.0.1.
+   */
   readonly ownHosts?: boolean;
   /**
-   * Storage of the records, with the folder node<i> of the directory for node i; default: memory. A storage of the user
-   * must be the path of its file here, since each server is a process.
+   * Where records are stored; in memory by default. Node i uses the subdirectory node<i>. A custom engine
+   * must be given as a file path, because each server is a separate process.
    */
   readonly data?: DataOptions | undefined;
-  /** The file with the user's commands. */
+  /** Path of a module with custom commands. */
   readonly vnode?: string | undefined;
-  /** All servers must be ready within this time. */
+  /** How long to wait for all servers to become ready. */
   readonly readyTimeoutMs?: number;
-  /** A server ended, and not because of `stop`, `restart` or `leave`. `index` counts from 0. */
+  /**
+   * Called when a server exits for any reason other than `stop`, `restart` or `leave`. `index` is zero-based.
+   */
   readonly onExit?: (index: number, exit: ChildExit) => void;
-  /** A server logged a line. */
+  /** Called for each line that a server logs. */
   readonly onLog?: (index: number, line: string) => void;
 }
 
+/** One server process in a local cluster. */
 export interface LocalMember extends ServerMember {
   readonly pid: number;
 }
 
+/** A running local cluster. */
 export interface LocalCluster {
-  /** Every server that was ever started, including those that have ended. */
+  /** Every server that has been started, including those that have exited. */
   readonly members: readonly LocalMember[];
-  /** Members according to the data directories that this cluster did not start and cannot reach. */
+  /** Members listed in the data directories that this cluster did not start and cannot reach. */
   readonly missing: readonly string[];
-  /** Refuses new requests, and resolves when all open ones have their replies. */
+  /** Rejects new requests, and resolves when all in-flight requests have finished. */
   drain(): Promise<void>;
-  /** Ends all servers and waits for their ends; open requests get no reply. */
+  /** Stops all servers and waits for them to exit. In-flight requests get no reply. */
   stop(): Promise<void>;
-  /** Sends a signal to the server at an index; with SIGKILL, waits for its end. */
+  /** Sends a signal to the server at an index. With SIGKILL, it also waits for the process to exit. */
   kill(index: number, signal: NodeJS.Signals): Promise<void>;
   /**
-   * Kills the server at an index if it runs, and starts it again with its ports and its data. Resolves when its links are
-   * up. Without a data directory it starts empty; one that was added by `join` is refused then, since it would not know
-   * its cluster.
+   * Kills the server at an index if it is running, then starts it with the same ports and data. Resolves when
+   * its links are up. Without a data directory the server starts empty, and one added by `join` cannot be
+   * restarted because it would not remember its cluster.
    */
   restart(index: number): Promise<void>;
-  /** Starts one more server, which joins the others; resolves with its index when all transfers to it are done. */
+  /**
+   * Starts another server and joins it to the cluster. Resolves with its index when all transfers to it are
+   * done.
+   */
   join(): Promise<number>;
-  /** Lets the server at an index leave the cluster, and ends it when it has handed over its data. */
+  /** Makes the server at an index leave the cluster, and stops it once it has handed off its data. */
   leave(index: number): Promise<void>;
 }
 
 const linkPortOffset = 1000;
 
-/** Resolves when all servers are linked; rejects with a ServerError or RingError, and leaves nothing running. */
+/**
+ * Starts a cluster of server processes on this machine, and resolves when they are all linked. On failure it
+ * rejects with a ServerError or RingError and leaves nothing running.
+ *
+ * @example
+ * const cluster = await startLocalCluster({ nodes: 3 });
+ * const { host, clientPort } = cluster.members[0];
+ * await cluster.kill(2, 'SIGKILL');
+ * await cluster.restart(2);
+ * await cluster.stop();
+ */
 export async function startLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   const { nodes, ringSize, basePort = 0 } = options;
   const quorum = checkedQuorum(options);
@@ -91,7 +116,7 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > localNodesMax)
     throw definiteError(
       'bad-members',
-      `A local cluster has 1 to ${localNodesMax} nodes, and ${nodes} were requested.`,
+      `A local cluster must have 1 to ${localNodesMax} nodes, got ${nodes}.`,
     );
   if (basePort !== 0 && basePort + linkPortOffset + nodes > 65536)
     throw definiteError(
@@ -115,7 +140,7 @@ function checkIsFile(option: string, given: unknown): void {
   if (given !== undefined && typeof given !== 'string')
     throw definiteError(
       'bad-config',
-      `The option "${option}" is of type ${typeof given}: give the path of the module's file, since each server of a local cluster is a process of its own.`,
+      `The option "${option}" must be the path of a module, got ${typeof given}. Each server in a local cluster runs in a separate process.`,
     );
 }
 
@@ -126,9 +151,9 @@ class RunningLocalCluster implements LocalCluster {
   readonly #settings: { ringSize: number | undefined; quorum: Quorum; consistency: Consistency };
   readonly #children: ChildServer[] = [];
   readonly #readyTimeoutMs: number;
-  /** Ended by `restart` or `leave`. */
+  /** Servers that `restart` or `leave` stopped on purpose. */
   readonly #ended = new Set<ChildServer>();
-  /** A random one keeps other servers out; one from the environment lets them join. */
+  /** A random secret keeps other servers out. One from the environment lets them join. */
   readonly #secret = process.env.RKV_CLUSTER_SECRET || freshSecretText();
   #isStopping = false;
 
@@ -156,7 +181,7 @@ class RunningLocalCluster implements LocalCluster {
 
   async drain(): Promise<void> {
     this.#isStopping = true;
-    // All of them before any ends: they need each other to finish open requests.
+    // Drain all servers before stopping any, because they need each other to finish requests.
     await Promise.all(this.#children.map((child) => child.drain()));
   }
 
@@ -176,7 +201,7 @@ class RunningLocalCluster implements LocalCluster {
     if (index >= nodes && data === undefined)
       throw definiteError(
         'bad-members',
-        `${this.members[index]?.name} cannot be restarted: it joined later and has no data directory, so it would not know its cluster.`,
+        `${this.members[index]?.name} cannot be restarted: it joined later and has no data directory, so it would not remember its cluster.`,
       );
     const former = this.#child(index);
     this.#ended.add(former);
@@ -186,7 +211,7 @@ class RunningLocalCluster implements LocalCluster {
     const child = this.#startChild(index);
     this.#children[index] = child;
     this.members[index] = await this.#bound(child, laterReadyTimeoutMs);
-    // It learns from the others who has joined since. Addresses stay the same.
+    // The other members tell it who has joined since. Addresses do not change.
     this.#begin(
       child,
       'local',
@@ -228,7 +253,7 @@ class RunningLocalCluster implements LocalCluster {
     if (child === undefined)
       throw definiteError(
         'bad-members',
-        `There is no server with index ${index}: the cluster has ${this.#children.length}, counted from 0.`,
+        `There is no server with index ${index}. The cluster has ${this.#children.length} servers, numbered from 0.`,
       );
     return child;
   }
@@ -284,7 +309,7 @@ function withoutPid({ pid: _, ...member }: LocalMember): ServerMember {
   return member;
 }
 
-/** Where r and w are not given, n limits them. Throws a ServerError on a quorum that cannot be met. */
+/** Fills in r and w, capped at n. Throws a ServerError if the quorum is impossible. */
 export function checkedQuorum({
   n = quorumDefault.n,
   r = Math.min(quorumDefault.r, n),

@@ -1,6 +1,6 @@
 /**
- * Joins and leaves of the servers of a local cluster, through the same commands as an operator uses: stage, plan, commit,
- * and wait until all transfers are done.
+ * Adds servers to a local cluster and removes them, using the same steps as an operator: stage, plan, commit
+ * and wait for the transfers.
  */
 import * as z from 'zod';
 import { RkvClient } from '../client/index.js';
@@ -8,12 +8,11 @@ import { definiteError, ServerError } from '../server-error.js';
 import type { ServerMember } from './start-server.js';
 
 const pollMs = 25;
-/** Longer than a person waits for a cluster to settle. */
 const settleTimeoutMs = 120_000;
-/** For repeated attempts: the claimant may be changing, or still finishing another change. */
+/** How long a commit is retried. The claimant may be changing, or still finishing another change. */
 const commitTimeoutMs = 30_000;
 
-/** A cluster waits twice this long for members that it did not start. */
+/** A cluster waits for twice this time for members that it did not start. */
 const missingAfterMs = 3000;
 
 const statusSchema = z.looseObject({
@@ -26,9 +25,9 @@ const transfersSchema = z.looseObject({
 const ringStatusSchema = z.looseObject({ unreachable: z.array(z.string()) });
 
 /**
- * Members that this cluster did not start and cannot reach: data directories remember every server that ever joined.
- * Resolves when only such members have been missing for a while, according to the server at `at`, or with an empty list
- * when `isOver`.
+ * Finds members that this cluster did not start and cannot reach, since data directories remember every
+ * server that ever joined. Resolves with their names once the server at `at` has been missing only such
+ * members for a while, or with an empty list once `isOver` returns true.
  */
 export async function missingMembers(options: {
   at: Pick<ServerMember, 'host' | 'clientPort'>;
@@ -36,7 +35,7 @@ export async function missingMembers(options: {
   isOver: () => boolean;
 }): Promise<string[]> {
   const { at, given, isOver } = options;
-  // Nearly always all members are linked sooner.
+  // All members are usually linked before this delay ends.
   await new Promise((resolve) => setTimeout(resolve, missingAfterMs));
   if (isOver()) return [];
   return withClient(at, async (client) => {
@@ -55,18 +54,18 @@ export async function missingMembers(options: {
   });
 }
 
-/** Lets `member`, which runs alone, join the cluster of the others. */
+/** Joins `member`, which must be a single-node cluster, to the cluster of the others. */
 export async function joinLocally(member: ServerMember, others: readonly ServerMember[]): Promise<void> {
   const [first] = others;
   if (first === undefined)
-    throw definiteError('refused', 'No other server of the cluster is running, so none can be joined.');
+    throw definiteError('refused', 'Cannot join: no other server in the cluster is running.');
   await withClient(member, (client) => administer(client, 'join', `${first.host}:${first.clientPort}`));
   await withClient(first, (client) => commitStaged(client));
   const all = [...others, member];
   await untilSettled(all, (status) => status.get(member.name) === 'valid');
 }
 
-/** Calls `end` when the member has handed over all its data. */
+/** Makes a member leave, and calls `end` once it has handed off all its data. */
 export async function leaveLocally(
   member: ServerMember,
   others: readonly ServerMember[],
@@ -78,7 +77,7 @@ export async function leaveLocally(
   await withClient(first, async (client) => {
     await administer(client, 'leave', member.name);
     await commitStaged(client);
-    // After that it refuses clients.
+    // Once it has done so, it rejects clients.
     await until(`${member.name} has handed over its data`, settleTimeoutMs, async () => {
       const status = (await statusOf(client)).get(member.name);
       return status === undefined || status === 'exiting' || status === 'invalid';
@@ -148,7 +147,7 @@ async function until(what: string, timeoutMs: number, isSo: () => Promise<boolea
   const endMs = performance.now() + timeoutMs;
   while (!(await isSo())) {
     if (performance.now() > endMs)
-      throw new ServerError('timeout', `Timed out after ${timeoutMs} ms, waiting until ${what}.`);
+      throw new ServerError('timeout', `Timed out after ${timeoutMs} ms while waiting until ${what}.`);
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }

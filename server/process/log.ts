@@ -1,4 +1,4 @@
-/** The log: one line per event on standard error, as JSON for programs or as text for people. */
+/** Writes one log line per event to standard error, as JSON or as human-readable text. */
 import { format as formatArguments } from 'node:util';
 import type { LogEvent } from '../environment.js';
 
@@ -9,14 +9,14 @@ export const logFormats = ['json', 'text'] as const;
 export type LogFormat = (typeof logFormats)[number];
 
 export interface LogOptions {
-  /** Lowest level to write; default: info. */
+  /** The lowest level to write. Defaults to info. */
   readonly level?: LogLevel;
-  /** Default: json. */
+  /** Defaults to json. */
   readonly format?: LogFormat;
   readonly write?: (line: string) => void;
 }
 
-/** Returns a function that writes events, each with the time and the name of the node. */
+/** Returns a function that logs events with a timestamp and the node name. */
 export function logLines(node: string, options: LogOptions = {}): (event: LogEvent) => void {
   const { level: lowest = 'info', format = 'json', write = (line) => process.stderr.write(line) } = options;
   const lineOf = format === 'json' ? jsonLine : textLine;
@@ -43,7 +43,10 @@ function jsonLine(time: string, node: string, event: LogEvent): string {
   return JSON.stringify({ time, node, ...event });
 }
 
-/** `time LEVEL node event detail=value ...`; values with blanks, quotes or control characters are quoted as in JSON. */
+/**
+ * Formats `time LEVEL node event detail=value ...`. Values with spaces, quotes or control characters are
+ * JSON-quoted.
+ */
 function textLine(time: string, node: string, { level, event, ...details }: LogEvent): string {
   const pairs = Object.entries(details).map(([name, value]) => `${name}=${quoted(String(value))}`);
   return [time, level.toUpperCase().padEnd(5), node, event, ...pairs].join(' ');
@@ -53,14 +56,14 @@ function quoted(text: string): string {
   return /^[^\s"\p{Cc}]+$/u.test(text) ? text : JSON.stringify(text);
 }
 
-/** The shortest time between two lines for the same event. */
+/** Minimum interval between two lines for the same event. */
 const repeatMs = 10_000;
-/** Different events to remember; beyond that, all are forgotten. */
+/** Maximum number of distinct events to track. The table is cleared when it is full. */
 const eventsMax = 256;
 
 /**
- * Writes each different event at most once in 10 s, because strangers must not be able to fill the disk with log lines.
- * The next line has the number of events left out, as `untold`.
+ * Logs each distinct event at most once every 10 s, so that unauthenticated peers cannot fill the disk with
+ * log lines. The next line reports the number of suppressed events as `untold`.
  */
 export class RateLimitedLog {
   readonly #written = new Map<string, { atMs: number; untold: number }>();

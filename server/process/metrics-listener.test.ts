@@ -55,7 +55,7 @@ describe('the operations port', () => {
     expect(await get('/health/live')).toEqual({ status: 200, text: '{"live":true}\n' });
     expect(await get('/health/ready')).toEqual({
       status: 503,
-      text: '{"ready":false,"reason":"the node has not begun"}\n',
+      text: '{"ready":false,"reason":"the node has not started yet"}\n',
     });
     node = { name: 'node1@127.0.0.1', unreadyBecause: undefined, clients: () => [], counters: () => [] };
     expect(await get('/health/ready')).toEqual({ status: 200, text: '{"ready":true}\n' });

@@ -1,14 +1,15 @@
 /**
- * The HTTP port for operators and orchestrators: Prometheus metrics at /metrics, /health/live while the process responds,
- * and /health/ready while the node should receive requests. It reads the node's counters on each request, and has none.
+ * The HTTP endpoints for monitoring. /metrics serves Prometheus metrics, /health/live succeeds while the
+ * process responds, and /health/ready succeeds while the node should receive requests. Counters are read from
+ * the node on each request.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 
-/** The part of a node that this port shows. */
+/** The part of a node that these endpoints expose. */
 export interface ObservedNode {
   readonly name: string;
-  /** Why clients should use another node; undefined if it is ready. */
+  /** Why clients should use another node, or undefined if this one is ready. */
   readonly unreadyBecause: string | undefined;
   clients(): Iterable<unknown>;
   counters(): readonly (readonly [name: string, value: string | number])[];
@@ -16,9 +17,9 @@ export interface ObservedNode {
 
 export class MetricsListener {
   readonly server: Server;
-  /** The node has not opened its port for clients yet: it is not ready. */
+  /** True until the client port is open. The node is not ready before that. */
   isStarting = false;
-  /** The node is shutting down: it is no longer ready. */
+  /** True once the node is shutting down and no longer ready. */
   isDraining = false;
   readonly #node: () => ObservedNode | undefined;
   readonly #registry = new Registry();
@@ -28,7 +29,7 @@ export class MetricsListener {
     this.#node = node;
     collectDefaultMetrics({ register: this.#registry });
     this.server = createServer((request, response) => void this.#respond(request, response));
-    // Requests are small, so a slow one is not from a monitoring system.
+    // Monitoring requests are small, so a slow request is not a legitimate one.
     this.server.requestTimeout = 5000;
     this.server.maxConnections = 64;
   }
@@ -57,12 +58,12 @@ export class MetricsListener {
     }
   }
 
-  /** Why the node is not ready; undefined if it is. */
+  /** Why the node is not ready, or undefined if it is. */
   get #reason(): string | undefined {
     if (this.isDraining) return 'the node is shutting down';
     const node = this.#node();
-    if (node === undefined) return 'the node has not begun';
-    return node.unreadyBecause ?? (this.isStarting ? 'the port for clients is not open yet' : undefined);
+    if (node === undefined) return 'the node has not started yet';
+    return node.unreadyBecause ?? (this.isStarting ? 'the client port is not open yet' : undefined);
   }
 
   #collect(): void {
@@ -83,7 +84,7 @@ export class MetricsListener {
   #create(name: string): Gauge | Counter {
     const { kind, help } = metricMeanings[name] ?? { kind: 'gauge', help: name };
     const isCounter = kind === 'counter';
-    // Redis has `total_` before a name, and Prometheus behind it.
+    // Redis uses a `total_` prefix, and Prometheus a `_total` suffix.
     const noun = name.replace(/^total_|_total$/g, '');
     const options = {
       name: `rkv_${noun}${isCounter ? '_total' : ''}`,
@@ -113,71 +114,71 @@ const counter = (help: string) => ({ kind: 'counter' as MetricKind, help });
 const gauge = (help: string) => ({ kind: 'gauge' as MetricKind, help });
 
 /**
- * The kind and the help text of each number of a node; INFO has the same numbers under the same names. Counters only rise
- * while the process runs.
+ * The type and help text of each metric. INFO reports the same values under the same names. Counters never
+ * decrease while the process runs.
  */
 export const metricMeanings: Readonly<Record<string, ReturnType<typeof counter>>> = {
   connected_clients: gauge('Connected clients'),
-  total_connections_received: counter('Clients that have connected'),
-  total_commands_processed: counter('Commands of clients that were run'),
-  instantaneous_ops_per_sec: gauge('Commands of clients in the last second'),
+  total_connections_received: counter('Client connections accepted'),
+  total_commands_processed: counter('Client commands processed'),
+  instantaneous_ops_per_sec: gauge('Client commands processed in the last second'),
   total_net_input_bytes: counter('Bytes received from clients'),
   total_net_output_bytes: counter('Bytes sent to clients'),
-  links_refused_total: counter('Links refused because the other node did not prove that it belongs here'),
-  keyspace_hits: counter('Reads of keys that had a value'),
-  keyspace_misses: counter('Reads of keys that had none'),
-  logins_refused_total: counter('Logins refused because of a wrong name or password'),
-  tls_handshakes_refused_total: counter(
-    'TLS handshakes of clients that failed, refused certificates included',
-  ),
-  rejected_connections: counter('Clients refused because too many were connected'),
+  links_refused_total: counter('Links rejected because the other node failed to authenticate'),
+  keyspace_hits: counter('Reads of keys that exist'),
+  keyspace_misses: counter('Reads of keys that do not exist'),
+  logins_refused_total: counter('Logins rejected because of a wrong user name or password'),
+  tls_handshakes_refused_total: counter('Failed client TLS handshakes, including rejected certificates'),
+  rejected_connections: counter('Connections rejected because of the client limit'),
   clients_held_total: counter(
-    'Times that reading from a client was paused: too many open requests or unread replies',
+    'Times a client was paused because it had too many pending requests or unread replies',
   ),
-  protocol_errors_total: counter('Clients disconnected because of an invalid or too large request'),
+  protocol_errors_total: counter('Clients disconnected because of an invalid or oversized request'),
   clients_not_reading_total: counter('Clients disconnected because of too many unread replies'),
-  evicted_clients: counter('Clients disconnected because all clients together held too much memory'),
-  mem_clients_normal: gauge('Bytes of unfinished requests and unread replies of all clients'),
-  tracking_clients: gauge('Clients that are told which keys have changed (CLIENT TRACKING)'),
-  tracking_total_keys: gauge('Keys that such clients have read, and that have not changed since'),
-  tracking_total_items: gauge('The same keys, each counted once for every client that has read it'),
-  tracking_total_prefixes: gauge('Prefixes of keys of which clients want to know all changes'),
+  evicted_clients: counter('Clients disconnected because total client memory exceeded its limit'),
+  mem_clients_normal: gauge('Bytes held in incomplete requests and unread replies across all clients'),
+  tracking_clients: gauge('Clients with CLIENT TRACKING turned on'),
+  tracking_total_keys: gauge('Keys being tracked for invalidation'),
+  tracking_total_items: gauge('Tracked keys, counted once per client that tracks them'),
+  tracking_total_prefixes: gauge('Key prefixes being tracked in broadcast mode'),
   clients_slow_total: counter('Clients disconnected because sending a request took too long'),
   clients_not_logged_in_total: counter('Clients disconnected because they did not log in in time'),
   clients_idle_total: counter('Clients disconnected because they were idle for too long'),
   requests_busy_total: counter('Requests refused because too many were waiting'),
-  requests_waiting: gauge('Requests that wait for other members'),
-  late_replies: counter('Replies of members that arrived after their request had ended'),
-  requests_redirected_total: counter('Parts of requests sent to a fallback because a member had failed'),
-  read_repairs_total: counter('Records sent to a replica because a read found it outdated'),
-  read_repairs_queued: gauge('Read repairs that wait to be sent'),
+  requests_waiting: gauge('Requests waiting for other members'),
+  late_replies: counter('Replica replies that arrived after their request had finished'),
+  requests_redirected_total: counter(
+    'Replica requests sent to a fallback because a member was down, slow or full',
+  ),
+  read_repairs_total: counter('Records sent to a replica because a read found it stale'),
+  read_repairs_queued: gauge('Read repairs waiting to be sent'),
   read_repairs_dropped_total: counter('Read repairs dropped because too many were waiting'),
-  skewed_puts: counter('Writes refused because their version was too far ahead of the clock of this node'),
-  answers_held: gauge('Replies that wait until their data is durable'),
+  skewed_puts: counter("Writes rejected because their version was too far ahead of this node's clock"),
+  answers_held: gauge('Replies waiting for their data to become durable'),
   disk_full: gauge('1 while this node rejects new values because its disk is full, otherwise 0'),
-  corrupt_reads: counter('Reads of a damaged record'),
-  failed_reads: counter('Reads that failed in the storage'),
-  lww_discarded_total: counter('Writes discarded because the record was already newer'),
+  corrupt_reads: counter('Reads of a corrupt record'),
+  failed_reads: counter('Reads that failed in the storage engine'),
+  lww_discarded_total: counter('Writes discarded because a newer record was already stored'),
   handoffs_sent: counter('Partitions sent to another member'),
   handoffs_received: counter('Partitions received from another member'),
-  handoffs_failed: counter('Handoffs that ended early; they are retried'),
+  handoffs_failed: counter('Handoffs that failed and will be retried'),
   handoff_bytes_sent: counter('Bytes of records sent by handoffs'),
   handoffs_sending: gauge('Handoffs that this node is sending'),
   handoffs_receiving: gauge('Handoffs that this node is receiving'),
-  handoffs_waiting: gauge('Handoffs that wait for a free slot or for their member'),
+  handoffs_waiting: gauge('Handoffs waiting for a free slot or for their target'),
   partitions_healed: counter('Partitions in which anti-entropy found and repaired a difference'),
   records_repaired: counter('Missing or outdated records that this node received from a replica'),
-  tree_exchanges: counter('Comparisons of the hash trees of a partition between replicas'),
+  tree_exchanges: counter('Hash tree comparisons between replicas'),
   tree_leaves_differing: counter(
-    'Leaves of hash trees that differed from a replica in three comparisons in a row',
+    'Hash tree leaves that differed from a replica in three consecutive comparisons',
   ),
   tree_bytes_sent: counter('Bytes sent for comparing hash trees'),
   tombstones_reaped: counter(
     'Tombstones deleted because every primary had them and no older record was left',
   ),
   ended_values_reclaimed: counter('Expired values replaced by tombstones, counted per replica'),
-  trees_wrong: counter('Hash trees that did not match the records in the storage'),
-  partitions_repairing: gauge('Partitions that are being refilled from other members'),
+  trees_wrong: counter('Hash trees that did not match the stored records'),
+  partitions_repairing: gauge('Partitions being restored from other members'),
   vnodes: gauge('Partitions on this node, as primary or as fallback'),
   tombstones: gauge('Tombstones in all partitions'),
   records: gauge('Records in all partitions, including tombstones'),

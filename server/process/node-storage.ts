@@ -1,6 +1,6 @@
 /**
- * The storage of one node: its engine, chosen by name or written by a user, and whose records it holds. A new engine of
- * rkv's own takes three changes: its file in `server/storage`, a line in `engines` here, and a flag that chooses it in
+ * Opens a node's storage engine, built-in or custom, and tracks which cluster its records belong to. To add a
+ * built-in engine, put it in `server/storage`, add it to `engines` here, and add a flag that selects it in
  * `server/cli/server-flags.ts`.
  */
 import { randomInt } from 'node:crypto';
@@ -15,44 +15,49 @@ import { MemoryStorage, type NodeStore, StorageError, type StorageFactory } from
 import { type Durability, type DurableStore, openDurableStore } from '../storage/lmdb/index.js';
 import { RateLimitedLog } from './log.js';
 
-/** How an engine keeps the records; a new engine may add options of its own. */
+/** Where and how a server stores its records. */
 export interface DataOptions {
-  /** Default: `defined` with a storage of the user, `lmdb` with a directory, otherwise `memory`. */
+  /**
+   * Defaults to `defined` if `storage` is set, to `lmdb` if `directory` is set, and otherwise to `memory`.
+   */
   readonly engine?: EngineName;
   /**
-   * An engine of the user, in place of those of rkv, or the file that exports it. It has no directory: after a restart,
-   * the other members send its records.
+   * A custom engine, or the path of a module that exports one. It has no data directory, so the other members
+   * resend its records after a restart.
    */
   readonly storage?: StorageDefinition | string;
-  /** Made if it is not there. It belongs to one node. */
+  /** The data directory, which is created if necessary. It belongs to a single node. */
   readonly directory?: string;
-  /** What an acknowledged write survives; default `sync`. */
+  /** What an acknowledged write survives. Defaults to `sync`. */
   readonly durability?: Durability;
-  /** Opens the directory although the disk has lost acknowledged writes. */
+  /** Opens the directory even if it has lost acknowledged writes. */
   readonly acceptLoss?: boolean;
 }
 
 export interface NodeStorage {
   readonly createStorage: StorageFactory;
-  /** Undefined in memory. */
+  /** Undefined for in-memory storage. */
   readonly store: NodeStore | undefined;
-  /** Where the node may keep files of its own; undefined in memory. */
+  /** Where the node may keep its own files. Undefined for in-memory storage. */
   readonly directory: string | undefined;
-  /** Tells this start of the node from every other. */
+  /** A number that is unique to this start of the node. */
   readonly incarnation: number;
-  /** Resolves when the disk fails. The node must end then: it could promise nothing any more. */
+  /** Resolves if the disk fails. The node must then stop, because it can no longer guarantee durability. */
   readonly failed: Promise<ServerError>;
-  /** The cluster of the records, if there are any from an earlier start. */
+  /** The cluster that records from an earlier run belong to, if there are any. */
   readonly clusterId: string | undefined;
-  /** The number of partitions at the last start of the node, if known. */
+  /** The number of partitions when the node last started, if known. */
   readonly ringSize: number | undefined;
-  /** The ring epoch that the node used last in that cluster; 0 if unknown. */
+  /** The last ring epoch that the node used in that cluster, or 0 if unknown. */
   readonly ringEpoch: number;
-  /** Assigns the records to this cluster, whatever the store says: the ring file, saved before, knows better. */
+  /**
+   * Assigns the records to this cluster, overriding what the store says. The ring file is saved first, so it
+   * is authoritative.
+   */
   rebind(clusterId: string): Promise<void>;
-  /** Rejects with a ServerError if the records are of another cluster. */
+  /** Rejects with a ServerError if the records belong to another cluster. */
   bind(cluster: { clusterId: string; ringSize: number }): Promise<void>;
-  /** Makes everything durable; nothing may be put any more. No version was issued above `clockMs`. */
+  /** Makes everything durable and closes the store. `clockMs` is an upper bound on all versions issued. */
   close(clockMs: number | undefined): Promise<void>;
 }
 
@@ -64,7 +69,7 @@ interface OpenOptions {
 
 const engines = {
   memory: async () => {
-    // Clients must not be able to choose keys that share a hash.
+    // The seed is random so that clients cannot choose keys with colliding hashes.
     const hashSeed = { low: randomWord(), high: randomWord() };
     return inMemory(() => new MemoryStorage({ hashSeed }));
   },
@@ -74,7 +79,7 @@ const engines = {
 
 type EngineName = keyof typeof engines;
 
-/** Rejects with a ServerError that says why a directory cannot be used. */
+/** Rejects with a ServerError if the data directory cannot be used. */
 export function openNodeStorage(
   nodeName: string,
   data: DataOptions | undefined,
@@ -88,7 +93,7 @@ function engineFor(data: DataOptions | undefined): EngineName {
   return data?.directory === undefined ? 'memory' : 'lmdb';
 }
 
-/** For engines whose records end with the process. */
+/** Wraps an engine whose records are lost when the process exits. */
 function inMemory(createStorage: StorageFactory): NodeStorage {
   return {
     createStorage,
@@ -105,17 +110,17 @@ function inMemory(createStorage: StorageFactory): NodeStorage {
   };
 }
 
-/** For engines that users write. */
+/** Opens a custom engine. */
 async function openDefined({ nodeName, data, log }: OpenOptions): Promise<NodeStorage> {
   const { storage, directory } = data;
   if (directory !== undefined)
     throw definiteError(
       'bad-data',
-      `A storage of your own and the data directory ${directory} do not go together: leave one of them out.`,
+      `A custom storage engine cannot be combined with the data directory ${directory}. Remove one of them.`,
     );
   const definition =
     typeof storage === 'string' ? await loadStorage(storage) : checkedStorage(storage, 'data.storage');
-  // A function that fails may fail at every request.
+  // A broken function may fail on every request, so its errors are rate-limited.
   const mistakes = new RateLimitedLog(log);
   let reportFailure: (error: ServerError) => void = () => {};
   const failed = new Promise<ServerError>((resolve) => {
@@ -133,7 +138,7 @@ async function openDefined({ nodeName, data, log }: OpenOptions): Promise<NodeSt
   return { ...inMemory(createStorage), failed };
 }
 
-/** For engines that keep their records in a directory. */
+/** Opens an engine that stores its records in a directory. */
 async function openDurable(
   openStore: typeof openDurableStore,
   { nodeName, data, log }: OpenOptions,
@@ -194,7 +199,7 @@ async function openDurable(
   };
 }
 
-/** Before the node begins: it may issue no version that was not reserved. */
+/** Must complete before the node starts, because it may only issue versions within a reserved time. */
 function reserveClock(store: DurableStore): Promise<void> {
   const ceilingMs = clockReservation(Date.now(), store.clockFloorMs);
   return completed((done) => store.reserveClock(ceilingMs, done));
@@ -228,7 +233,8 @@ function logOpened(
       level: 'warn',
       event: 'storage-full',
       operations: operationsHeld,
-      reason: 'the disk is full: writes are refused until there is room for those in the log',
+      reason:
+        'the log does not fit into the table yet, so writes are rejected until there is enough disk space',
     });
 }
 

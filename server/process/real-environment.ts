@@ -1,4 +1,4 @@
-/** The environment of a real node: clocks, random numbers, CRC-32, storage, and the load of the machine. */
+/** The environment of a real node: clocks, randomness, CRC-32, storage and CPU load. */
 
 import { readFileSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
@@ -65,7 +65,7 @@ export function realEnvironment({
     requestFlush: () => {
       if (flushIsDue) return;
       flushIsDue = true;
-      // After all sockets that are readable now have been read: one write for all of them.
+      // Flush after all readable sockets have been read, so that their output shares one write.
       setImmediate(() => {
         flushIsDue = false;
         flush();
@@ -82,12 +82,12 @@ export function realEnvironment({
 }
 
 const spanMs = 250;
-/** Work and waiting in a span; with less, the share of the last span stays. */
+/** Minimum run time plus wait time for a sample. With less activity, the previous share is kept. */
 const activeNsMin = 5e6;
 
 /**
- * The share of the processor time that the main thread gets of what it needs, while other programs use the same
- * processors. Linux' scheduler counts the time that a thread ran and the time that it waited for a processor.
+ * Measures what fraction of the CPU time it needs the main thread gets when it competes with other programs.
+ * The Linux scheduler reports how long a thread has run and how long it has waited for a CPU.
  */
 export class ProcessorShare {
   readonly #read: () => string;
@@ -101,7 +101,10 @@ export class ProcessorShare {
     this.#read = read;
   }
 
-  /** Over the last half second or so, from 0 to 1; 1 where the system has no such counts. */
+  /**
+   * Returns the share over roughly the last half second, from 0 to 1. Returns 1 if the system has no such
+   * statistics.
+   */
   at(nowMs: number): number {
     if (nowMs - this.#readAtMs < spanMs) return this.#share;
     this.#readAtMs = nowMs;

@@ -74,7 +74,7 @@ describe('ring files that are older than the data', () => {
   it('are refused in a sentence, where they know of nobody else, and the data stay', async () => {
     const directory = await directoryWith({ epoch: 3, members: 1 });
     await expect(begin(directory)).rejects.toThrow(
-      /^The ring files in .*\/ring are older than the data: they have ring 1\.3, and the data were last used with ring 1\.9\./,
+      /^The ring files in .*\/ring are older than the data: they describe ring 1\.3, but the data was last used with ring 1\.9\./,
     );
     // As the sentence says:
     rmSync(join(directory, 'ring'), { recursive: true });

@@ -1,6 +1,6 @@
 /**
- * The cluster in the ring files of a data directory: how a node that is started again remains the member that it was.
- * The files must belong to this node and this cluster, and must not be older than the data.
+ * Saves the cluster state in a data directory's ring files, so that a restarted node remains the same member.
+ * The files must belong to this node and cluster, and must not be older than the data.
  */
 
 import {
@@ -30,17 +30,20 @@ import type { NodeName } from '../ring/index.js';
 import { definiteError } from '../server-error.js';
 
 interface KnownCluster {
-  /** Undefined if the node was never in a cluster. */
+  /** Undefined if the node has never been in a cluster. */
   readonly known: SavedCluster | undefined;
-  /** Returns when the cluster is durable; throws a ServerError if it cannot be written. */
+  /** Saves the cluster durably. Throws a ServerError if it cannot be written. */
   save(cluster: SavedCluster): void;
 }
 
-/** Throws a ServerError if the files belong to another node, or to another cluster than `clusterId`. */
+/**
+ * Loads the ring files. Throws a ServerError if they belong to another node or to a cluster other than
+ * `clusterId`.
+ */
 export function knownCluster(options: {
   directory: string;
   name: NodeName;
-  /** Undefined: any. */
+  /** Undefined accepts any cluster. */
   clusterId: string | undefined;
   log(event: LogEvent): void;
 }): KnownCluster {
@@ -48,16 +51,16 @@ export function knownCluster(options: {
   const files = new RingFiles(ringDirectory(directory), (bytes) => crc32(bytes));
   const { content, skipped } = files.load();
   for (const { file, why } of skipped) log({ level: 'warn', event: 'ring-file-skipped', file, reason: why });
-  // An older file beside a newer one would make the node forget what it has announced since.
+  // Falling back to an older file would make the node forget what it has announced since.
   if (skipped.some(({ isNewer }) => isNewer))
     throw definiteError(
       'bad-data',
-      `A newer version of rkv has written the ring files in ${directory}/ring, and this version cannot read them. Nothing was changed. Start the newer version again. To go back to this version all the same, give this node an empty data directory and --join HOST:PORT, with another member of its cluster: the other members refill it. Keep the old directory until they have.`,
+      `The ring files in ${directory}/ring were written by a newer version of rkv, and this version cannot read them. Nothing was changed. Start the newer version again. To downgrade anyway, start this node with an empty data directory and --join HOST:PORT of another member; the other members will restore its data. Keep the old directory until they have finished.`,
     );
   if (content === undefined && skipped.length > 0)
     throw definiteError(
       'bad-data',
-      `None of the ring files in ${directory}/ring can be read: ${skipped[0]!.why} Nothing was changed. If this node has other members, give it an empty data directory and --join HOST:PORT, with one of them: they refill it. Keep the old directory until they have. If it is the only one, move the folder ${directory}/ring away and start it again: it keeps its data.`,
+      `None of the ring files in ${directory}/ring can be read: ${skipped[0]!.why} Nothing was changed. If the cluster has other members, start this node with an empty data directory and --join HOST:PORT of one of them, and keep the old directory until they have restored its data. If this is the only member, move ${directory}/ring elsewhere and start the node again; it keeps its data.`,
     );
   if (content !== undefined && content.node !== name)
     throw definiteError(
@@ -75,7 +78,7 @@ export function knownCluster(options: {
   return {
     known,
     save: (cluster) => {
-      // Without a change nothing is written, so that a node can start on a full disk.
+      // Skip the write if nothing changed, so that a node can start on a full disk.
       if (newest?.copies === cluster.copies && isSameCluster(newest.state, cluster.state)) return;
       try {
         files.save({ node: name, ...cluster });
@@ -88,7 +91,7 @@ export function knownCluster(options: {
   };
 }
 
-/** Members may have new addresses since the last start. */
+/** Applies the members' current addresses, which may have changed since the last start. */
 export function withAddresses(
   state: ClusterState,
   members: readonly { readonly name: NodeName; readonly address: string }[],
@@ -97,8 +100,8 @@ export function withAddresses(
 }
 
 /**
- * The folder of the ring files. A new file is written under another name, flushed and renamed; then the folder is flushed,
- * since a crash could otherwise undo the renaming.
+ * Accesses the directory of ring files. A new file is written under a temporary name, flushed and renamed.
+ * The directory is then flushed too, because a crash could otherwise undo the rename.
  */
 function ringDirectory(dataDirectory: string): RingDisk {
   const folder = join(dataDirectory, 'ring');
@@ -135,17 +138,18 @@ function syncFolder(folder: string): void {
 interface RingAgeOptions {
   readonly directory: string;
   readonly name: NodeName;
-  /** From the ring files. */
+  /** The state in the ring files. */
   readonly state: ClusterState;
-  /** From the data: their cluster, and the ring epoch that the node used last. */
+  /** The cluster and the last ring epoch recorded in the data. */
   readonly data: { readonly clusterId: string | undefined; readonly ringEpoch: number };
   log(event: LogEvent): void;
 }
 
 /**
- * Checks that the ring files are not older than the data, as after restoring an old backup of them, or when the newest
- * file could not be written or read. With other members this is only logged, since those know the newer ring. A node that
- * knows of no other member would consider itself the whole cluster: then this throws a ServerError.
+ * Checks that the ring files are not older than the data. That can happen after restoring an old backup, or
+ * if the newest file could not be written or read. If there are other members, this only logs a warning,
+ * because they know the newer ring. Otherwise it throws a ServerError, because the node would assume that it
+ * is the whole cluster.
  */
 export function checkRingAge({ directory, name, state, data, log }: RingAgeOptions): void {
   const fileEpoch = ringEpoch(state.decision);
@@ -166,6 +170,6 @@ export function checkRingAge({ directory, name, state, data, log }: RingAgeOptio
   }
   throw definiteError(
     'bad-data',
-    `The ring files in ${directory}/ring are older than the data: they have ring ${files}, and the data were last used with ring ${newer}. They name no other member with the newer ring. Nothing was changed. Restore the newest ring files. If there are none, move that folder away and start this node again: it keeps its data, and a cluster that has it among its members takes it back.`,
+    `The ring files in ${directory}/ring are older than the data: they describe ring ${files}, but the data was last used with ring ${newer}. They list no other member that could supply the newer ring. Nothing was changed. Restore the newest ring files. If you have none, move that directory elsewhere and start this node again; it keeps its data, and rejoins any cluster that lists it as a member.`,
   );
 }

@@ -1,8 +1,10 @@
 /**
- * The entry point of a server process that `ChildServer` forks. It ends with its launcher: when the IPC channel closes,
- * however that happened. It ignores SIGINT, which a terminal sends to all processes of the group, since the launcher
- * decides when to stop.
+ * The entry point of a server process forked by `ChildServer`. It exits when the IPC channel closes, so it
+ * never outlives its launcher. It ignores SIGINT, which a terminal sends to the whole process group, because
+ * the launcher decides when to stop.
  */
+import { ExitCode } from '../../platform/exit-codes.js';
+import { reasonOf } from '../../platform/rkv-error.js';
 import { endOnErrorsOf } from '../extensions/load-extension.js';
 import { readClusterSecret } from '../security/cluster-secret.js';
 import {
@@ -27,7 +29,7 @@ async function main(options: ProcessOptions): Promise<void> {
   });
   delete process.env.RKV_CLUSTER_SECRET;
   const stop = () => {
-    server.stop().then(() => process.exit(0), fail);
+    server.stop().then(() => process.exit(ExitCode.success), fail);
   };
   server.failed.then(fail);
   process.on('disconnect', stop);
@@ -63,16 +65,18 @@ function report(message: ServerMessage): void {
   if (process.connected) process.send?.(message);
 }
 
-/** Sends the launcher one sentence, and ends the process. */
+/** Reports the error to the launcher and exits. */
 function fail(error: unknown): void {
-  const message = error instanceof Error ? error.message : String(error);
-  if (!process.connected) process.exit(3);
-  process.send?.({ kind: 'failed', message } satisfies ServerMessage, () => process.exit(3));
+  const message = reasonOf(error);
+  if (!process.connected) process.exit(ExitCode.invalidInput);
+  process.send?.({ kind: 'failed', message } satisfies ServerMessage, () =>
+    process.exit(ExitCode.invalidInput),
+  );
 }
 
 process.on('SIGINT', () => {});
 if (process.send === undefined) {
   process.stderr.write('rkv: only rkv cluster can run this file; use rkv server to start one server.\n');
-  process.exit(3);
+  process.exit(ExitCode.invalidInput);
 }
 main(processOptionsSchema.parse(JSON.parse(process.argv[2] ?? '{}'))).catch(fail);

@@ -1,6 +1,6 @@
 /**
- * The limits on clients that an operator can set with `--limit`. README.md shows this table, and a test compares the two.
- * All other limits are constants beside what they limit.
+ * The client limits that an operator can set with `--limit`. A test checks that the documentation matches
+ * this table. All other limits are constants next to the code they limit.
  */
 import { clientTimesDefault, type NodeLimits, nodeLimitsDefault } from '../node-options.js';
 import { definiteError, type ServerError } from '../server-error.js';
@@ -12,9 +12,9 @@ interface ServiceLimit {
   readonly default: number;
   readonly least: number;
   readonly meaning: string;
-  /** The effect of reaching the limit. */
+  /** What happens when the limit is reached. */
   readonly reached: string;
-  /** Counts how often it was reached, in INFO and in the metrics. */
+  /** The INFO field and metric that count how often the limit was reached. */
   readonly counter: string;
   readonly field: NumberField | 'clientsMax';
 }
@@ -29,7 +29,7 @@ export const serviceLimits: readonly ServiceLimit[] = [
     default: clientsMaxDefault,
     least: 1,
     meaning: 'connected clients',
-    reached: 'another client gets `ERR max number of clients reached` and is disconnected',
+    reached: 'further clients get `ERR max number of clients reached` and are disconnected',
     counter: 'rejected_connections',
     field: 'clientsMax',
   },
@@ -64,8 +64,8 @@ export const serviceLimits: readonly ServiceLimit[] = [
     name: 'clients-bytes',
     default: nodeLimitsDefault.clientsBytesMax,
     least: 1024 * 1024,
-    meaning: 'bytes of unfinished requests and unread replies, over all clients',
-    reached: 'the client with most of them is disconnected',
+    meaning: 'bytes of incomplete requests and unread replies across all clients',
+    reached: 'the client that holds the most is disconnected',
     counter: 'evicted_clients',
     field: 'clientsBytesMax',
   },
@@ -100,8 +100,8 @@ export const serviceLimits: readonly ServiceLimit[] = [
     name: 'requests',
     default: nodeLimitsDefault.requestsMax,
     least: 1,
-    meaning: 'requests that wait for other members',
-    reached: 'another request gets `BUSY` and has no effect',
+    meaning: 'requests waiting for other members',
+    reached: 'further requests get `BUSY` and have no effect',
     counter: 'requests_busy_total',
     field: 'requestsMax',
   },
@@ -112,7 +112,7 @@ export interface SetLimits {
   readonly node: Partial<NodeLimits>;
 }
 
-/** Reads texts such as `clients=1000`; throws a ServerError that shows what is right. */
+/** Parses settings such as `clients=1000`. Throws a ServerError that describes the valid values. */
 export function readServiceLimits(texts: readonly string[]): SetLimits {
   let clientsMax = clientsMaxDefault;
   const node: Partial<Record<NumberField, number>> = {};
@@ -130,7 +130,7 @@ export function readServiceLimits(texts: readonly string[]): SetLimits {
 function limitError(text: string, limit: ServiceLimit | undefined): ServerError {
   const advice =
     limit === undefined
-      ? `write NAME=NUMBER, with one of ${serviceLimits.map(({ name }) => name).join(', ')}; for example clients=1000`
+      ? `use NAME=NUMBER, where NAME is one of ${serviceLimits.map(({ name }) => name).join(', ')}; for example clients=1000`
       : `use a whole number from ${limit.least} to ${serviceLimitMax} (${limit.meaning})`;
   return definiteError('bad-limit', `--limit ${text}: ${advice}.`);
 }

@@ -1,4 +1,6 @@
-/** TCP sockets as a node uses them: listening on a port, reading into one shared buffer, and writing with backpressure. */
+/**
+ * TCP helpers for a node: listening on a port, reading into a shared buffer, and writing with backpressure.
+ */
 import { type AddressInfo, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { SocketWriter } from '../../platform/socket-writer.js';
@@ -11,7 +13,7 @@ export class SocketPort implements ClientPort {
   readonly #onDrained: () => void;
   #isAwaitingDrain = false;
 
-  /** `onDrained` is called when a write that `write` could not finish at once, and all after it, have been sent. */
+  /** `onDrained` is called once a write that had to be queued, and all writes after it, have been sent. */
   constructor(socket: Socket, onDrained: () => void) {
     this.#socket = socket;
     this.#writer = new SocketWriter(socket);
@@ -45,7 +47,7 @@ export class SocketPort implements ClientPort {
   }
 
   end(): void {
-    // Closes both directions: a client that never closes its own would keep the connection open.
+    // Close both directions, because a client that never closes its side would keep the connection open.
     this.#socket.destroySoon();
   }
 
@@ -55,38 +57,39 @@ export class SocketPort implements ClientPort {
 
   #awaitDrain(): void {
     this.#isAwaitingDrain = true;
-    // 'drain' is emitted only above the high-water mark. An empty write ends when all writes before it have.
+    // 'drain' only fires above the high-water mark. An empty write completes once all earlier writes have.
     this.#socket.write(nothing, () => this.#drained());
   }
 
   #drained(): void {
     this.#isAwaitingDrain = false;
     if (this.#socket.writableLength === 0) this.#onDrained();
-    // More was written behind the empty write.
+    // More data was queued after the empty write.
     else if (this.#socket.writable) this.#awaitDrain();
   }
 }
 
 const nothing = Buffer.alloc(0);
 
-/** Receives `bytes[0..length)`, which are valid during the call. */
+/** Receives `bytes[0..length)`, which is only valid during the call. */
 export type OnBytes = (bytes: Buffer, length: number) => void;
 
 interface HandleOwner {
-  /** The operating system's connection, in Node.js. */
+  /** Node.js's internal handle for the operating system socket. */
   _handle?: object | null;
 }
 
-/** All plain connections read into this buffer, one after the other. */
+/** All unencrypted connections take turns reading into this buffer. */
 const shared = Buffer.allocUnsafeSlow(64 * 1024);
 
 /**
- * Starts to read an accepted connection, and returns the socket to use for it. The accepted socket must be paused
- * (`pauseOnConnect`) and have no listeners.
+ * Starts reading from an accepted connection, and returns the socket to use from now on. The accepted socket
+ * must be paused (`pauseOnConnect`) and have no listeners.
  *
- * Node.js allocates 64 KiB for every read of a plain accepted socket: an eighth of the cost of a small request, and up to
- * a quarter between members. Only sockets that connect can read into one buffer (`onread`), so the handle of the accepted
- * socket moves to a new socket with that option. Without such a handle, and with TLS, the ordinary way does the same.
+ * Node.js allocates 64 KiB for every read from an accepted socket. That is an eighth of the cost of a small
+ * request, and up to a quarter between members. Only outgoing sockets can reuse a buffer (`onread`), so this
+ * moves the accepted socket's handle to a new socket with that option. With TLS, or if there is no handle, it
+ * falls back to ordinary reads.
  */
 export function readBytes(accepted: Socket, onBytes: OnBytes): Socket {
   const owner = accepted as HandleOwner;
@@ -97,7 +100,7 @@ export function readBytes(accepted: Socket, onBytes: OnBytes): Socket {
     return accepted;
   }
   owner._handle = null;
-  // Without its handle this closes nothing, but the server no longer counts the socket.
+  // Without its handle this closes nothing, but it removes the socket from the server's connection count.
   accepted.destroy();
   const onread = {
     buffer: shared,
@@ -106,7 +109,7 @@ export function readBytes(accepted: Socket, onBytes: OnBytes): Socket {
       return true;
     },
   };
-  // Node.js creates accepted sockets with `handle` too, but its types do not have the option.
+  // Node.js uses `handle` for accepted sockets too, but the option is missing from its types.
   const options = { handle, readable: true, writable: true, onread };
   const socket = new Socket(options as SocketConstructorOpts);
   socket.resume();
@@ -115,7 +118,9 @@ export function readBytes(accepted: Socket, onBytes: OnBytes): Socket {
 
 export const portMax = 65_535;
 
-/** Opens a port (0 for any free one) and resolves with it; rejects with a ServerError that says why it cannot. */
+/**
+ * Listens on a port (0 picks a free one) and resolves with its number. Rejects with a ServerError on failure.
+ */
 export function listen(server: Server, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
     checkPort(port);
@@ -124,7 +129,7 @@ export function listen(server: Server, host: string, port: number): Promise<numb
   });
 }
 
-/** Throws a ServerError unless it is 0 to 65535. */
+/** Throws a ServerError unless the port is between 0 and 65535. */
 export function checkPort(port: number, name = 'port'): void {
   if (Number.isInteger(port) && port >= 0 && port <= portMax) return;
   throw definiteError('bad-address', `Invalid ${name} ${port}: use 1 to ${portMax}, or 0 for any free port.`);
@@ -141,7 +146,7 @@ function listenError(error: NodeJS.ErrnoException, host: string, port: number): 
     case 'EACCES':
       return definiteError(
         'bad-address',
-        `This user may not open port ${port} on ${host}: choose a port above 1023.`,
+        `Permission denied for port ${port} on ${host}: choose a port above 1023.`,
         error,
       );
     default:

@@ -1,6 +1,6 @@
 /**
- * Starts one server on real sockets, in two steps: `startServer` opens its storage and its ports, and `begin` starts its
- * node when the members and their ports are known.
+ * Starts one server on real sockets, in two steps. `startServer` opens the storage and the ports, and `begin`
+ * starts the node once the members and their ports are known.
  */
 
 import { type Consistency, cappedQuorum, type Quorum, quorumMistake } from '../coordinator/index.js';
@@ -30,24 +30,32 @@ import { checkRingAge, knownCluster, withAddresses } from './saved-ring.js';
 import { clientsMaxDefault } from './service-limits.js';
 import { listen } from './sockets.js';
 
-/** Longer than the deadline of a request (5 s), so that none is cut off unless it has a longer timeout of its own. */
+/**
+ * Longer than the default request timeout (5 s), so that draining only cuts off requests with a longer custom
+ * timeout.
+ */
 export const drainTimeoutMs = 6000;
 
 /**
- * How long a node that begins alone waits before it serves clients. It may be a member of a cluster that has lost its
- * data, and then the others link with it within this time: a little more than the longest wait between two of their tries.
+ * How long a node that starts alone waits before serving clients. It may be a cluster member that has lost
+ * its data, in which case the others will connect to it first. This is slightly more than their longest
+ * reconnect delay.
  */
 const formerClusterMs = 1400;
-/** A node that cannot answer by then listens all the same: its operator must be able to reach it. */
+/**
+ * After this time a node opens its client port even if it cannot serve requests, so that an operator can
+ * reach it.
+ */
 const answerWithinMs = 3000;
-/** How long a server with health checks goes on serving after it has said there that it ends. */
+/** How long a server keeps serving after its health check starts reporting the shutdown. */
 const shutdownDelayMsDefault = 2000;
 
-/** The time between two ticks of a node, and so the precision of its deadlines and heartbeats. */
+/** The tick interval, which sets the precision of deadlines and heartbeats. */
 const tickMs = 25;
-/** Connections to the link port that have not yet proven the cluster secret. */
+/** Maximum number of unauthenticated connections to the link port. */
 const unprovenLinksMax = 64;
 
+/** The name and addresses of one cluster member. */
 export interface ServerMember {
   readonly name: string;
   readonly host: string;
@@ -55,57 +63,68 @@ export interface ServerMember {
   readonly linkPort: number;
 }
 
+/** Options for `startServer`. */
 export interface ServerOptions {
   /** The name of this node, for example node1@127.0.0.1. */
   readonly name: string;
   readonly host: string;
-  /** 0 for any free port. */
+  /** The port for clients, or 0 for any free port. */
   readonly clientPort: number;
-  /** 0 for any free port. */
+  /** The port for other nodes, or 0 for any free port. */
   readonly linkPort: number;
-  /** Users who may log in; default: no login, which needs a loopback address or client certificates. */
+  /** The users who may log in. Without users, the server needs a loopback address or client certificates. */
   readonly users?: readonly User[] | undefined;
-  /** Reads the users again; rejects with a message for people. */
+  /** Reloads the users. It should reject with a human-readable message. */
   readonly readUsers?: (() => Promise<readonly User[]>) | undefined;
-  /** Nodes prove to each other that they know it. */
+  /** The shared secret that nodes use to authenticate each other. */
   readonly clusterSecret?: ClusterSecret | undefined;
-  /** TLS for clients, and for nodes if it says so; default: no encryption. */
+  /** TLS settings for clients, and optionally for links. Connections are unencrypted by default. */
   readonly tls?: ServerTls | undefined;
-  /** Only members can reach the link port. Needed beyond loopback without a secret or TLS between nodes. */
+  /**
+   * Declares that only members can reach the link port. Required on a non-loopback address without a cluster
+   * secret or TLS between nodes.
+   */
   readonly trustedNetwork?: boolean | undefined;
   /** Maximum number of connected clients. */
   readonly clientsMax?: number | undefined;
-  /** Storage of the records; default: memory. */
+  /** Where records are stored. Defaults to memory. */
   readonly data?: DataOptions | undefined;
-  /** Commands of the user, or the file that exports them. All members must have the same. */
+  /** Custom commands, or the path of a module that exports them. They must be the same on all members. */
   readonly vnode?: VnodeDefinition | string | undefined;
-  /** HTTP port for metrics and health checks; 0 for any free port; default: none. */
+  /** HTTP port for metrics and health checks, or 0 for any free port. Off by default. */
   readonly metricsPort?: number | undefined;
   /**
-   * How long the server goes on serving when it is to end, while health checks report it as not ready: load balancers
-   * need that time to move clients away. Over at once when no client is connected. Default: 2000 with `metricsPort`, else
-   * 0.
+   * How long the server keeps serving during shutdown while health checks report it as not ready, so that
+   * load balancers can move clients away. Skipped if no client has ever connected. Defaults to 2000 with
+   * `metricsPort`, otherwise 0.
    */
   readonly shutdownDelayMs?: number | undefined;
-  /** Files with secrets: a warning is logged for each that others can read. */
+  /** Files that contain secrets. A warning is logged for each one that other users can read. */
   readonly secretFiles?: readonly string[] | undefined;
-  /** Default: lines of JSON on standard error. */
+  /** Receives log events. By default they are written to standard error as JSON lines. */
   readonly log?: (event: LogEvent) => void;
 }
 
+/** Options for `RunningServer.begin`. */
 export interface ClusterOptions {
-  /** Nodes of other clusters are refused; default: a random id. */
+  /** Nodes with a different cluster ID are rejected. Defaults to a random ID. */
   readonly clusterId?: string;
-  /** For a new cluster; default: as in the data directory, or 64. The size of an existing ring is kept. */
+  /**
+   * Number of partitions in a new cluster; an existing ring keeps its size. Defaults to the data directory's,
+   * or 64.
+   */
   readonly ringSize?: number | undefined;
   readonly quorum: Quorum;
-  /** Of plain requests; default: sloppy. */
+  /** The default consistency level of requests. Defaults to sloppy. */
   readonly consistency?: Consistency;
   /** All members, this server included. */
   readonly members: readonly ServerMember[];
-  /** The cluster is made now, so no other node can know this one already, and it need not wait for any. */
+  /**
+   * Set this for a brand-new cluster. The node then does not wait to see whether a former cluster contacts
+   * it.
+   */
   readonly isNew?: boolean;
-  /** Servers of the cluster to join, for a node that is alone so far. `begin` waits until one of them replies. */
+  /** Servers of a cluster to join if this node is alone. `begin` waits until one of them replies. */
   readonly join?: readonly JoinPlace[] | undefined;
   readonly limits?: Partial<NodeLimits> | undefined;
   readonly handoffLimits?: Partial<HandoffLimits>;
@@ -113,32 +132,45 @@ export interface ClusterOptions {
   readonly membershipTimes?: Partial<MembershipTimes>;
 }
 
+/** A server returned by `startServer`. */
 export interface RunningServer {
-  /** A port that was chosen by number opens at the end of `begin`. */
+  /** The client port. If a fixed port was requested, it only opens at the end of `begin`. */
   readonly clientPort: number;
   readonly linkPort: number;
-  /** Undefined without metrics. */
+  /** Undefined if metrics are off. */
   readonly metricsPort: number | undefined;
   /**
-   * Starts the node as one of the members, and opens the port for clients as soon as their requests can be answered, or
-   * after 3 s. Rejects with a ServerError or RingError if the options are wrong.
+   * Starts the node as a cluster member. The client port opens as soon as the node can serve requests, or
+   * after 3 s. Rejects with a ServerError or RingError if the options are invalid.
    */
   begin(cluster: ClusterOptions): Promise<void>;
   /** Resolves when all links are up; rejects with a ServerError after the timeout. */
   ready(timeoutMs: number): Promise<void>;
-  /** Resolves when the disk fails: the server then refuses writes, and should be stopped. */
+  /** Resolves if the disk fails. The server then rejects writes and should be stopped. */
   readonly failed: Promise<ServerError>;
-  /** Reads the users again, and logs the result. The old ones stay if that fails. */
+  /** Reloads the users and logs the result. On failure, the old users are kept. */
   reloadUsers(): void;
   /**
-   * Refuses new clients and new commands, and resolves when all open requests have their replies, or after the timeout.
-   * Call it before `stop`. Health checks report the node as not ready from the beginning.
+   * Rejects new clients and commands, and resolves when in-flight requests have finished or the timeout
+   * expires. Health checks report the node as not ready from the start of the call. Call this before `stop`.
    */
   drain(timeoutMs?: number): Promise<void>;
-  /** Ends all connections, frees the ports, and makes all records durable. */
+  /** Closes all connections, releases the ports and makes all records durable. */
   stop(): Promise<void>;
 }
 
+/**
+ * Opens a server's storage and ports in this process. Call `begin` on the result to start serving. Rejects
+ * with a ServerError if the options are invalid or a port is in use.
+ *
+ * @example
+ * const [name, host] = ['node1@127.0.0.1', '127.0.0.1'];
+ * const server = await startServer({ name, host, clientPort: 0, linkPort: 0 });
+ * const { clientPort, linkPort } = server;
+ * await server.begin({ quorum: { n: 1, r: 1, w: 1 }, members: [{ name, host, clientPort, linkPort }] });
+ * await server.drain();
+ * await server.stop();
+ */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
   const name = nodeName(options.name);
   checkProtection({
@@ -196,8 +228,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         options;
       if (listeners.metrics !== undefined) listeners.metrics.isDraining = true;
       if (shutdownDelayMs > 0) log({ level: 'info', event: 'shutdown-begun', servesForMs: shutdownDelayMs });
-      // Also when no client is connected just now: the member that was restarted before this one needs a moment, too, until all
-      // others send it what it has to answer.
+      // Wait even if no client is connected right now. In a rolling restart, the previously restarted member
+      // needs a moment before all the others route requests to it again.
       await untilTrue(() => node === undefined || !listeners.clients.hasServed, shutdownDelayMs);
       await drain(node, listeners, { timeoutMs, log });
     },
@@ -216,7 +248,7 @@ async function createListeners(
   node: () => RkvNode | undefined,
   log: (event: LogEvent) => void,
 ): Promise<Listeners> {
-  // Most servers have no metrics, and start sooner without Prometheus' client.
+  // Loaded lazily, because most servers have no metrics and start faster without the Prometheus client.
   const metrics = metricsPort === undefined ? undefined : await import('./metrics-listener.js');
   return {
     clients: new ClientListener({ connectionsMax: clientsMax, node, tls, log }),
@@ -237,7 +269,7 @@ async function openPorts(
   { host, clientPort, linkPort, metricsPort = 0 }: ServerOptions,
 ): Promise<Pick<RunningServer, 'clientPort' | 'linkPort' | 'metricsPort'>> {
   return {
-    // A port that others know already opens when requests can be answered.
+    // Clients may already know a fixed port, so it stays closed until the node can serve requests.
     clientPort: clientPort === 0 ? await listen(clients.server, host, 0) : clientPort,
     linkPort: await listen(links.server, host, linkPort),
     metricsPort: metrics && (await listen(metrics.server, host, metricsPort)),
@@ -256,7 +288,7 @@ interface NodeParts {
 
 interface CreatedNode {
   readonly node: RkvNode;
-  /** It begins alone, and does not know whether it was a member of a cluster before. */
+  /** True if the node starts alone and cannot tell whether it used to belong to a cluster. */
   readonly mayBeKnown: boolean;
 }
 
@@ -271,7 +303,7 @@ async function createNode(parts: NodeParts): Promise<CreatedNode> {
     tls: tls && { ca: tls.ca, cert: tls.cert, key: tls.key },
   });
   const { state, copies, save } = await findCluster(parts, fetchJoinOffer);
-  // A refused node tries again and again.
+  // A rejected node keeps reconnecting, so these events are rate-limited.
   const refusals = new RateLimitedLog(log);
   let node: RkvNode | undefined;
   const environment = realEnvironment({
@@ -308,9 +340,10 @@ async function createNode(parts: NodeParts): Promise<CreatedNode> {
   return { node, mayBeKnown: copies === undefined && isAlone(state) && cluster.isNew !== true };
 }
 
-/** Resolves when the node can answer clients, and no other cluster counts on it; or when it has taken too long. */
+/** Resolves when the node can serve clients and no former cluster has claimed it, or after a timeout. */
 async function untilServing({ node, mayBeKnown }: CreatedNode, isStopped: () => boolean): Promise<void> {
-  // Counted in turns of the event loop: on a busy machine the others need longer, and so does this.
+  // Counts timer ticks instead of elapsed time, so the wait stretches on a busy machine, where the others are
+  // slower too.
   const isStillAlone = (): boolean => mayBeKnown && !isStopped() && isAlone(node.clusterState);
   for (let waitedMs = 0; waitedMs < formerClusterMs && isStillAlone(); waitedMs += tickMs)
     await new Promise((resolve) => setTimeout(resolve, tickMs));
@@ -319,13 +352,16 @@ async function untilServing({ node, mayBeKnown }: CreatedNode, isStopped: () => 
 
 interface FoundCluster {
   readonly state: ClusterState;
-  /** Copies that the stored records have had; undefined if the node was never in a cluster. */
+  /** How many replicas the stored records have. Undefined if the node has never been in a cluster. */
   readonly copies: number | undefined;
-  /** Undefined in memory. */
+  /** Undefined for in-memory storage. */
   readonly save: ((cluster: SavedCluster) => void) | undefined;
 }
 
-/** The cluster in the ring files, or one of the given members; a node that is alone in it joins another if it should. */
+/**
+ * Loads the cluster from the ring files, or creates one from the given members. If the node is alone and
+ * `join` is set, it joins that cluster.
+ */
 async function findCluster(
   { name, cluster, storage, options, log }: NodeParts,
   fetchJoinOffer: Environment['fetchJoinOffer'],
@@ -353,7 +389,8 @@ async function findCluster(
     join.length === 0 || !isAlone(own)
       ? own
       : withAddresses(await joinAtStart({ places: join, context, fetchJoinOffer, log }), members);
-  // Ring files know best whose data these are. Without any, the ring epochs of the cluster start over.
+  // The ring files are authoritative about which cluster owns the data. Without any, ring epochs start again
+  // from 0.
   const isSame = storage.clusterId === state.clusterId;
   if (files !== undefined && isSame !== (known !== undefined)) await storage.rebind(state.clusterId);
   if (ringSize !== undefined && ringSize !== state.ringSize)
@@ -363,7 +400,7 @@ async function findCluster(
   return { state, copies: known?.copies, save: files?.save };
 }
 
-/** Throws a ServerError unless the node is among its members. */
+/** Throws a ServerError unless the member list includes the node. */
 export function checkListed(name: string, members: readonly ServerMember[]): void {
   if (!members.some((member) => member.name === name))
     throw definiteError(
@@ -383,11 +420,11 @@ async function drain(
   const isDone = await untilTrue(() => node?.drain() !== false, timeoutMs);
   const event = isDone ? 'drain-done' : 'drain-given-up';
   log({ level: isDone ? 'info' : 'warn', event, ms: Math.round(performance.now() - begunMs) });
-  // Messages to other members leave before the links end.
+  // Send pending messages to other members before the links close.
   node?.flush();
 }
 
-/** Checks every tick; false if the condition did not hold within the time. */
+/** Polls the condition every tick. Returns false on timeout. */
 async function untilTrue(isSo: () => boolean, timeoutMs: number): Promise<boolean> {
   const deadlineMs = performance.now() + timeoutMs;
   while (!isSo()) {

@@ -56,18 +56,18 @@ export class FrameReader {
     const { buffer } = this;
     const at = this.#at;
     if (this.#end - at < frameHeaderBytes) return frameIncomplete;
-    if (buffer.readUInt16BE(at) !== frameMagic) return this.#fail('it is no rkv frame');
+    if (buffer.readUInt16BE(at) !== frameMagic) return this.#fail('it is not an rkv frame');
     if (buffer[at + 2] !== frameFormatVersion)
-      return this.#fail(`it has frame format ${buffer[at + 2]}, and this node reads ${frameFormatVersion}`);
+      return this.#fail(`it has frame format ${buffer[at + 2]}, but this node reads ${frameFormatVersion}`);
     const bodyBytes = buffer.readUInt32BE(at + 4);
     if (bodyBytes > frameBodyBytesMax)
-      return this.#fail(`its body has ${bodyBytes} bytes, and at most ${frameBodyBytesMax} are read`);
+      return this.#fail(`its body has ${bodyBytes} bytes, but the limit is ${frameBodyBytesMax}`);
     const bodyStart = at + frameHeaderBytes;
     if (bodyStart + bodyBytes > this.#end) return frameIncomplete;
     this.bodyStart = bodyStart;
     this.bodyEnd = bodyStart + bodyBytes;
     if (this.#checksum(buffer.subarray(bodyStart, this.bodyEnd)) !== buffer.readUInt32BE(at + 8))
-      return this.#fail('its checksum is wrong');
+      return this.#fail('checksum mismatch');
     this.#at = this.bodyEnd;
     return frameFound;
   }

@@ -143,7 +143,7 @@ export class ReplyWriter {
 
   /** Begins a message that is no reply; the next `count` replies are its parts. Only in RESP3. */
   push(count: number): void {
-    assert(this.protocol === 3, 'RESP2 has replies alone');
+    assert(this.protocol === 3, 'push messages need RESP3');
     this.#reserve(headerBytes);
     this.#header(GREATER, count);
   }

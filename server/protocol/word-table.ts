@@ -19,7 +19,7 @@ export class WordTable {
     this.#slots = new Int16Array(size).fill(unknownWord);
     this.#words = words.map((word) => Buffer.from(word.toLowerCase(), 'latin1'));
     this.#words.forEach((word, number) => {
-      assert.equal(this.find(word, 0, word.length), unknownWord, `${word} is twice in the table`);
+      assert.equal(this.find(word, 0, word.length), unknownWord, `${word} is in the table twice`);
       let slot = hashOf(word, 0, word.length) & (size - 1);
       while (this.#slots[slot] !== unknownWord) slot = (slot + 1) & (size - 1);
       this.#slots[slot] = number;

@@ -50,7 +50,7 @@ describe('partition', () => {
     for (const index of [1n, -1n, hashSpace, partitionIndex(1, 16) - 1n, partitionIndex(1, 32)]) {
       expect(() => positionOfPartition(index, 16)).toThrow(RingError);
     }
-    expect(() => positionOfPartition(5n, 16)).toThrow(/^5 is no partition of a ring of 16/);
+    expect(() => positionOfPartition(5n, 16)).toThrow(/^5 is not a partition in a ring of size 16/);
   });
 
   it('refuses a ring size that cannot be, and names the right ones', () => {

@@ -63,7 +63,7 @@ export function positionOfPartition(index: bigint, ringSize: number): number {
   if (index < 0n || index >= hashSpace || index % span !== 0n) {
     throw new RingError(
       'bad-partition',
-      `${index} is no partition of a ring of ${ringSize}: use a multiple of ${span} below 2^160.`,
+      `${index} is not a partition in a ring of size ${ringSize}: use a multiple of ${span} below 2^160.`,
     );
   }
   return Number(index / span);

@@ -17,8 +17,8 @@ describe('ring', () => {
     const create = (members: string[], clusterId = 'rkv', ringSize = 16) => {
       return () => createRing({ clusterId, ringSize, members: members.map(nodeName) });
     };
-    expect(create([])).toThrow('A ring has 1 to 1024 members, and this one has 0.');
-    expect(create(['a@h', 'b@h', 'a@h'])).toThrow('a@h is a member twice');
+    expect(create([])).toThrow('A ring must have 1 to 1024 members, got 0.');
+    expect(create(['a@h', 'b@h', 'a@h'])).toThrow('a@h is listed twice');
     expect(create(['a@h'], 'my cluster')).toThrow('"my cluster" is not a valid cluster id');
     expect(create(['a@h'], 'rkv', 10)).toThrow('The ring size 10 is not valid');
     expect(create(['a@h'], 'rkv', 10)).toThrow(RingError);
@@ -76,16 +76,16 @@ describe('ring text', () => {
   it('is refused with a sentence that says what is wrong', () => {
     const changed = (change: object) => JSON.stringify({ ...JSON.parse(encodeRing(ring)), ...change });
     const cases: [text: string, message: RegExp][] = [
-      ['', /^The ring text is not JSON: .*\.$/],
-      ['{}', /^The ring text is not a ring at format: .*\.$/],
-      ['null', /^The ring text is not a ring: .*\.$/],
-      [encodeRing(ring).slice(0, 50), /not JSON/],
+      ['', /^The ring is not valid JSON: .*\.$/],
+      ['{}', /^Invalid ring at format: .*\.$/],
+      ['null', /^Invalid ring: .*\.$/],
+      [encodeRing(ring).slice(0, 50), /not valid JSON/],
       [changed({ epoch: -1 }), /at epoch/],
       [changed({ hashVersion: 2 }), /at hashVersion/],
       [changed({ extra: 1 }), /extra/],
-      [changed({ ringSize: 32 }), /has 16 owners for 32 partitions/],
+      [changed({ ringSize: 32 }), /16 owners for 32 partitions/],
       [changed({ ringSize: 15 }), /The ring size 15 is not valid/],
-      [changed({ members: ['a@h', 'b@h'] }), /has owner 2, and only 2 members/],
+      [changed({ members: ['a@h', 'b@h'] }), /refers to owner 2, but has only 2 members/],
       [changed({ members: ['c@h', 'b@h', 'a@h'] }), /c@h comes before b@h/],
       [changed({ members: ['a', 'b', 'c'] }), /"a" is not a valid node name/],
     ];

@@ -58,18 +58,12 @@ export function checkedClusterId(clusterId: string): string {
 /** Returns a sorted list of members; throws a RingError if it is empty, too long, out of order or repetitive. */
 function checkedMembers(members: readonly NodeName[]): readonly NodeName[] {
   if (members.length === 0 || members.length > membersMax) {
-    throw new RingError(
-      'bad-members',
-      `A ring has 1 to ${membersMax} members, and this one has ${members.length}.`,
-    );
+    throw new RingError('bad-members', `A ring must have 1 to ${membersMax} members, got ${members.length}.`);
   }
   for (let i = 1; i < members.length; i++) {
     const [before, member] = [members[i - 1]!, members[i]!];
     if (before === member) {
-      throw new RingError(
-        'bad-members',
-        `${member} is a member twice: each member must have a name of its own.`,
-      );
+      throw new RingError('bad-members', `${member} is listed twice: member names must be unique.`);
     }
     if (before > member) {
       throw new RingError('bad-members', `${before} comes before ${member}: members must be sorted by name.`);
@@ -165,7 +159,7 @@ export function decodeRing(text: string): Ring {
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
     const where = issue === undefined || issue.path.length === 0 ? '' : ` at ${issue.path.join('.')}`;
-    throw new RingError('bad-ring-text', `The ring text is not a ring${where}: ${issue?.message}.`, {
+    throw new RingError('bad-ring-text', `Invalid ring${where}: ${issue?.message}.`, {
       cause: parsed.error,
     });
   }
@@ -173,16 +167,13 @@ export function decodeRing(text: string): Ring {
   const ringSize = checkedRingSize(parsed.data.ringSize);
   const members = checkedMembers(parsed.data.members.map(nodeName));
   if (owners.length !== ringSize) {
-    throw new RingError(
-      'bad-ring-text',
-      `The ring text has ${owners.length} owners for ${ringSize} partitions.`,
-    );
+    throw new RingError('bad-ring-text', `Invalid ring: ${owners.length} owners for ${ringSize} partitions.`);
   }
   const stranger = owners.find((owner) => owner >= members.length);
   if (stranger !== undefined) {
     throw new RingError(
       'bad-ring-text',
-      `The ring text has owner ${stranger}, and only ${members.length} members.`,
+      `Invalid ring: it refers to owner ${stranger}, but has only ${members.length} members.`,
     );
   }
   return {
@@ -199,7 +190,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new RingError('bad-ring-text', `The ring text is not JSON: ${(cause as Error).message}.`, {
+    throw new RingError('bad-ring-text', `The ring is not valid JSON: ${(cause as Error).message}.`, {
       cause,
     });
   }

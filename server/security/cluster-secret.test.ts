@@ -80,7 +80,7 @@ describe('a node with a second secret, while that of the cluster is being change
     const stranger = clusterSecretOf('the secret of a stranger', 'a test');
     expect(
       await Promise.all([proving(proveAsConnector, one, stranger), proving(proveAsAcceptor, other, both)]),
-    ).toEqual([secretRefusedText, 'it has another cluster secret']);
+    ).toEqual([secretRefusedText, 'it uses a different cluster secret']);
   });
 });
 
@@ -119,8 +119,8 @@ describe('a node with another secret', () => {
       proving(proveAsConnector, one, wrong),
       proving(proveAsAcceptor, other, right),
     ]);
-    expect(ofConnector).toBe('it refuses this node: their cluster secrets differ');
-    expect(ofAcceptor).toBe('it has another cluster secret');
+    expect(ofConnector).toBe('it rejected this node because the cluster secrets differ');
+    expect(ofAcceptor).toBe('it uses a different cluster secret');
   });
 
   it('is found out when it lets everybody in', async () => {
@@ -130,7 +130,7 @@ describe('a node with another secret', () => {
     other.write(Buffer.concat([magic, freshNonce()]));
     await read(other, 32);
     other.write(Buffer.concat([Buffer.from([1]), freshNonce()]));
-    expect(await connected).toBe('it has another cluster secret');
+    expect(await connected).toBe('it uses a different cluster secret');
   });
 });
 
@@ -150,7 +150,7 @@ describe('somebody who has listened', () => {
     await read(second, 41);
     const answer = read(second, 1);
     second.write(overheard);
-    expect(await again).toBe('it has another cluster secret');
+    expect(await again).toBe('it uses a different cluster secret');
     // Refused, and nothing that depends on the secret.
     expect(await answer).toEqual(Buffer.from([0]));
   });
@@ -162,7 +162,7 @@ describe('somebody who has listened', () => {
     other.write(hello);
     const proof = await read(other, 32);
     other.write(Buffer.concat([Buffer.from([1]), proof]));
-    expect(await connected).toBe('it has another cluster secret');
+    expect(await connected).toBe('it uses a different cluster secret');
     expect(right.proof(connector!, hello, hello)).not.toEqual(right.proof(acceptor!, hello, hello));
   });
 });
@@ -178,25 +178,27 @@ describe('what is no proof', () => {
     const [one, other] = await pair();
     const accepted = proving(proveAsAcceptor, other, right);
     one.write(bytes);
-    expect(await accepted).toContain('it sent no proof of the cluster secret');
+    expect(await accepted).toContain('it did not authenticate');
     one.destroy();
   });
 
   it('is refused when it does not come in time, or when the connection ends', async () => {
     const [one, other] = await pair();
     one.write(hello.subarray(0, 20));
-    expect(await proving(proveAsAcceptor, other, right, 30)).toContain('it sent no proof');
+    expect(await proving(proveAsAcceptor, other, right, 30)).toContain('it did not authenticate');
     const [third, fourth] = await pair();
     const connected = proving(proveAsConnector, third, right);
     fourth.destroy();
-    expect(await connected).toContain('it closed the connection without a proof');
+    expect(await connected).toContain('it closed the connection without authenticating');
     expect(one.destroyed).toBe(false);
   });
 });
 
 describe('a cluster secret', () => {
   it('is long enough, and blanks around it do not count', () => {
-    expect(() => clusterSecretOf(' short \n', 'FILE')).toThrow('The cluster secret in FILE has 5 bytes');
+    expect(() => clusterSecretOf(' short \n', 'FILE')).toThrow(
+      'The cluster secret in FILE must be 16 to 4096 bytes long, got 5',
+    );
     const [one, other] = ['sixteen bytes !!', ' sixteen bytes !!\n'].map((text) =>
       clusterSecretOf(text, 'FILE'),
     );

@@ -1,9 +1,9 @@
 /**
- * The cluster secret, and the handshake by which two nodes prove to each other that they know it. The secret itself is
- * never sent. A proof is an HMAC-SHA-256 over the purpose of the proof and a random nonce from each side: one that was
- * overheard is worthless later, and none can be sent back to the node that made it.
+ * The cluster secret, and the handshake in which two nodes prove that they know it without sending it. A
+ * proof is an HMAC-SHA-256 of its purpose and a random nonce from each side, which prevents both replay and
+ * reflection attacks.
  *
- * The handshake is the first exchange on a link. Nothing else is read or sent before it has succeeded:
+ * The handshake is the first exchange on a link. Nothing else is read or sent until it succeeds:
  *
  *   connector                                acceptor
  *   "rkv-link" 1, nonce (32)        ->
@@ -11,8 +11,8 @@
  *   proof (32)                      ->
  *                                   <-       1, proof (32), or 0: refused
  *
- * The connector proves first, so that a stranger who connects receives nothing that depends on the secret. Other bytes,
- * or too few within the timeout, end the handshake.
+ * The connector sends its proof first, so an attacker who connects receives nothing derived from the secret.
+ * Unexpected bytes or a timeout abort the handshake.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -20,17 +20,20 @@ import type { Socket } from 'node:net';
 import { decodeSecret } from '../../platform/decode-text.js';
 import { definiteError } from '../server-error.js';
 
-/** Shorter ones could be guessed from an overheard proof. */
+/** A shorter secret could be brute-forced from an intercepted proof. */
 const secretBytesMin = 16;
 const secretBytesMax = 4096;
 const nonceBytes = 32;
 const proofBytes = 32;
 
-/** Each side of a link has its own, and so has the reply to a joining node, so that no proof serves another purpose. */
+/**
+ * Each side of a link and the join offer use a different purpose, so that a proof cannot be reused in another
+ * context.
+ */
 export type ProofPurpose = 'rkv link 1, connector' | 'rkv link 1, acceptor' | 'rkv join offer 1';
 
 export class ClusterSecret {
-  /** Other nodes may have this one, while the secret of a cluster is being changed. */
+  /** A second secret that other nodes may use during a rotation. */
   readonly other: ClusterSecret | undefined;
   readonly #key: Buffer;
 
@@ -39,12 +42,12 @@ export class ClusterSecret {
     this.other = other;
   }
 
-  /** The same secret, with another one that other nodes may have. */
+  /** Returns a copy that also accepts `other`. */
   with(other: ClusterSecret | undefined): ClusterSecret {
     return new ClusterSecret(this.#key, other);
   }
 
-  /** Each part is preceded by its length, so that different lists of parts have different proofs. */
+  /** Each part is prefixed with its length, so that different lists of parts never produce the same proof. */
   proof(purpose: ProofPurpose, ...parts: readonly Buffer[]): Buffer {
     const hmac = createHmac('sha256', this.#key);
     for (const part of [Buffer.from(purpose), ...parts]) {
@@ -55,12 +58,12 @@ export class ClusterSecret {
     return hmac.digest();
   }
 
-  /** Whether a node with this secret, or with the other one, has made the proof. */
+  /** Whether the proof was made with this secret or the second one. */
   isProof(proof: Buffer, purpose: ProofPurpose, ...parts: readonly Buffer[]): boolean {
     return this.provenBy(proof, purpose, ...parts) !== undefined;
   }
 
-  /** The secret with which a proof was made: this or the other one. Takes the same time for every wrong proof. */
+  /** Returns whichever of the two secrets made the proof. The comparison takes constant time. */
   provenBy(proof: Buffer, purpose: ProofPurpose, ...parts: readonly Buffer[]): ClusterSecret | undefined {
     const isOwn = proof.length === proofBytes && timingSafeEqual(proof, this.proof(purpose, ...parts));
     const byOther = this.other?.provenBy(proof, purpose, ...parts);
@@ -72,24 +75,24 @@ export function freshNonce(): Buffer {
   return randomBytes(nonceBytes);
 }
 
-/** For a cluster whose nodes all have the same launcher. */
+/** Generates a random secret, for a cluster whose nodes are all started by one launcher. */
 export function freshSecretText(): string {
   return randomBytes(32).toString('base64');
 }
 
-/** Throws a ServerError on a secret that is too short or too long; blanks and line ends around it do not count. */
+/** Trims surrounding whitespace, and throws a ServerError if the secret is too short or too long. */
 export function clusterSecretOf(text: string, origin: string): ClusterSecret {
   const secret = Buffer.from(text.trim());
   if (secret.length >= secretBytesMin && secret.length <= secretBytesMax) return new ClusterSecret(secret);
   throw definiteError(
     'bad-secret',
-    `The cluster secret in ${origin} has ${secret.length} bytes, and must have ${secretBytesMin} to ${secretBytesMax}: create one with openssl rand -base64 32.`,
+    `The cluster secret in ${origin} must be ${secretBytesMin} to ${secretBytesMax} bytes long, got ${secret.length}. Generate one with openssl rand -base64 32.`,
   );
 }
 
 /**
- * The secret of a file, or of RKV_CLUSTER_SECRET; undefined if there is neither. `otherFile` has a second one that other
- * nodes may have, while the secret is being changed.
+ * Reads the secret from a file or from RKV_CLUSTER_SECRET, and returns undefined if neither is set.
+ * `otherFile` holds a second secret to accept during a rotation.
  */
 export async function readClusterSecret(
   file: string | undefined,
@@ -100,7 +103,7 @@ export async function readClusterSecret(
   if (secret === undefined)
     throw definiteError(
       'bad-secret',
-      `The file ${otherFile} has a second cluster secret, and there is no first one: name it with --cluster-secret-file.`,
+      `A second cluster secret (${otherFile}) needs a primary one. Set it with --cluster-secret-file.`,
     );
   return secret.with(await readOneSecret(otherFile));
 }
@@ -127,25 +130,27 @@ function secretText(bytes: Buffer, file: string): string {
 const magic = Buffer.from('rkv-link\x01', 'latin1');
 const helloBytes = magic.length + nonceBytes;
 const [accepted, refused] = [1, 0];
-/** For the whole handshake. */
+/** Timeout for the whole handshake. */
 export const handshakeTimeoutMs = 5000;
 
 interface HandshakeOptions {
   readonly secret: ClusterSecret;
   readonly timeoutMs?: number;
-  /** Called once: with undefined after both proofs, or with the reason of the failure. The caller closes the socket. */
+  /**
+   * Called once, with undefined on success or with the reason for the failure. The caller closes the socket.
+   */
   done(failure: string | undefined): void;
 }
 
-/** Takes bytes that are valid within the call. */
+/** Receives bytes that are only valid during the call. */
 type TakeBytes = (bytes: Buffer) => void;
 
-/** Whether these are the first bytes of a node with a cluster secret. */
+/** Whether these bytes are the start of a cluster secret handshake. */
 export function beginsHandshake(bytes: Buffer): boolean {
   return bytes.length >= magic.length && bytes.subarray(0, magic.length).equals(magic);
 }
 
-/** Returns a function for the received bytes, to be called until `done` is. */
+/** Runs the connector's side. Pass received bytes to the returned function until `done` is called. */
 export function proveAsConnector(socket: Socket, { secret, timeoutMs, done }: HandshakeOptions): TakeBytes {
   const own = freshNonce();
   let theirs: Buffer | undefined;
@@ -167,7 +172,7 @@ export function proveAsConnector(socket: Socket, { secret, timeoutMs, done }: Ha
   });
 }
 
-/** The other side of `proveAsConnector`. */
+/** Runs the acceptor's side; see `proveAsConnector`. */
 export function proveAsAcceptor(socket: Socket, { secret, timeoutMs, done }: HandshakeOptions): TakeBytes {
   const own = freshNonce();
   let theirs: Buffer | undefined;
@@ -194,17 +199,20 @@ export function proveAsAcceptor(socket: Socket, { secret, timeoutMs, done }: Han
   });
 }
 
-/** Results of a step: it needs more bytes, or has used these, or the other side has proven itself. Any other text is an error. */
+/**
+ * A step returns one of these when it needs more bytes, has consumed them, or has authenticated the peer. Any
+ * other string is an error message.
+ */
 const [more, taken, proven] = ['more', 'taken', 'proven'];
 
-/** Collects bytes until `step` accepts or refuses them; never more than the longest step needs. */
+/** Buffers bytes until `step` accepts or rejects them, but never more than the longest step needs. */
 function exchange(
   socket: Socket,
   options: {
     timeoutMs: number | undefined;
-    /** The failure after the timeout. */
+    /** The error to report on a timeout. */
     silence: string;
-    /** The failure if the connection ends. */
+    /** The error to report if the connection closes. */
     end: string;
     done(failure: string | undefined): void;
   },
@@ -236,10 +244,10 @@ function isBeginning(bytes: Buffer): boolean {
   return bytes.subarray(0, length).equals(magic.subarray(0, length));
 }
 
-const wrongProofText = 'it has another cluster secret';
-/** The failure of a connector whose secret the other side does not know. */
-export const secretRefusedText = 'it refuses this node: their cluster secrets differ';
-const noProofText = 'it sent no proof of the cluster secret: it has none, or is not a node';
-const noReplyText = 'it sent no proof of the cluster secret in time';
-const endedText = 'it closed the connection without a proof of the cluster secret: perhaps it has none';
-const notOurs = 'it does not use the protocol of nodes with a cluster secret';
+const wrongProofText = 'it uses a different cluster secret';
+/** The connector's error when the acceptor does not know its secret. */
+export const secretRefusedText = 'it rejected this node because the cluster secrets differ';
+const noProofText = 'it did not authenticate: it has no cluster secret, or is not an rkv node';
+const noReplyText = 'it did not authenticate in time';
+const endedText = 'it closed the connection without authenticating; it may have no cluster secret';
+const notOurs = 'it did not start the cluster secret handshake';

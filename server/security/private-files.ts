@@ -1,19 +1,19 @@
 /**
- * Secrets in files: whoever can read the file has the secret. A server that finds such a file open to others starts all
- * the same, since containers mount secrets so, and warns.
+ * Warns about secret files that other users can access. The server still starts, because containers commonly
+ * mount secrets that way.
  */
 import { stat } from 'node:fs/promises';
 import type { LogEvent } from '../environment.js';
 
-/** Permissions of the group and of everybody else. */
+/** The permission bits for group and others. */
 const othersMay = 0o077;
 
 /**
- * A warning for each of the files that other users of the machine can read, change or run. A file that cannot be looked
- * at is left to its reader, which has a better message.
+ * Returns a warning for each file that other users can read, write or execute. Files that cannot be inspected
+ * are skipped, because the code that reads them reports a better error.
  */
 export async function openSecretWarnings(files: readonly string[]): Promise<LogEvent[]> {
-  // Windows has other permissions, and Node.js shows none of them.
+  // Windows uses a different permission model, which Node.js does not expose.
   if (process.platform === 'win32') return [];
   const found = await Promise.all(files.map(async (file) => ({ file, mode: await modeOf(file) })));
   return found
@@ -23,7 +23,7 @@ export async function openSecretWarnings(files: readonly string[]): Promise<LogE
       event: 'secret-open-to-others',
       file,
       mode: mode.toString(8).padStart(4, '0'),
-      advice: `whoever reads this file has the secret: chmod 600 ${file}`,
+      advice: `other users can read this secret; run chmod 600 ${file}`,
     }));
 }
 

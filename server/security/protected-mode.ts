@@ -1,13 +1,16 @@
-/** As Redis' protected mode: a server that other machines can reach does not start without access control. */
+/**
+ * Like Redis's protected mode: a server that other machines can reach refuses to start without access
+ * control.
+ */
 import { BlockList, isIP } from 'node:net';
 import { definiteError } from '../server-error.js';
 
 interface Protection {
   /** The address to listen on. */
   readonly host: string;
-  /** Clients must log in, or have a certificate. */
+  /** Whether clients must log in or present a certificate. */
   readonly clientsAreKnown: boolean;
-  /** Nodes prove their identity, or the operator has declared the network closed. */
+  /** Whether nodes authenticate, or the operator has declared the network trusted. */
   readonly linksAreTrusted: boolean;
 }
 
@@ -20,15 +23,15 @@ export function checkProtection({ host, clientsAreKnown, linksAreTrusted }: Prot
   if (isLoopback(host)) return;
   const missing: string[] = [];
   if (!clientsAreKnown)
-    missing.push('a login for clients (--users FILE, a password in RKV_PASSWORD, or --tls-client-auth)');
+    missing.push('client authentication (--users FILE, a password in RKV_PASSWORD, or --tls-client-auth)');
   if (!linksAreTrusted)
     missing.push(
-      'a check for other nodes (--cluster-secret-file FILE or --tls-cluster, or --trusted-network if nobody else can reach the link port)',
+      'node authentication (--cluster-secret-file FILE or --tls-cluster, or --trusted-network if nobody else can reach the link port)',
     );
   if (missing.length === 0) return;
   throw definiteError(
     'unprotected',
-    `A server on ${host} can be reached from other machines, and has no protection: add ${missing.join(' and ')}, or listen on 127.0.0.1.`,
+    `A server on ${host} can be reached from other machines but is unprotected. Add ${missing.join(' and ')}, or listen on 127.0.0.1.`,
   );
 }
 

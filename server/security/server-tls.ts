@@ -1,6 +1,6 @@
 /**
- * The TLS files of a server: its certificate and key, and the CA certificates by which it verifies others. They are read
- * and checked before a port is opened.
+ * Loads a server's certificate, private key and trusted CA certificates. They are validated before any port
+ * is opened.
  */
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -31,7 +31,7 @@ export interface ServerTls {
   readonly cluster: boolean;
 }
 
-/** Rejects with a ServerError that names the wrong file, and shows none of its content. */
+/** Rejects with a ServerError that names the invalid file without revealing its content. */
 export async function readServerTls({ cert, key, ca, clientAuth, cluster }: TlsFiles): Promise<ServerTls> {
   if (ca === undefined && (clientAuth || cluster))
     throw definiteError(
@@ -43,16 +43,16 @@ export async function readServerTls({ cert, key, ca, clientAuth, cluster }: TlsF
     readPem('--tls-key', key),
     ca === undefined ? undefined : readPem('--tls-ca', ca),
   ]);
-  check(`--tls-cert ${cert} is not a certificate in PEM`, () => new X509Certificate(certBytes));
+  check(`--tls-cert ${cert} is not a PEM certificate`, () => new X509Certificate(certBytes));
   if (caBytes !== undefined)
-    check(`--tls-ca ${ca} is not a certificate in PEM`, () => new X509Certificate(caBytes));
-  check(`--tls-key ${key} is not a private key in PEM, or not the one of ${cert}`, () =>
+    check(`--tls-ca ${ca} is not a PEM certificate`, () => new X509Certificate(caBytes));
+  check(`--tls-key ${key} is not a PEM private key, or does not match ${cert}`, () =>
     createSecureContext({ cert: certBytes, key: keyBytes, ca: caBytes }),
   );
   return { cert: certBytes, key: keyBytes, ca: caBytes, clientAuth, cluster };
 }
 
-/** The server name (SNI) for a connection: TLS allows host names there, but no addresses. */
+/** Returns the SNI option for a connection. TLS allows host names there, but not IP addresses. */
 export function serverNameOf(host: string): { servername?: string } {
   return isIP(host) === 0 ? { servername: host } : {};
 }
@@ -62,7 +62,7 @@ async function readPem(flag: string, path: string): Promise<Buffer> {
     throw definiteError('bad-tls', `${flag} ${path} cannot be read: ${error.message}.`);
   });
   try {
-    // OpenSSL finds no certificate behind a byte-order mark.
+    // OpenSSL does not recognize a certificate that follows a byte order mark.
     return decodeMarked(bytes);
   } catch (error) {
     throw definiteError('bad-tls', `${flag} ${path} ${(error as Error).message}.`);

@@ -1,8 +1,9 @@
 /**
- * Users, and their logins. The users come from a JSON file, or there is one with the password of an environment variable.
+ * Users and authentication. Users come from a JSON file, or there is a single user whose password is in an
+ * environment variable.
  *
- * Passwords are stored as scrypt hashes (RFC 7914), each with its own salt, in one line with its parameters, so that those
- * can be raised for new passwords alone:
+ * Passwords are stored as salted scrypt hashes (RFC 7914). Each hash includes its parameters, so they can be
+ * raised for new passwords without invalidating old ones:
  *
  *   scrypt:16384:8:1:<salt in base64url>:<key in base64url>        cost N, block size r, parallelism p
  */
@@ -19,11 +20,11 @@ import { definiteError } from '../server-error.js';
 export interface User {
   readonly name: string;
   readonly hash: PasswordHash;
-  /** Bits of `right` in `commands/access.ts`. */
+  /** A bit mask of the `right` values in `commands/access.ts`. */
   readonly rights: number;
 }
 
-/** Beyond this, a directory service is the right tool. */
+/** Deployments with more users should use a directory service. */
 const usersMax = 10_000;
 
 const usersFileSchema = z.strictObject({
@@ -32,7 +33,7 @@ const usersFileSchema = z.strictObject({
       z.strictObject({
         name: z
           .string()
-          .regex(/^[!-~]{1,64}$/, 'a name has 1 to 64 letters, digits and signs, and no blanks'),
+          .regex(/^[!-~]{1,64}$/, 'a name must be 1 to 64 printable ASCII characters without spaces'),
         password: z.string().transform((line, context) => {
           const hash = parsePasswordHash(line);
           if (hash === undefined) context.addIssue('not a password hash; create one with `rkv password`');
@@ -45,7 +46,7 @@ const usersFileSchema = z.strictObject({
     .max(usersMax),
 });
 
-/** Rejects with a ServerError that lists all mistakes in the file. */
+/** Rejects with a ServerError that lists all problems in the file. */
 export async function readUsersFile(path: string): Promise<User[]> {
   const bytes = await readFile(path).catch((error: Error) => {
     throw definiteError('bad-users', `The users file ${path} cannot be read: ${error.message}.`, error);
@@ -55,10 +56,10 @@ export async function readUsersFile(path: string): Promise<User[]> {
   try {
     json = JSON.parse(text);
   } catch (error) {
-    // Without the parser's message, which shows a part of the text.
+    // Omit the parser's message, because it quotes part of the file.
     throw definiteError(
       'bad-users',
-      `The users file ${path} is not valid JSON: write {"users": [{"name": ..., "password": ..., "rights": [...]}]}.`,
+      `The users file ${path} is not valid JSON. Expected {"users": [{"name": ..., "password": ..., "rights": [...]}]}.`,
       error,
     );
   }
@@ -66,7 +67,7 @@ export async function readUsersFile(path: string): Promise<User[]> {
   if (!parsed.success)
     throw definiteError(
       'bad-users',
-      `The users file ${path} is wrong:\n${z.prettifyError(parsed.error)}`,
+      `The users file ${path} is invalid:\n${z.prettifyError(parsed.error)}`,
       parsed.error,
     );
   const users = parsed.data.users.map(({ name, password, rights }) => ({
@@ -80,7 +81,7 @@ export async function readUsersFile(path: string): Promise<User[]> {
   if (duplicate !== undefined)
     throw definiteError(
       'bad-users',
-      `The users file ${path} contains the user ${duplicate.name} twice: remove one of the two.`,
+      `The users file ${path} contains the user ${duplicate.name} twice. Remove one entry.`,
     );
   return users;
 }
@@ -93,7 +94,7 @@ function usersText(bytes: Buffer, path: string): string {
   }
 }
 
-/** The user of clients that log in without a name, with all rights. */
+/** Creates the default user, who has all rights and is used by clients that log in without a name. */
 export async function userWithPassword(password: string): Promise<User> {
   const hash = parsePasswordHash(await hashPassword(Buffer.from(password)));
   assert(hash !== undefined);
@@ -108,13 +109,13 @@ interface PasswordHash {
   readonly key: Buffer;
 }
 
-/** Each check costs 16 MiB and about 50 ms, for a login as for a guess. */
+/** Each check costs 16 MiB and about 50 ms, for an attacker as well as for a real login. */
 const [cost, blockSize, parallelism] = [16_384, 8, 1];
 const [saltBytes, keyBytes] = [16, 32];
-/** Limits what the hashes in a users file can make each login cost. */
+/** These bounds limit how expensive a hash in the users file can make a login. */
 const [costMax, blockSizeMax, parallelismMax] = [2 ** 17, 16, 4];
 
-/** The hash of a new password, as a line of text. */
+/** Hashes a password into the one-line format used in a users file. */
 export async function hashPassword(password: Buffer): Promise<string> {
   const salt = randomBytes(saltBytes);
   const key = await derive(password, { cost, blockSize, parallelism, salt }, keyBytes);
@@ -123,7 +124,7 @@ export async function hashPassword(password: Buffer): Promise<string> {
   );
 }
 
-/** Undefined unless `hashPassword` could have written the line. */
+/** Parses a hash in the format of `hashPassword`. Returns undefined if it is invalid. */
 export function parsePasswordHash(line: string): PasswordHash | undefined {
   const match = /^scrypt:(\d{1,6}):(\d{1,2}):(\d):([\w-]{16,64}):([\w-]{43,86})$/.exec(line);
   if (match === null) return undefined;
@@ -138,12 +139,15 @@ export function parsePasswordHash(line: string): PasswordHash | undefined {
   return { cost, blockSize, parallelism, salt, key };
 }
 
-/** Runs in a thread of the pool, and takes the same time for every wrong password. */
+/** Runs in the thread pool and compares in constant time. */
 export async function isPassword(password: Buffer, hash: PasswordHash): Promise<boolean> {
   return timingSafeEqual(await derive(password, hash, hash.key.length), hash.key);
 }
 
-/** A hash that no password has. A login of an unknown user is checked against it, and so takes as long as any other. */
+/**
+ * A hash that matches no password. Unknown users are checked against it, so their logins take as long as any
+ * other.
+ */
 function impossibleHash(): PasswordHash {
   return { cost, blockSize, parallelism, salt: randomBytes(saltBytes), key: randomBytes(keyBytes) };
 }
@@ -163,11 +167,14 @@ function derive(
 }
 
 interface LoginLimits {
-  /** Concurrent password checks. The thread pool has four threads, and the disk needs some of them. */
+  /**
+   * Maximum number of concurrent password checks. The thread pool has four threads, and disk I/O needs some
+   * of them.
+   */
   readonly loginsCheckedMax: number;
-  /** Logins that wait for a check; another one gets BUSY. */
+  /** Maximum number of logins waiting for a check. Further logins get BUSY. */
   readonly loginsWaitingMax: number;
-  /** Delays the reply to a wrong password, so that one connection can make two guesses a second. */
+  /** Delay before replying to a wrong password, which limits a connection to two guesses per second. */
   readonly loginFailureDelayMs: number;
 }
 
@@ -178,15 +185,15 @@ const loginLimitsDefault: LoginLimits = {
 };
 
 interface Account {
-  /** Changes with the user's password. */
+  /** Changes whenever the user's password changes. */
   readonly number: number;
-  /** From the users file as it was read last. */
+  /** The user's entry in the most recently loaded users file. */
   user: User;
-  /** Of the right password, after the first login with it. */
+  /** A keyed digest of the correct password, cached after the first successful login. */
   digest: Buffer | undefined;
 }
 
-/** Reads the users again; rejects with a message for people. */
+/** Reloads the users. It should reject with a human-readable message. */
 type ReadUsers = () => Promise<readonly User[]>;
 
 interface WaitingLogin {
@@ -198,9 +205,10 @@ interface WaitingLogin {
 }
 
 /**
- * Checks the passwords of clients. Guessing passwords is slow (scrypt, and a delay) and does not slow down others: few
- * checks run at once, in threads, and few wait. A user who has logged in since the start is recognized by a keyed digest
- * of the password, so that many clients can reconnect at once, even while somebody guesses.
+ * Verifies client passwords. Guessing is slow because of scrypt and a delay, and it does not slow down other
+ * clients because checks run in threads with bounded concurrency and a bounded queue. After a user's first
+ * login, the password is checked against a cached digest, so many clients can reconnect at once even during
+ * an attack.
  */
 export class PasswordCheck implements Access {
   #accounts: ReadonlyMap<string, Account> = new Map();
@@ -262,7 +270,7 @@ export class PasswordCheck implements Access {
   }
 
   #finish({ account, digest, done }: WaitingLogin, isRight: boolean): void {
-    // The users may have changed since the login began.
+    // The users may have been reloaded since the login started.
     const isCurrent = account !== undefined && this.#accounts.get(account.user.name) === account;
     if (isRight && isCurrent) {
       account.digest = digest;
@@ -282,7 +290,7 @@ export class PasswordCheck implements Access {
     );
   }
 
-  /** A user with the same password keeps the account, and with it the digest. */
+  /** A user whose password is unchanged keeps the account and its cached digest. */
   #replace(users: readonly User[]): void {
     this.#accounts = new Map(
       users.map((user) => {

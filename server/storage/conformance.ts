@@ -1,14 +1,14 @@
 /**
- * The conformance suite of storage engines: everything that the contract in storage.ts promises. Call
- * `storageConformance` in the test of your engine. The expected results come from a plain Map.
+ * The conformance suite for built-in storage engines, covering the whole contract in storage.ts. Call
+ * `storageConformance` in an engine's test. A plain Map serves as the oracle.
  */
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { applyNewer, emptyRecordView, type RecordView, type Storage } from './storage.js';
 
 /**
- * Runs the suite. `createStorage` returns a new, empty storage each time; the suite disposes of it. `rest` gives an
- * engine time for its work in the background, such as a checkpoint.
+ * Runs the suite. `createStorage` must return a new, empty storage each time, which the suite disposes of.
+ * `rest` gives the engine time for background work, such as a checkpoint.
  */
 export function storageConformance(
   name: string,
@@ -161,7 +161,7 @@ function expiries(create: () => Storage): void {
   });
 }
 
-/** A caller may put a record that it has just got: a view of memory that the put changes. */
+/** A caller may put a record that it has just read, so the input can alias memory that the put modifies. */
 function viewsOfOwnMemory(create: () => Storage): void {
   it('stores a record that is a view of its own memory', () => {
     const storage = create();
@@ -313,7 +313,7 @@ function anySequence(create: () => Storage): void {
   });
 }
 
-/** The rule of `applyNewer`, on the engine. */
+/** Tests `applyNewer` against the engine. */
 function lastWriterWins(create: () => Storage): void {
   it('stores a record only if it is newer, and returns whether it did', () => {
     const storage = create();
@@ -335,7 +335,7 @@ function lastWriterWins(create: () => Storage): void {
         }),
         ([writes, again]) => {
           const [one, other] = [create(), create()];
-          // A version is never issued twice, so what a version holds follows from the version.
+          // A version is never issued twice, so the version determines the record's content.
           const view = (version: number) =>
             record(version, 'v'.repeat((version * 37) % 3000), version % 5 === 0, (version % 4) * 1e6);
           for (const [key, version] of writes) apply(one, `key${key}`, view(version));
@@ -393,7 +393,9 @@ function contents(storage: Storage): string[] {
   return storage.reduce(visit, [] as string[]).sort();
 }
 
-/** Version, kind, value and expiry of a record as one line, to compare records by value. */
+/**
+ * Formats a record's version, kind, value and expiry as one line, so that records can be compared by value.
+ */
 function line(view: RecordView): string {
   const version = view.version.toString('hex', view.versionOffset, view.versionOffset + 16);
   const value = view.value.toString('hex', view.valueStart, view.valueEnd);
@@ -405,7 +407,7 @@ function hex(text: string): string {
   return Buffer.from(text).toString('hex');
 }
 
-/** A scan that begins now: the keys that it has seen, and those that it must see if they stay. */
+/** Starts tracking a scan: the keys it has seen, and the keys it must see unless they are deleted. */
 function newScan(there: ReadonlyMap<string, number>) {
   return { seen: [] as Buffer[], stays: new Set(there.keys()) };
 }

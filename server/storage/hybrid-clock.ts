@@ -1,36 +1,42 @@
 /**
- * The clock that issues versions: a hybrid logical clock (Kulkarni and others, 2014). It follows the wall clock while
- * that moves forward, and counts while it stands still or jumps back. So every version is above all versions that this
- * node has issued or seen. Of two writes on two nodes that did not see each other, the one with the clock ahead wins.
+ * A hybrid logical clock (Kulkarni et al., 2014) that issues versions. It follows the wall clock while that
+ * advances, and increments a counter when it stalls or jumps back. Every version is therefore higher than all
+ * versions that this node has issued or seen. Of two concurrent writes on different nodes, the one from the
+ * faster clock wins.
  */
 import assert from 'node:assert/strict';
 import { versionMs } from './version.js';
 
 export interface HybridClockOptions {
-  /** The wall clock, in milliseconds since 1970. It may stand still and jump. */
+  /** The wall clock as Unix time in milliseconds. It may stall or jump. */
   nowMs: () => number;
-  /** The id of this node, 32 bits unsigned. */
+  /** This node's ID, an unsigned 32-bit integer. */
   nodeId: number;
-  /** How many times this node has started, 32 bits unsigned: raised and stored before the first version. */
+  /**
+   * How many times this node has started, as an unsigned 32-bit integer. It is persisted before the first
+   * version is issued.
+   */
   incarnation: number;
   /**
-   * How far ahead of the wall clock the version of another node may be. Higher tolerates worse clocks; lower keeps
-   * one node with a wrong clock from dragging all the others into the future. Default 500 ms.
+   * How far another node's version may be ahead of the wall clock. A higher value tolerates worse clocks, and
+   * a lower one stops a node with a bad clock from dragging the others into the future. Defaults to 500 ms.
    */
   maxSkewMs?: number;
-  /** All versions are issued above this time: the stored ceiling of the node's last incarnation. Default 0. */
+  /**
+   * All versions are issued above this time, which is the ceiling stored by the previous incarnation.
+   * Defaults to 0.
+   */
   floorMs?: number;
 }
 
-/** The default of `maxSkewMs`. */
 export const maxSkewMsDefault = 500;
 
 const counterMax = 0xffff;
 
 export class HybridClock {
   /**
-   * The wall clock counts as standing still from here on: a node reserves time on its disk before it issues versions
-   * of that time. Versions of other nodes may draw the clock above the ceiling, by `maxSkewMs` at most.
+   * The wall clock is capped at this time, because a node must reserve a time on disk before it issues
+   * versions for it. Versions from other nodes may push the clock past the ceiling by up to `maxSkewMs`.
    */
   ceilingMs = Number.POSITIVE_INFINITY;
   readonly #nowMs: () => number;
@@ -51,7 +57,7 @@ export class HybridClock {
     this.#ms = floorMs;
   }
 
-  /** The highest time issued or observed, in milliseconds: store it, and pass it as `floorMs` to the next clock. */
+  /** The highest time issued or observed. Persist it and pass it to the next clock as `floorMs`. */
   get latestMs(): number {
     return this.#ms;
   }
@@ -65,7 +71,7 @@ export class HybridClock {
     } else if (this.#counter < counterMax) {
       this.#counter++;
     } else {
-      // The counter is full: borrow from the future, since the wall clock has not moved.
+      // The counter overflowed before the wall clock advanced, so borrow the next millisecond.
       this.#ms++;
       this.#counter = 0;
     }
@@ -76,9 +82,10 @@ export class HybridClock {
   }
 
   /**
-   * Notes the version of another node, so that the next one issued here is above it. Returns false, and ignores the
-   * version, if it is above all before it and more than `maxSkewMs` ahead of the wall clock: one of the two clocks
-   * must be wrong. A version that is not above all before it is always fine, even after the wall clock jumped back.
+   * Observes another node's version, so that the next version issued here is higher. Returns false and
+   * ignores the version if it is the highest so far and more than `maxSkewMs` ahead of the wall clock, since
+   * one of the two clocks must then be wrong. Any other version is accepted, even after the wall clock has
+   * jumped back.
    */
   observe(source: Buffer, offset: number): boolean {
     const ms = versionMs(source, offset);
@@ -94,7 +101,10 @@ export class HybridClock {
   }
 }
 
-/** 32 bits, big-endian; byte by byte, since that is several times faster than Buffer's checked methods. */
+/**
+ * Writes a big-endian 32-bit word byte by byte, which is several times faster than Buffer's bounds-checked
+ * methods.
+ */
 function writeWord(target: Buffer, offset: number, word: number): void {
   target[offset] = word >>> 24;
   target[offset + 1] = word >>> 16;

@@ -1,4 +1,4 @@
-/** Storage of records: the contract of an engine, the engine in memory, versions and the clock that issues them. */
+/** Record storage: the engine contract, the in-memory engine, versions and the clock that issues them. */
 export { HybridClock, type HybridClockOptions, maxSkewMsDefault } from './hybrid-clock.js';
 export type { HashSeed } from './key-table.js';
 export { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js';

@@ -1,23 +1,26 @@
 /**
- * Maps key hashes to record addresses: an extendible hash table (Fagin and others, 1979). A segment is an
- * open-addressing table of pairs (hash, address); the top bits of a hash choose the segment through a directory. A full
- * segment doubles until it has `segmentSlotsMax` slots, and then splits in two. So growth never moves more than one
- * segment (a pause of some 20 us), and a table of few keys takes a few hundred bytes.
+ * An extendible hash table (Fagin et al., 1979) that maps key hashes to record addresses. The top bits of a
+ * hash select a segment through a directory, and each segment is an open-addressing table of (hash, address)
+ * pairs. A full segment doubles until it has `segmentSlotsMax` slots, and then splits. Growing therefore
+ * moves at most one segment (a pause of about 20 µs), and a small table takes only a few hundred bytes.
  *
- * The table knows hashes, not keys: two keys may share a hash, and the caller has to compare the keys. Address 0 means
- * an empty slot. Segments never shrink: the caller replaces an emptied table by a new one.
+ * The table stores hashes, not keys, so the caller must compare keys to resolve collisions. Address 0 marks
+ * an empty slot. Segments never shrink, so the caller replaces an emptied table with a new one.
  */
 import assert from 'node:assert/strict';
 
-// A segment is [count, depth, hash, address, hash, address, ...]: depth is how many top bits its hashes share.
+// A segment is [count, depth, hash, address, hash, address, ...], where depth is the number of top bits that
+// its hashes share.
 const countAt = 0;
 const depthAt = 1;
 const firstPairAt = 2;
 
 const slotsMin = 16;
-/** An ordered scan sorts the pairs of about this many slots at once, since it often needs only a few. */
+/** An ordered scan sorts about this many slots at a time, because it often needs only a few entries. */
 const slotsPerPart = 256;
-/** The directory has at most 2^16 entries; beyond some 80 million keys, segments grow instead. */
+/**
+ * The directory has at most 2^16 entries. Beyond about 80 million keys, segments grow instead of splitting.
+ */
 const depthMax = 16;
 
 export class KeyTable {
@@ -26,12 +29,12 @@ export class KeyTable {
   #depth = 0;
   #count = 0;
   #bytes = segmentBytes(slotsMin);
-  // The cursor: the slot of the last find.
+  // The cursor, which points at the slot of the last `find`.
   #segment: Int32Array = this.#directory[0]!;
   #at = firstPairAt;
   #hash = 0;
 
-  /** `segmentSlotsMax` is a power of two; higher makes the directory smaller and the longest pause longer. */
+  /** `segmentSlotsMax` must be a power of two. A higher value gives a smaller directory but longer pauses. */
   constructor(segmentSlotsMax = 2048) {
     assert(segmentSlotsMax >= slotsMin && Number.isInteger(Math.log2(segmentSlotsMax)));
     this.#segmentSlotsMax = segmentSlotsMax;
@@ -41,14 +44,14 @@ export class KeyTable {
     return this.#count;
   }
 
-  /** Bytes of the segments and the directory. */
+  /** The memory used by the segments and the directory. */
   get bytes(): number {
     return this.#bytes + this.#directory.length * 8;
   }
 
-  /** The first address with this hash, or 0. Moves the cursor there. */
+  /** Returns the first address with this hash, or 0, and moves the cursor there. */
   find(hash: number): number {
-    // Two shifts, since a shift by 32 shifts by nothing.
+    // Shift twice, because in JavaScript a shift by 32 is a shift by 0.
     const segment = this.#directory[(hash >>> 1) >>> (31 - this.#depth)]!;
     const mask = slotMask(segment);
     let at = firstPairAt + ((hash & mask) << 1);
@@ -62,7 +65,7 @@ export class KeyTable {
     return segment[at + 1]!;
   }
 
-  /** The next address with the hash of the last find, or 0. Moves the cursor there. */
+  /** Returns the next address with the same hash, or 0, and moves the cursor there. */
   findNext(): number {
     const segment = this.#segment;
     let at = this.#at;
@@ -74,16 +77,16 @@ export class KeyTable {
     return segment[at + 1]!;
   }
 
-  /** Replaces the address that the last find found. */
+  /** Replaces the address at the cursor. */
   replace(address: number): void {
     this.#segment[this.#at + 1] = address;
   }
 
-  /** Adds an address under the hash of the last find, which must have ended with 0. */
+  /** Adds an address under the hash of the last lookup, which must have returned 0. */
   insert(address: number): void {
     const hash = this.#hash;
     let segment = this.#segment;
-    // Four slots of five in use: probes stay short, since comparing hashes needs no look at the records.
+    // A load factor of 80% is fine, because probing compares hashes without touching the records.
     while ((segment[countAt]! + 1) * 5 > (slotMask(segment) + 1) * 4) {
       this.#grow(hash, segment);
       this.find(hash);
@@ -96,7 +99,7 @@ export class KeyTable {
     this.#count++;
   }
 
-  /** Removes the entry that the last find found, and closes the gap: there are no tombstones in the table. */
+  /** Removes the entry at the cursor and closes the gap, so the table needs no tombstones. */
   remove(): void {
     const segment = this.#segment;
     const mask = slotMask(segment);
@@ -104,7 +107,7 @@ export class KeyTable {
     for (let slot = (gap + 1) & mask; ; slot = (slot + 1) & mask) {
       const at = firstPairAt + (slot << 1);
       if (segment[at + 1] === 0) break;
-      // An entry may move into the gap unless its home lies behind the gap.
+      // An entry may move into the gap unless its home slot comes after the gap.
       const home = segment[at]! & mask;
       if (((slot - home) & mask) < ((slot - gap) & mask)) continue;
       segment.copyWithin(firstPairAt + (gap << 1), at, at + 2);
@@ -115,11 +118,11 @@ export class KeyTable {
     this.#count--;
   }
 
-  /** All addresses, in no particular order. The table must not change meanwhile. */
+  /** Yields all addresses in no particular order. The table must not change during iteration. */
   *addresses(): Generator<number> {
     let previous: Int32Array | undefined;
     for (const segment of this.#directory) {
-      // The directory entries of one segment are neighbours.
+      // Directory entries for the same segment are adjacent.
       if (segment === previous) continue;
       previous = segment;
       for (let at = firstPairAt; at < segment.length; at += 2) {
@@ -129,8 +132,8 @@ export class KeyTable {
   }
 
   /**
-   * All pairs from a place in the order of hashes on (see `orderOf`), some hundred at a time. Equal hashes come in no
-   * particular order. The table must not change meanwhile.
+   * Yields all pairs in hash order, starting at `order` (see `orderOf`), a few hundred at a time. Equal
+   * hashes come in no particular order. The table must not change during iteration.
    */
   *orderedFrom(order: number): Generator<HashOrder> {
     let previous: Int32Array | undefined;
@@ -138,7 +141,7 @@ export class KeyTable {
       const segment = this.#directory[entry]!;
       if (segment === previous) continue;
       previous = segment;
-      // Hashes of a segment are even: those of an equal part of their range are about as many.
+      // Hashes are uniformly distributed, so equal parts of a segment's range hold about equally many.
       const depth = segment[depthAt]!;
       const range = 2 ** (32 - depth);
       const first = orderFirst + Math.floor(entry / 2 ** (this.#depth - depth)) * range;
@@ -150,7 +153,7 @@ export class KeyTable {
     }
   }
 
-  /** Makes room in a segment by doubling or splitting it. */
+  /** Makes space in a segment by doubling or splitting it. */
   #grow(hash: number, segment: Int32Array): void {
     const slots = slotMask(segment) + 1;
     const depth = segment[depthAt]!;
@@ -172,7 +175,10 @@ export class KeyTable {
     this.#bytes += segmentBytes(slots);
   }
 
-  /** Points the directory entries that share `depth` top bits with `hash` half to `lower`, half to `upper`. */
+  /**
+   * Of the directory entries that share `depth` top bits with `hash`, points the first half to `lower` and
+   * the rest to `upper`.
+   */
   #pointTo(hash: number, depth: number, lower: Int32Array, upper: Int32Array): void {
     const entries = 1 << (this.#depth - depth);
     const first = ((hash >>> 1) >>> (31 - depth)) * entries;
@@ -181,25 +187,25 @@ export class KeyTable {
 }
 
 /**
- * Converts a hash to its place in the order of scans, and back. Hashes are ordered as unsigned numbers; places are
- * signed numbers in the same order, since V8 handles those as small integers.
+ * Converts a hash to its position in scan order, and back. Hashes are ordered as unsigned numbers. Positions
+ * are signed numbers in the same order, because V8 can represent those as small integers.
  */
 export function orderOf(hash: number): number {
   return hash ^ orderFirst;
 }
 
-/** The place of the first hash. */
+/** The position of the lowest hash. */
 export const orderFirst = -(2 ** 31);
 
 /**
- * The pairs of a segment whose hashes are in a range, in order. Each is kept as one number made of hash and slot, so that
- * a scan that stops early has created no object for the pairs behind.
+ * A segment's pairs within a hash range, in sorted order. Each pair is packed into one number, so a scan that
+ * stops early allocates no objects for the rest.
  */
 export class HashOrder {
   readonly #segment: Int32Array;
   readonly #ordered: Float64Array;
 
-  /** From the place `first` to the place `last`, both included. */
+  /** Covers the positions from `first` to `last`, inclusive. */
   constructor(segment: Int32Array, first: number, last: number) {
     this.#segment = segment;
     const slots = slotMask(segment) + 1;
@@ -231,7 +237,7 @@ export class HashOrder {
   }
 }
 
-/** Holds pairs until they are sorted. */
+/** Scratch space for sorting pairs. */
 let scratch = new Float64Array(slotsMin);
 
 function newSegment(slots: number, depth: number): Int32Array {
@@ -244,12 +250,15 @@ function segmentBytes(slots: number): number {
   return (firstPairAt + slots * 2) * 4;
 }
 
-/** One less than the number of slots. */
+/** Returns the number of slots minus one. */
 function slotMask(segment: Int32Array): number {
   return (segment.length >> 1) - 2;
 }
 
-/** Moves a segment's entries to `lower` or `upper`, by the bit of the hash that follows those already shared. */
+/**
+ * Moves a segment's entries to `lower` or `upper`, depending on the first hash bit that they do not all
+ * share.
+ */
 function moveAll(segment: Int32Array, lower: Int32Array, upper: Int32Array): void {
   const bit = 31 - segment[depthAt]!;
   for (let from = firstPairAt; from < segment.length; from += 2) {
@@ -274,9 +283,9 @@ export interface HashSeed {
 }
 
 /**
- * The signed 32-bit hash of `key[start..end)`: HalfSipHash-1-3 (Aumasson and Bernstein; the variant that Linux uses for
- * its tables). Clients choose the keys. With a plain fast hash, one could send thousands of keys with the same hash, and
- * every lookup would compare all of them; without the secret seed nobody can find such keys.
+ * Returns the signed 32-bit HalfSipHash-1-3 of `key[start..end)` (Aumasson and Bernstein; the variant that
+ * Linux uses for hash tables). A keyed hash prevents hash flooding: without the secret seed, clients cannot
+ * craft thousands of colliding keys that would slow down every lookup.
  */
 export function hashKey(key: Buffer, start: number, end: number, low: number, high: number): number {
   let v0 = low;
@@ -288,7 +297,7 @@ export function hashKey(key: Buffer, start: number, end: number, low: number, hi
   for (; at < tail; at += 4) {
     const word = key[at]! | (key[at + 1]! << 8) | (key[at + 2]! << 16) | (key[at + 3]! << 24);
     v3 ^= word;
-    // A round is written out each time: the four words must stay in registers.
+    // The round is inlined so that the four state words stay in registers.
     v0 = (v0 + v1) | 0;
     v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;
     v0 = (v0 << 16) | (v0 >>> 16);
@@ -304,7 +313,7 @@ export function hashKey(key: Buffer, start: number, end: number, low: number, hi
   let last = (end - start) << 24;
   for (let shift = 0; at < end; at++, shift += 8) last |= key[at]! << shift;
   v3 ^= last;
-  // One round for the last word, and three to finish.
+  // One round for the last word, plus three finalization rounds.
   for (let round = 0; round < 4; round++) {
     v0 = (v0 + v1) | 0;
     v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;

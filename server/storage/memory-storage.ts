@@ -1,10 +1,11 @@
 /**
- * The engine that keeps records in memory only (the tutorial's ETS table): the fastest, and empty after a restart. A
- * hash table (key-table.ts) points into a heap of bytes (slab-heap.ts), so a record is no JavaScript object and costs
- * the garbage collector nothing.
+ * The in-memory engine, equivalent to the tutorial's ETS table. It is the fastest engine, and is empty after
+ * a restart. A hash table (key-table.ts) points into a byte heap (slab-heap.ts), so records are not
+ * JavaScript objects and add no garbage collection cost.
  *
- * A record is one block of 32-bit words: the heap's own word; the key's length; the value's length * 4 + flags; the
- * version in four words; the key, filled up to a whole word; the expiry in two words, if the flag is set; the value.
+ * A record is one block of 32-bit words: the heap's header; the key length; the value length * 4 + flags; the
+ * version (four words); the key, padded to a whole word; the expiry (two words, if its flag is set); the
+ * value.
  */
 import assert from 'node:assert/strict';
 import { type HashOrder, type HashSeed, hashKey, KeyTable, orderFirst, orderOf } from './key-table.js';
@@ -22,7 +23,9 @@ import { emptyRecordView, type RecordView, type Storage, StorageError } from './
 import { expiryBytes, neverExpires, versionBytes } from './version.js';
 
 export interface MemoryStorageOptions {
-  /** The secret seed of the key hash. Random in production; the default is a fixed one, for tests. */
+  /**
+   * The secret seed for hashing keys. It is random in production, and defaults to a fixed value for tests.
+   */
   hashSeed?: HashSeed;
   /** See KeyTable. */
   segmentSlotsMax?: number;
@@ -44,9 +47,15 @@ export class MemoryStorage implements Storage {
   #heap = new SlabHeap();
   #table: KeyTable;
   #liveCount = 0;
-  /** The record at the table's cursor, or 0: a put after a get of the same key then needs no search. */
+  /**
+   * Address of the record at the table's cursor, or 0. It lets a put skip the lookup after a get of the same
+   * key.
+   */
   #found = 0;
-  /** Where the key of #found began in the caller's buffer. At another place it is probably another key. */
+  /**
+   * Where the key of #found started in the caller's buffer. A different offset probably means a different
+   * key.
+   */
   #foundKeyStart = 0;
   #isVisiting = false;
 
@@ -65,12 +74,12 @@ export class MemoryStorage implements Storage {
     return this.#liveCount;
   }
 
-  /** Bytes of the records and of the table. */
+  /** The memory used by the records and the hash table. */
   get bytesUsed(): number {
     return this.#heap.bytesUsed + this.#table.bytes;
   }
 
-  /** Bytes taken from the system: bytesUsed, and the free blocks. */
+  /** The memory allocated from the system, which is `bytesUsed` plus free blocks. */
   get bytesReserved(): number {
     return this.#heap.bytesReserved + this.#table.bytes;
   }
@@ -100,8 +109,8 @@ export class MemoryStorage implements Storage {
     const word = wordOf(old);
     const oldFlags = slab.words[word + valueLengthWord]!;
     const capacity = blockBytes(slab.words[word]!);
-    // A record that shrinks to less than half moves, too, or a deleted large value would keep its memory. So does one
-    // that gets an expiry: `record` may be a view of the old value, which the expiry would overwrite.
+    // A record also moves if it shrinks to less than half, or a deleted large value would keep its memory. So
+    // does a record that gains an expiry, which would overwrite the old value that `record` may point to.
     const isInPlace = record.expiresMs === neverExpires || (oldFlags & expiresFlag) !== 0;
     if (isInPlace && bytes <= capacity && bytes * 2 >= capacity) {
       writeRecord(slab, word, keyEnd - keyStart, record);
@@ -109,7 +118,7 @@ export class MemoryStorage implements Storage {
       const address = this.#newRecord(bytes, key, keyStart, keyEnd, record);
       this.#table.replace(address);
       this.#found = address;
-      // Not before, since `record` may be a view of the old one.
+      // Free the old block only now, because `record` may point into it.
       this.#heap.free(old);
     }
     this.#liveCount += (oldFlags & tombstoneFlag) - (record.tombstone ? 1 : 0);
@@ -144,7 +153,7 @@ export class MemoryStorage implements Storage {
     return accumulator;
   }
 
-  /** In the order of the key's hash, and of the bytes of keys that share one. */
+  /** Scans in hash order. Keys with the same hash are ordered by their bytes. */
   scan(after: Buffer | undefined, limit: number, visit: (key: Buffer, record: RecordView) => void): boolean {
     const [low, high] = [this.#seedLow, this.#seedHigh];
     const afterOrder = after && orderOf(hashKey(after, 0, after.length, low, high));
@@ -197,7 +206,7 @@ export class MemoryStorage implements Storage {
     this.#found = 0;
   }
 
-  /** The records that share one hash, nearly always one, in the order of their keys. */
+  /** Returns the records that share one hash (almost always just one), sorted by key. */
   #ofOneHash(order: HashOrder, first: number, end: number): { address: number; key: Buffer }[] {
     const found: { address: number; key: Buffer }[] = [];
     for (let i = first; i < end; i++) {
@@ -207,7 +216,9 @@ export class MemoryStorage implements Storage {
     return found.length === 1 ? found : found.sort((a, b) => Buffer.compare(a.key, b.key));
   }
 
-  /** The address of a key's record, or 0. Moves the table's cursor there, or to where it would be inserted. */
+  /**
+   * Returns the address of a key's record, or 0. Moves the table's cursor there, or to the insertion point.
+   */
   #find(key: Buffer, start: number, end: number): number {
     const hash = hashKey(key, start, end, this.#seedLow, this.#seedHigh);
     let address = this.#table.find(hash);
@@ -267,7 +278,7 @@ export class MemoryStorage implements Storage {
   }
 }
 
-/** Writes all of a record but its key. */
+/** Writes every part of a record except its key. */
 function writeRecord(slab: WordMemory, word: number, keyLength: number, record: RecordView): void {
   const { version, versionOffset, value, valueStart, valueEnd, expiresMs } = record;
   const { words } = slab;
@@ -294,7 +305,7 @@ function recordBytes(keyLength: number, { valueStart, valueEnd, expiresMs }: Rec
   });
 }
 
-/** The word where the value of a record begins, or its expiry if it has one. */
+/** Returns the index of the word that follows the key: the expiry if there is one, otherwise the value. */
 function valueWord(recordWord: number, keyLength: number): number {
   return recordWord + keyWord + ((keyLength + 3) >> 2);
 }

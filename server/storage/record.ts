@@ -1,14 +1,14 @@
 /**
- * Helpers for records (`RecordView`) outside of a storage: new ones for a write, copies that outlive the buffers that
- * the original came in, and the order of two records.
+ * Helpers for records (`RecordView`) outside a storage: creating them for writes, copying them so that they
+ * outlive their source buffers, and comparing them.
  */
 import { type ByteRange, rangeOf } from '../byte-range.js';
 import { emptyRecordView, type RecordView } from './storage.js';
 import { compareVersions, isExpired, neverExpires, versionBytes } from './version.js';
 
 /**
- * The record of a write, still without a version: a view of the value, which expires at `expiresMs`. Without a value
- * it is a tombstone.
+ * Creates the record for a write, without a version yet. It points to `value` and expires at `expiresMs`.
+ * Without a value, it is a tombstone.
  */
 export function recordOf(value: ByteRange | undefined, expiresMs: number = neverExpires): RecordView {
   const record = emptyRecordView();
@@ -23,7 +23,7 @@ export function recordOf(value: ByteRange | undefined, expiresMs: number = never
   return record;
 }
 
-/** A copy with buffers of its own. */
+/** Returns a deep copy. */
 export function copyOfRecord(record: RecordView): RecordView {
   const { valueStart, valueEnd } = record;
   return {
@@ -37,7 +37,7 @@ export function copyOfRecord(record: RecordView): RecordView {
   };
 }
 
-/** As `copyOfRecord`, with an empty value. */
+/** Like `copyOfRecord`, but with an empty value. */
 export function copyWithoutValue(record: RecordView): RecordView {
   return {
     version: copyOfVersion(record),
@@ -56,17 +56,20 @@ function copyOfVersion({ version, versionOffset }: RecordView): Buffer {
 
 const noValue = Buffer.alloc(0);
 
-/** A copy of some bytes, such as the key of a request that outlives the chunk that it came in. */
+/** Copies a range, such as the key of a request that outlives its input buffer. */
 export function copyOfRange({ bytes, start, end }: ByteRange): ByteRange {
   return rangeOf(Buffer.from(bytes.subarray(start, end)));
 }
 
-/** Whether clients see a value: a tombstone has none, and an expired record has none any more. */
+/** Whether clients see a value, meaning that the record is neither a tombstone nor expired. */
 export function isAlive({ tombstone, expiresMs }: RecordView, nowMs: number): boolean {
   return !tombstone && !isExpired(expiresMs, nowMs);
 }
 
-/** Negative, zero or positive, as `a` is older than, the same as or newer than `b`. No record is the oldest. */
+/**
+ * Returns a negative number if `a` is older than `b`, a positive one if it is newer, and otherwise 0. A
+ * missing record is older than any other.
+ */
 export function compareRecords(a: RecordView | undefined, b: RecordView | undefined): number {
   if (a === undefined || b === undefined) return (a === undefined ? 0 : 1) - (b === undefined ? 0 : 1);
   return compareVersions(a.version, a.versionOffset, b.version, b.versionOffset);

@@ -1,18 +1,19 @@
 /**
- * The memory of a storage: an allocator for blocks of bytes inside slabs, with no JavaScript object per block. It uses
- * segregated fit with boundary tags, like Doug Lea's malloc: a freed block merges with its free neighbours at once, free
- * blocks wait in lists by size, and a slab that is completely free is released. So memory use follows the records when
- * their sizes change, and every operation takes a bounded number of steps.
+ * A memory allocator that places blocks inside slabs, with no JavaScript object per block. Like Doug Lea's
+ * malloc, it uses segregated fit with boundary tags: a freed block merges with its free neighbours
+ * immediately, free blocks are listed by size, and an empty slab is released. Memory use therefore tracks
+ * changing record sizes, and every operation takes bounded time.
  *
- * Slabs grow with the heap, from 1 KiB to 256 KiB, since a node has many small vnodes. A block above 64 KiB is
- * a slab of its own. An address is the slab's number and the offset in units of 16 bytes, in 32 bits; 0 is none.
+ * Slabs grow with the heap, from 1 KiB to 256 KiB, because a node has many small vnodes. A block larger than
+ * 64 KiB gets its own slab. A 32-bit address holds the slab number and an offset in 16-byte units; 0 is the
+ * null address.
  *
- * Word 0 of a block is its size and two flags, and belongs to the heap; the rest is the user's. A free block
- * has the addresses of the next and previous one of its list in words 1 and 2, and its size again in the last.
+ * Word 0 of a block holds its size and two flags, and the rest belongs to the caller. A free block stores its
+ * next and previous list neighbours in words 1 and 2, and repeats its size in its last word.
  *
- * Short ranges of bytes are copied and compared by 32-bit words (`copyToWords`, `equalsWords`), and long ones by the
- * runtime: a call into the runtime costs 60 ns whatever the length, a loop over bytes 1.3 ns per byte, and a loop over
- * words 0.7 ns. A range begins at a word, and zeroes fill up its last one.
+ * Short ranges are copied and compared word by word (`copyToWords`, `equalsWords`), and long ones by the
+ * runtime. A runtime call costs 60 ns at any length, a byte loop 1.3 ns per byte, and a word loop 0.7 ns per
+ * byte. Ranges are word-aligned and zero-padded.
  */
 import assert from 'node:assert/strict';
 import { StorageError } from './storage.js';
@@ -25,7 +26,6 @@ const slabBytesMax = 16 << offsetBits;
 const sharedBlockBytesMax = 64 * 1024;
 const blockBytesMin = 32;
 
-/** The largest block. */
 export const blockBytesMax = 1 << 30;
 
 const inUse = 1;
@@ -34,57 +34,57 @@ const flags = 15;
 
 const noMemory: WordMemory = { bytes: Buffer.alloc(0), words: new Int32Array(0) };
 
-// Lists by size: one for each of the first 15 units of 16 bytes, then eight for each doubling.
+// There is one free list for each of the first 15 multiples of 16 bytes, then eight per power of two.
 const listCount = 16 + 8 * 11;
 
-/** The number of the slab of an address. */
+/** Returns the number of the slab that contains an address. */
 export function slabOf(address: number): number {
   return address >>> offsetBits;
 }
 
-/** The index of a block's first 32-bit word in its slab; four times that is its first byte. */
+/** Returns the index of a block's first 32-bit word in its slab. Multiply by 4 for the byte offset. */
 export function wordOf(address: number): number {
   return (address & offsetMask) << 2;
 }
 
-/** The bytes of a block, its first word included, from that word. */
+/** Decodes a block's total size from its header word. */
 export function blockBytes(firstWord: number): number {
   return firstWord & ~flags;
 }
 
 export class SlabHeap {
-  /** The slabs by number: for reading and writing blocks, and nothing else. */
+  /** The slabs by number. Callers may only use them to read and write their blocks. */
   readonly slabs: WordMemory[] = [noMemory];
 
   #bytesUsed = 0;
   #bytesReserved = 0;
-  /** The part of them in slabs that blocks share: it determines the size of the next slab. */
+  /** Total size of the slabs that hold several blocks. It determines the size of the next slab. */
   #bytesShared = 0;
   #bytesListed = 0;
   readonly #heads = new Int32Array(listCount);
-  /** A bit for each list that is not empty. */
+  /** A bitmap of the non-empty free lists. */
   readonly #filled = new Int32Array(Math.ceil(listCount / 32));
   readonly #spareSlabs: number[] = [];
-  // New blocks are cut from here: bytes [#fresh..end) of this slab have never been used, or are free again.
+  // New blocks are carved from bytes [#fresh..end) of this slab, which are unused.
   #freshSlab = 0;
   #fresh = 0;
 
-  /** Bytes of the blocks in use. */
+  /** Total size of the allocated blocks. */
   get bytesUsed(): number {
     return this.#bytesUsed;
   }
 
-  /** Bytes of all slabs. */
+  /** Total size of all slabs. */
   get bytesReserved(): number {
     return this.#bytesReserved;
   }
 
-  /** The bytes that a block can hold, its first word included. */
+  /** Returns a block's size, including its header word. */
   capacity(address: number): number {
     return blockBytes(this.slabs[slabOf(address)]!.words[wordOf(address)]!);
   }
 
-  /** A block of at least this many bytes. Throws a StorageError when there is no room. */
+  /** Allocates a block of at least this size. Throws a StorageError if the heap is full. */
   allocate(bytes: number): number {
     const size = bytes < blockBytesMin ? blockBytesMin : (bytes + 15) & ~15;
     let address = 0;
@@ -99,7 +99,6 @@ export class SlabHeap {
     return address;
   }
 
-  /** Gives a block back. */
   free(address: number): void {
     const slab = slabOf(address);
     const words = this.slabs[slab]!.words;
@@ -129,11 +128,13 @@ export class SlabHeap {
     else this.#list(slab, start, size, end < limit);
   }
 
-  /** Takes a listed block that is large enough, and lists what is left of it; 0 if there is none. */
+  /**
+   * Takes a large enough block from the free lists and puts the remainder back. Returns 0 if there is none.
+   */
   #takeListed(size: number): number {
     const own = listOf(size);
     let address = this.#heads[own]!;
-    // The lists of larger sizes are ranges: only the first of the block's own list is tried, to stay bounded.
+    // Lists for larger sizes cover a range of sizes. Trying only the first block keeps the time bounded.
     if (address === 0 || this.capacity(address) < size) {
       const larger = this.#nextFilled(own + 1);
       if (larger < 0) return 0;
@@ -162,7 +163,7 @@ export class SlabHeap {
     if (slabBytes - this.#fresh < size) this.#nextFreshSlab(size);
     const start = this.#fresh;
     this.#fresh = start + size;
-    // What lies before is in use: a free block there would have become fresh again.
+    // The previous block must be in use, because a free one would have merged into the unused area.
     this.slabs[this.#freshSlab]!.words[start >> 2] = size | inUse | previousInUse;
     return (this.#freshSlab << offsetBits) | (start >> 4);
   }
@@ -183,9 +184,13 @@ export class SlabHeap {
     const slab = this.#spareSlabs.pop() ?? this.slabs.length;
     if (slab >= slabsMax || size > blockBytesMax) {
       if (slab < this.slabs.length) this.#spareSlabs.push(slab);
-      throw new StorageError('storage-full', `The memory storage has no room for a block of ${size} bytes.`, {
-        definite: true,
-      });
+      throw new StorageError(
+        'storage-full',
+        `The in-memory storage has no space for a block of ${size} bytes.`,
+        {
+          definite: true,
+        },
+      );
     }
     const bytes = Buffer.allocUnsafeSlow(size);
     this.slabs[slab] = { bytes, words: new Int32Array(bytes.buffer, bytes.byteOffset, size >> 2) };
@@ -204,7 +209,7 @@ export class SlabHeap {
     this.#spareSlabs.push(slab);
   }
 
-  /** Makes a free block of bytes whose neighbours are in use, and puts it first in its list. */
+  /** Marks a range whose neighbours are in use as a free block, and pushes it onto its free list. */
   #list(slab: number, start: number, size: number, hasNeighbour: boolean): void {
     const words = this.slabs[slab]!.words;
     const list = listOf(size);
@@ -236,7 +241,7 @@ export class SlabHeap {
     this.#bytesListed -= size;
   }
 
-  /** The first list from `list` on that is not empty, or -1. */
+  /** Returns the first non-empty free list at or after `list`, or -1. */
   #nextFilled(list: number): number {
     for (let word = list >> 5; word < this.#filled.length; word++) {
       const from = word === list >> 5 ? -1 << (list & 31) : -1;
@@ -247,7 +252,10 @@ export class SlabHeap {
   }
 }
 
-/** The list for blocks of a size: every block in a higher list is at least as large as any in a lower one. */
+/**
+ * Returns the free list for a size. Every block in a higher list is at least as large as any block in a lower
+ * one.
+ */
 function listOf(size: number): number {
   const units = size >> 4;
   if (units < 16) return units;
@@ -255,7 +263,7 @@ function listOf(size: number): number {
   return 16 + (doubling - 4) * 8 + ((units >> (doubling - 3)) & 7);
 }
 
-/** The same memory as bytes and as words. */
+/** Byte and word views of the same memory. */
 export interface WordMemory {
   readonly bytes: Buffer;
   readonly words: Int32Array;
@@ -264,14 +272,14 @@ export interface WordMemory {
 const copiedByWordsMax = 80;
 const comparedByWordsMax = 128;
 
-// Words are assembled in this order, and stored in the machine's.
+// Words are assembled as little-endian but stored in the machine's byte order, so the two must match.
 assert.equal(
   new Uint8Array(Int32Array.of(1).buffer)[0],
   1,
   'the memory storage needs a little-endian machine',
 );
 
-/** Copies `source[start..end)` to a word of the memory and those behind it. */
+/** Copies `source[start..end)` into the memory, starting at `word`. */
 export function copyToWords(
   memory: WordMemory,
   word: number,
@@ -291,7 +299,7 @@ export function copyToWords(
   if (from < end) words[to] = lastWord(source, from, end);
 }
 
-/** Whether a range that was copied to `word`, as long as `source[start..end)`, has the same bytes. */
+/** Whether the bytes stored at `word` equal `source[start..end)`. Both must have the same length. */
 export function equalsWords(
   memory: WordMemory,
   word: number,
@@ -313,7 +321,7 @@ function wordAt(source: Buffer, at: number): number {
   return source[at]! | (source[at + 1]! << 8) | (source[at + 2]! << 16) | (source[at + 3]! << 24);
 }
 
-/** The one to three bytes of `source[at..end)`, and zeroes. */
+/** Packs the last one to three bytes, `source[at..end)`, into a zero-padded word. */
 function lastWord(source: Buffer, at: number, end: number): number {
   let word = source[at]!;
   if (at + 1 < end) word |= source[at + 1]! << 8;

@@ -1,71 +1,75 @@
 /**
- * The contract of a storage engine: the key-value behaviour of the Riak Core tutorial (init, get, put, delete,
- * is_empty, reduce, dispose) on bytes. One `Storage` holds the records of one partition. An engine stores and finds
- * records; it never chooses between two values. `applyNewer` does that, and the vnode decides who may write.
+ * The storage engine contract: the Riak Core tutorial's key-value behaviour (init, get, put, delete,
+ * is_empty, reduce, dispose), on bytes. One `Storage` holds one partition. An engine only stores and finds
+ * records. `applyNewer` resolves conflicts, and the vnode decides who may write.
  *
  * To add an engine:
  *
- * 1. Implement `Storage` in this folder. The example is memory-storage.ts.
- * 2. If records survive a restart, also implement `NodeStore`, once for all partitions of a node. The example is
- *    lmdb/open-store.ts.
+ * 1. Implement `Storage` in this folder. See memory-storage.ts for an example.
+ * 2. If records survive a restart, also implement `NodeStore`, which all partitions of a node share.
+ *    See lmdb/open-store.ts.
  * 3. Call `storageConformance` (conformance.ts) in the engine's test.
- * 4. Choose it by name in server/process/node-storage.ts, and add the name in server/cli/server-flags.ts.
+ * 4. Register it in server/process/node-storage.ts, and add a flag in server/cli/server-flags.ts.
  *
- * Calls are synchronous and run on the path of every request: a slow one delays all clients of the node. Keys and
- * values arrive as ranges of larger buffers, so that nothing is copied or allocated on the way. The only error that
- * an engine may throw is a `StorageError`.
+ * Calls are synchronous and on the hot path, so a slow one delays every client of the node. Keys and values
+ * are passed as ranges of larger buffers to avoid copies and allocations. An engine may only throw
+ * `StorageError`.
  */
 import { compareVersions, neverExpires, versionBytes } from './version.js';
 
-/** A record, as views into buffers of somebody else. What `get` fills in is valid until the storage changes. */
+/**
+ * A record whose fields point into buffers owned by someone else. A view filled in by `get` is valid until
+ * the storage changes.
+ */
 export interface RecordView {
-  /** The version is the 16 bytes from `version[versionOffset]` on. */
+  /** The version is the 16 bytes starting at `version[versionOffset]`. */
   version: Buffer;
   versionOffset: number;
-  /** The record of a deleted key: it has a version, and an empty value. */
+  /** True for a deleted key. A tombstone has a version and an empty value. */
   tombstone: boolean;
   /** The value is `value[valueStart..valueEnd)`. */
   value: Buffer;
   valueStart: number;
   valueEnd: number;
-  /** When the value expires, in milliseconds since 1970; `neverExpires` (0) if it does not. */
+  /** When the value expires, as Unix time in milliseconds, or `neverExpires` (0). */
   expiresMs: number;
 }
 
 /** The records of one partition. */
 export interface Storage {
   /**
-   * Fills `out` and returns true if the key in `key[keyStart..keyEnd)` has a record, tombstones included. Sees
-   * every put at once, durable or not. Throws a StorageError `corrupt` if the record is there and damaged.
+   * Fills `out` and returns true if `key[keyStart..keyEnd)` has a record, including a tombstone. Every put is
+   * visible immediately, even before it is durable. Throws a `corrupt` StorageError if the record is damaged.
    */
   get(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): boolean;
   /**
-   * Stores a record, whatever was there before: an older or newer one, or a corrupt one. Copies key, version and
-   * value, so the caller may use its buffers again at once. `record` may be a view of this storage's own memory.
-   * Throws a StorageError, having changed nothing, when there is no room.
+   * Stores a record unconditionally, replacing any older, newer or corrupt one. It copies the key, version
+   * and value, so the caller may reuse its buffers. `record` may point into this storage's own memory. If
+   * there is no space, it throws a StorageError and changes nothing.
    */
   put(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): void;
-  /** Removes a record physically, leaving no tombstone; false if there was none. */
+  /** Removes a record physically, without leaving a tombstone. Returns false if there was none. */
   delete(key: Buffer, keyStart: number, keyEnd: number): boolean;
   isEmpty(): boolean;
-  /** Records, tombstones included. */
+  /** Number of records, including tombstones. */
   readonly count: number;
-  /** Records that are not tombstones, expired ones included. */
+  /** Number of records that are not tombstones, including expired ones. */
   readonly liveCount: number;
-  /** Bytes that the records take up, the engine's own overhead included. */
+  /** Space used by the records, including the engine's overhead. */
   readonly bytesUsed: number;
   /**
-   * Visits every record once, in no particular order. A corrupt record is left out and reported. Key and record are
-   * valid during the visit only, and the visitor must not change the storage.
+   * Visits every record once, in no particular order. Corrupt records are skipped and reported. The key and
+   * record are only valid during the visit, and the visitor must not modify the storage.
    */
   reduce<A>(visit: (accumulator: A, key: Buffer, record: RecordView) => A, initial: A): A;
   /**
-   * Visits up to `limit` records behind the key `after` (undefined: from the first on), and returns whether there are
-   * more. The engine chooses the order. It must depend on the keys alone and never change: a caller that continues
-   * after the last key it saw, which may be deleted by then, visits every record that was there throughout exactly
-   * once. Key and record are valid during the visit only, and the visitor must not change the storage.
+   * Visits up to `limit` records after the key `after` (or from the start), and returns whether there are
+   * more. The engine chooses the order, which must be stable and depend only on the keys. A caller that
+   * resumes after the last key it saw, even a deleted one, then visits every record that existed throughout
+   * exactly once. The key and record are only valid during the visit, and the visitor must not modify the
+   * storage.
    *
-   * A corrupt record is left out, reported, and its key passed to `onUnreadable` as the damage has left it.
+   * A corrupt record is skipped and reported, and its possibly damaged key is passed to `onUnreadable`.
    */
   scan(
     after: Buffer | undefined,
@@ -73,68 +77,70 @@ export interface Storage {
     visit: (key: Buffer, record: RecordView) => void,
     onUnreadable?: (key: Buffer) => void,
   ): boolean;
-  /** Whether a key comes behind `after` in the order of `scan`; neither needs to have a record. */
+  /** Whether a key comes after `after` in scan order. Neither key needs to exist. */
   follows(after: Buffer, key: Buffer, keyStart: number, keyEnd: number): boolean;
   /**
-   * Whether the result of a get of this key is as durable as the engine makes it; in memory, always. If it is not, it
-   * will be when a `sync` that begins now has succeeded.
+   * Whether the current result of a get for this key is durable; always true in memory. If it is not, it will
+   * be once a `sync` that starts now succeeds.
    */
   isDurable(key: Buffer, keyStart: number, keyEnd: number): boolean;
-  /** Calls `done` when everything put so far is as durable as the engine makes it; in memory, at once. */
+  /**
+   * Calls `done` once all puts so far are as durable as the engine makes them; immediately for in-memory
+   * engines.
+   */
   sync(done: StoreDone): void;
-  /** Frees the memory of the storage, which must not be used afterwards. Durable records stay on the disk. */
+  /** Frees the storage's memory. It must not be used afterwards. Durable records stay on disk. */
   dispose(): void;
 }
 
-/** Opens the storage of a partition, by its id (see `partitionId`). */
+/** Opens the storage for a partition ID (see `partitionId`). */
 export type StorageFactory = (partition: number) => Storage;
 
 /**
- * Called once, without an error on success. After an error, what was put since the last success may be durable or
- * not, and the engine accepts no more writes.
+ * Called once, with no error on success. After an error, puts since the last success may or may not be
+ * durable, and the engine accepts no more writes.
  */
 export type StoreDone = (error?: Error) => void;
 
 /**
- * What a durable engine gives to its node beside the storages of the partitions: the disk that they share. A node
- * without one keeps everything in memory, and replies at once.
+ * The node-wide part of a durable engine, shared by all partitions. A node without one keeps everything in
+ * memory and replies immediately.
  */
 export interface NodeStore {
-  /** The ids of partitions that have records, for a node that starts again. */
+  /** Returns the IDs of the partitions that have records, for use after a restart. */
   positions(): number[];
-  /** As `Storage.sync`, for all partitions together. What was put is never taken back. */
+  /** Like `Storage.sync`, but for all partitions at once. A put is never rolled back. */
   sync(done: StoreDone): void;
   /** Whether the store rejects new values because its disk is full. It still serves reads and accepts deletes. */
   readonly isFull?: boolean;
   /** No earlier incarnation of the node has issued a version above this time. */
   readonly clockFloorMs: number;
-  /** Versions up to this time were reserved before the node started; never below `clockFloorMs`. */
+  /** Versions up to this time were reserved before the node started. It is never below `clockFloorMs`. */
   readonly clockCeilingMs: number;
   /**
-   * Calls `done` when it is durable that the records belong to another cluster, which the node has joined. The ring
-   * epoch is then 0.
+   * Durably records that the node has joined another cluster, resets the ring epoch to 0, and calls `done`.
    */
   setClusterId(clusterId: string, done: StoreDone): void;
-  /** The ring epoch that was saved last, for the cluster of the records; 0 if there is none. */
+  /** The last ring epoch saved for the records' cluster, or 0. */
   readonly ringEpoch: number;
-  /** Calls `done` when it is durable that the node has used the ring of this epoch. */
+  /** Durably records that the node has used the ring with this epoch, then calls `done`. */
   saveRingEpoch(epoch: number, done: StoreDone): void;
   /**
-   * Calls `done` when it is durable that versions up to this time may have been issued; with an error if the disk has no
-   * room for that or, except for the first time, does not answer for a while.
+   * Durably records that versions up to this time may be issued, then calls `done`. It passes an error if the
+   * disk is full or, except on the first call, does not respond in time.
    */
   reserveClock(ceilingMs: number, done: StoreDone): void;
 }
 
 /**
- * - `storage-full`: there is no room for the record; there may be later.
+ * - `storage-full`: there is no space for the record now, but there may be later.
  * - `too-large`: the record is larger than the engine can ever store.
- * - `overloaded`: too many writes are waiting for the disk; try again later.
- * - `corrupt`: the record was damaged on the disk. It is not served; a put replaces it.
- * - `engine-threw`: the put of a user's engine has thrown, for a reason that only its message tells.
- * - `storage-failed`: the disk failed to make something durable. The store accepts no writes until it is opened
- *   again, since a second try could report a success that is none.
- * - `foreign-store`: the directory belongs to another node or cluster, or to another version of the format.
+ * - `overloaded`: too many writes are waiting for the disk. Try again later.
+ * - `corrupt`: the record is damaged on disk. It is not served, and a put replaces it.
+ * - `engine-threw`: a custom engine's put threw an error; see the message.
+ * - `storage-failed`: the disk failed to make a write durable. The store rejects writes until it is
+ *   reopened, because a retry could falsely report success.
+ * - `foreign-store`: the directory belongs to another node or cluster, or has an unsupported format.
  * - `unusable`: the directory cannot be created, read or written.
  * - `in-use`: another process has the directory open.
  */
@@ -149,7 +155,10 @@ export type StorageErrorCode =
   | 'unusable'
   | 'in-use';
 
-/** The error of an engine. `definite`: the record was certainly not stored; otherwise it may have been. */
+/**
+ * An error from a storage engine. If `definite` is true, the record was not stored. Otherwise it may have
+ * been.
+ */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly code: StorageErrorCode;
@@ -175,12 +184,12 @@ export function emptyRecordView(): RecordView {
   };
 }
 
-// As long as a version, so that an empty view can be read without a special case.
+// This has the length of a version, so that an empty view can be read without a special case.
 const noVersion = Buffer.alloc(versionBytes);
 
 /**
- * As `storage.get`, but a damaged record counts as none: its content is unknown, and the next write replaces it.
- * Other errors are thrown.
+ * Like `storage.get`, but treats a corrupt record as missing, so that the next write replaces it. Other
+ * errors are thrown.
  */
 export function getIntact(
   storage: Storage,
@@ -197,9 +206,12 @@ export function getIntact(
   }
 }
 
-/** Keeps something that follows the records of a storage, such as a Merkle tree. */
+/** Observes changes to a storage's records, for example to maintain a Merkle tree. */
 export interface RecordWatcher {
-  /** The record of a key is about to change; `before` or `after` is undefined if the key has none then. */
+  /**
+   * Called before a key's record changes. `before` or `after` is undefined if the key has no record at that
+   * point.
+   */
   beforeChange(
     key: Buffer,
     keyStart: number,
@@ -210,10 +222,10 @@ export interface RecordWatcher {
 }
 
 /**
- * Last writer wins: puts the record if the key has none, or one with an older version, and returns whether it did.
- * Tombstones follow the same rule. Every record gets into a storage this way: writes, handoff, hints, read repair and
- * anti-entropy. Equal versions are the same write, since a version is never issued twice. So the rule is idempotent
- * and commutative: records may arrive twice and in any order.
+ * Last writer wins: stores the record if the key has none or an older one, and returns whether it did.
+ * Tombstones follow the same rule. Writes, handoff, hints, read repair and anti-entropy all store records
+ * through this function. Versions are unique, so equal versions are the same write. The rule is therefore
+ * idempotent and commutative, and records may arrive more than once and in any order.
  */
 export function applyNewer(
   storage: Storage,
@@ -238,10 +250,10 @@ export function applyNewer(
   return true;
 }
 
-// One view for all calls: nothing here is asynchronous, and a view per write would be garbage per write.
+// One shared view avoids an allocation per write. This is safe because nothing here is asynchronous.
 const existing: RecordView = emptyRecordView();
 
-/** Calls the watcher first, since the put changes what the views show. */
+/** Calls the watcher before the put, because the put invalidates the views. */
 function putWatched(
   storage: Storage,
   key: Buffer,
@@ -254,7 +266,7 @@ function putWatched(
   try {
     storage.put(key, start, end, record);
   } catch (error) {
-    // Nothing has changed: undo the watcher's change.
+    // The put changed nothing, so undo the watcher's update.
     watcher.beforeChange(key, start, end, record, before);
     throw error;
   }

@@ -1,22 +1,24 @@
 /**
- * What every record carries beside its value: a version, which says which of two writes is the later one, and an
- * expiry. Both travel with the record everywhere, on disks and between nodes, in the encodings of this file.
+ * Every record carries a version, which orders writes, and an expiry. This file defines how both are encoded
+ * on disk and between nodes.
  *
- * A version has 16 bytes, big-endian, so that the order of the bytes is the order of the versions:
+ * A version is 16 bytes, big-endian, so that byte order equals version order:
  *
  *   48 bits  milliseconds of the hybrid clock
  *   16 bits  counter within the millisecond
- *   32 bits  id of the node that coordinated the write
- *   32 bits  incarnation of that node, so that a node that lost its memory cannot issue a version again
+ *   32 bits  ID of the node that coordinated the write
+ *   32 bits  incarnation of that node, so that a restarted node cannot issue the same version again
  *
- * An expiry is a time of the wall clock in milliseconds since 1970. From then on the record reads like a tombstone.
- * Each node compares with its own clock, so nodes whose clocks differ see a value expire at different moments.
+ * An expiry is a Unix time in milliseconds, after which the record reads like a tombstone. Each node uses its
+ * own wall clock, so nodes with skewed clocks see a value expire at different moments.
  */
 
-/** The size of a version. */
 export const versionBytes = 16;
 
-/** Negative, zero or positive, as the version at `a` is older than, the same as or newer than that at `b`. */
+/**
+ * Returns a negative number if the version in `a` is older than the one in `b`, a positive one if it is
+ * newer, and otherwise 0.
+ */
 export function compareVersions(a: Buffer, aOffset: number, b: Buffer, bOffset: number): number {
   for (let i = 0; i < versionBytes; i++) {
     const difference = a[aOffset + i]! - b[bOffset + i]!;
@@ -25,12 +27,12 @@ export function compareVersions(a: Buffer, aOffset: number, b: Buffer, bOffset: 
   return 0;
 }
 
-/** The hybrid clock's milliseconds since 1970 in a version: about when it was written. */
+/** Returns a version's timestamp as Unix time in milliseconds, which is roughly when it was written. */
 export function versionMs(buffer: Buffer, offset: number): number {
   return buffer.readUIntBE(offset, 6);
 }
 
-/** A version for people and logs: `<ms>.<counter>@<node id, hex>#<incarnation>`. */
+/** Formats a version as `<ms>.<counter>@<node id, hex>#<incarnation>`. */
 export function formatVersion(buffer: Buffer, offset: number): string {
   const counter = buffer.readUInt16BE(offset + 6);
   const nodeId = buffer
@@ -44,17 +46,19 @@ export function formatVersion(buffer: Buffer, offset: number): string {
 /** The expiry of a record that does not expire. */
 export const neverExpires = 0;
 
-/** The size of an expiry, where a record has one. */
+/** The encoded size of an expiry. */
 export const expiryBytes = 8;
 
-/** The latest expiry: what a number holds exactly, some 285,000 years. Redis allows up to 2^63 - 1. */
+/**
+ * The latest expiry that a number can hold exactly, about 285,000 years away. Redis allows up to 2^63 - 1.
+ */
 export const expiryMsMax = Number.MAX_SAFE_INTEGER;
 
 export function isExpired(expiresMs: number, nowMs: number): boolean {
   return expiresMs !== neverExpires && expiresMs <= nowMs;
 }
 
-/** Writes an expiry, big-endian, and returns where it ends. */
+/** Writes a big-endian expiry and returns the end offset. */
 export function writeExpiry(target: Buffer, at: number, expiresMs: number): number {
   target.writeUInt32BE(Math.floor(expiresMs / 0x1_0000_0000), at);
   return target.writeUInt32BE(expiresMs % 0x1_0000_0000, at + 4);

@@ -94,13 +94,13 @@ export class IncomingTransfer {
         return;
       case transferMessageKind.cancel:
         this.end(
-          this.isFollowing ? '' : `the sender gave up: ${readCancel(content)?.why ?? 'no readable reason'}`,
+          this.isFollowing ? '' : `the sender cancelled: ${readCancel(content)?.why ?? 'no reason given'}`,
         );
         return;
       case transferMessageKind.alive:
         return;
       default:
-        this.refuse('bad-chunk', 'this kind of message is for the sender');
+        this.refuse('bad-chunk', 'unexpected message kind for a receiver');
     }
   }
 
@@ -199,7 +199,7 @@ export class IncomingTransfer {
     if (sent === undefined || sent.number !== number || sent.count !== count || sent.digest !== digest) {
       this.refuse(
         'bad-chunk',
-        `received ${count} records in ${number} chunks, which are not those that were sent`,
+        `received ${count} records in ${number} chunks, which does not match what was sent`,
       );
       return;
     }

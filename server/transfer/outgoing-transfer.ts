@@ -112,7 +112,7 @@ export class OutgoingTransfer {
       case transferMessageKind.refuse: {
         const refusal = readRefusal(content);
         this.isRefusedBusy = refusal?.code === 'busy';
-        this.fail(`${this.options.target} refused: ${refusal?.why ?? 'no readable reason'}`);
+        this.fail(`${this.options.target} refused: ${refusal?.why ?? 'no reason given'}`);
         return;
       }
       case transferMessageKind.want:
@@ -253,7 +253,7 @@ export class OutgoingTransfer {
       }
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      this.cancel(`records that were sent cannot be deleted here: ${error.message}`, nowMs);
+      this.cancel(`cannot delete the records that were sent: ${error.message}`, nowMs);
       return;
     }
     this.pump(nowMs);
@@ -263,11 +263,11 @@ export class OutgoingTransfer {
     // It came twice.
     if (this.state === 'following') return;
     if (this.state !== 'ending') {
-      this.fail(`${this.options.target} confirmed a transfer that had not ended`);
+      this.fail(`${this.options.target} confirmed a transfer that had not finished`);
       return;
     }
     if (done === undefined || !isSameTotals(done, this.#sent)) {
-      this.fail(`${this.options.target} received other records than were sent`);
+      this.fail(`the records that ${this.options.target} received do not match those sent`);
       return;
     }
     const { following } = this.options;

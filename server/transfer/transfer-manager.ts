@@ -134,9 +134,9 @@ export class TransferManager {
     this.#options.limits = limits;
     this.throttle.limitsChanged();
     for (const transfer of this.outgoing.filter(({ isActive }) => isActive).slice(limits.outgoingMax))
-      transfer.cancel('the limit of transfers was lowered', this.#options.nowMs());
+      transfer.cancel('the transfer limit was lowered', this.#options.nowMs());
     for (const transfer of this.incoming.filter(({ isFollowing }) => !isFollowing).slice(limits.incomingMax))
-      transfer.refuse('busy', 'the limit of transfers was lowered');
+      transfer.refuse('busy', 'the transfer limit was lowered');
     this.#endOver();
   }
 
@@ -254,7 +254,7 @@ export class TransferManager {
     const { dataId, receiver, checksum, send, nowMs } = this.#options;
     // The sender has begun anew, and the message that ended the former transfer was lost or never sent.
     for (const former of this.#incoming.values())
-      if (isFormer(former, from, position, begin)) former.end('the sender has begun anew');
+      if (isFormer(former, from, position, begin)) former.end('the sender restarted the transfer');
     this.#endOver();
     const transfer = new IncomingTransfer(
       {
@@ -301,7 +301,7 @@ export class TransferManager {
     if (others.length >= limits.incomingMax)
       return {
         code: 'busy',
-        why: `${limits.incomingMax} transfers are being received, the most this node allows`,
+        why: `this node is already receiving its limit of ${limits.incomingMax} transfers`,
       };
     return receiver.refusal(from, message.position, begin);
   }

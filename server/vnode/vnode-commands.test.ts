@@ -82,15 +82,15 @@ describe('a command of a user', () => {
       [{ run: (() => Promise.reject(new Error('late'))) as never }, /not a promise/],
       [{ run: throwing(Object.create(null)) }, /^ERR an object without a message was thrown$/],
       [{ run: throwing('x'.repeat(5000)) }, /^ERR x{1000}$/],
-      [{ run: () => ({ reply: [{ a: 1 }] as never }) }, /^ERR .* reply of type object/],
-      [{ run: () => ({ reply: Buffer.alloc(callBytesMax + 1) }) }, /^ERR the reply has more than 16777216/],
+      [{ run: () => ({ reply: [{ a: 1 }] as never }) }, /^ERR .* got object/],
+      [{ run: () => ({ reply: Buffer.alloc(callBytesMax + 1) }) }, /^ERR the reply exceeds 16777216/],
       [{ run: () => 5 as never }, /^ERR the command must return/],
-      [{ run: () => ({ value: { a: 1 } as never, reply: 1 }) }, /^ERR .* value of type object/],
+      [{ run: () => ({ value: { a: 1 } as never, reply: 1 }) }, /^ERR .* as its value, got object/],
       [
         { run: () => ({ value: 'v'.repeat(101), reply: 1 }) },
-        /^ERR the new value has 101 bytes, and may have 100$/,
+        /^ERR the new value has 101 bytes, but the limit is 100$/,
       ],
-      [{ isReadOnly: true, run: () => ({ value: 'v', reply: 1 }) }, /^ERR the command is read-only/],
+      [{ isReadOnly: true, run: () => ({ value: 'v', reply: 1 }) }, /^ERR a read-only command/],
     ];
     for (const [command, message] of mistakes) expect(call(command, 'a')).toMatch(message);
   });

@@ -12,37 +12,37 @@ import { type ByteRange, rangeOf } from '../byte-range.js';
 import type { ReplyWriter } from '../protocol/index.js';
 
 export interface VnodeCommand {
-  /** How many arguments follow the key; default: none. Two numbers are the fewest and the most. */
+  /** How many arguments follow the key, as a number or `[min, max]`. Defaults to 0. */
   readonly arguments?: number | readonly [fewest: number, most: number];
-  /** The command never returns a value, so that clients need the right to read only. */
+  /** Declares that the command never writes a value, so clients only need read permission. */
   readonly isReadOnly?: boolean;
   /**
-   * `value` is undefined if the key has none. The function is synchronous, and other requests of the node wait for it. An
-   * error that it throws goes to the client, and nothing is written.
+   * Runs the command. `value` is undefined if the key does not exist. The function must be synchronous, and
+   * blocks the node's other requests. If it throws, the client gets the error and nothing is written.
    */
   run(value: Buffer | undefined, args: readonly Buffer[]): VnodeResult;
 }
 
 export interface VnodeResult {
-  /** What the client gets; an integer of 64 bits as such, other numbers as text. */
+  /** The reply to the client. 64-bit integers are sent as integers, and other numbers as strings. */
   readonly reply: VnodeReply;
-  /** The new value of the key; null deletes the key, undefined leaves it as it is. */
+  /** The key's new value. Null deletes the key, and undefined leaves it unchanged. */
   readonly value?: string | number | Uint8Array | null | undefined;
 }
 
 export type VnodeReply = string | number | bigint | boolean | Uint8Array | null | readonly VnodeReply[];
 
-/** By names in small letters. */
+/** Custom commands by lowercase name. */
 export type VnodeCommands = ReadonlyMap<string, VnodeCommand>;
 
 export type CallResult =
   | {
-      /** Null deletes the key, undefined leaves it as it is. */
+      /** Null deletes the key, and undefined leaves it unchanged. */
       readonly value: Buffer | null | undefined;
-      /** For `writeReply`. */
+      /** The encoded reply, for `writeReply`. */
       readonly reply: Buffer;
     }
-  /** Nothing is written: an error line. */
+  /** The command failed with this error reply, and nothing is written. */
   | { readonly refusal: string };
 
 /** The most bytes of an encoded call, and of its reply. Each must fit into one message between nodes. */
@@ -86,15 +86,15 @@ function resultOf(command: VnodeCommand, result: VnodeResult, valueBytesMax: num
   // Nobody waits for it, and its error would end the process.
   if (result instanceof Promise) result.catch(() => {});
   if (typeof result !== 'object' || result === null || !('reply' in result))
-    throw new Error('the command must return { reply }, or { value, reply }, and not a promise');
+    throw new Error('the command must return { reply } or { value, reply }, not a promise');
   const { value, reply } = result;
   if (command.isReadOnly === true && value !== undefined)
-    throw new Error('the command is read-only, and must not return a value');
+    throw new Error('a read-only command must not return a value');
   const bytes = typeof value === 'number' || typeof value === 'string' ? Buffer.from(String(value)) : value;
   if (bytes !== undefined && bytes !== null && !(bytes instanceof Uint8Array))
-    throw new Error(`the command returned a value of type ${typeof value}, and must return text or bytes`);
+    throw new Error(`the command must return a string or bytes as its value, got ${typeof value}`);
   if (bytes && bytes.length > valueBytesMax)
-    throw new Error(`the new value has ${bytes.length} bytes, and may have ${valueBytesMax}`);
+    throw new Error(`the new value has ${bytes.length} bytes, but the limit is ${valueBytesMax}`);
   return { value: bytes && Buffer.from(bytes), reply: encodeReply(reply) };
 }
 
@@ -105,7 +105,7 @@ function encodeReply(reply: VnodeReply): Buffer {
   let sizeBytes = 0;
   const add = (tag: number, length: number, content: Uint8Array = nothing) => {
     sizeBytes += 5 + content.length;
-    if (sizeBytes > callBytesMax) throw new Error(`the reply has more than ${callBytesMax} bytes`);
+    if (sizeBytes > callBytesMax) throw new Error(`the reply exceeds ${callBytesMax} bytes`);
     parts.push(Buffer.from([tag]), lengthOf(length), content);
   };
   const encode = (one: VnodeReply): void => {
@@ -116,7 +116,7 @@ function encodeReply(reply: VnodeReply): Buffer {
     } else if (one instanceof Uint8Array) add(tags.bytes, one.length, one);
     else if (typeof one === 'object' || typeof one === 'function')
       throw new Error(
-        `the command returned a reply of type ${typeof one}, and must return text, bytes, a number, null or an array of these`,
+        `the command must reply with a string, bytes, a number, null or an array of these, got ${typeof one}`,
       );
     else {
       const content = Buffer.from(String(typeof one === 'boolean' ? Number(one) : one));

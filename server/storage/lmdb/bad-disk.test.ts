@@ -177,7 +177,8 @@ describe('a disk', () => {
     await expect(store.checkpoint()).rejects.toMatchObject({ code: 'storage-full' });
     expect(store.isFull).toBe(true);
     expect(() => put(storage, 'new', 'v')).toThrow('The disk is full');
-    for (let i = 1; i < 50; i++) expect(storage.delete(Buffer.from(`key${i}`), 0, `key${i}`.length)).toBe(true);
+    for (let i = 1; i < 50; i++)
+      expect(storage.delete(Buffer.from(`key${i}`), 0, `key${i}`.length)).toBe(true);
     disk.writes = Number.POSITIVE_INFINITY;
     await store.checkpoint();
     expect(store.isFull).toBe(false);

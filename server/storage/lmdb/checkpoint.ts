@@ -1,5 +1,6 @@
 /** Moves the operations that have collected in memory and in the log into the table. */
 import type { LmdbStorage } from './lmdb-storage.js';
+import { diskFull } from './log-disk.js';
 import {
   addStatistics,
   type PartitionStatistics,
@@ -14,6 +15,9 @@ import type { LogPlace } from './write-ahead-log.js';
 const transactionRecordsMax = 1000;
 /** A transaction may use this share of the available space. LMDB can only reuse freed pages two transactions later. */
 const spaceShare = 1 / 4;
+
+/** On a full disk, values must leave this much space, because later deletes need a few pages before they free any. */
+const keptForDeletesBytes = 256 * 1024;
 
 interface Slice {
   readonly storage: LmdbStorage;
@@ -39,6 +43,8 @@ export async function checkpoint(
   deletesFirst: boolean,
 ): Promise<void> {
   for (const { slices, isLast } of transactionsOf(table, partitionsOf(storages, deletesFirst))) {
+    const hasValues = deletesFirst && slices.some(({ writes }) => writes.some(isValue));
+    if (hasValues && table.space().availableBytes < keptForDeletesBytes) throw diskFull();
     const moved = slices.map((slice) => ({ ...slice, inTable: statisticsAfter(table, slice) }));
     const writes = moved.flatMap(({ storage, writes, inTable }) => [
       ...writes,

@@ -1,24 +1,25 @@
 /**
- * Notes in the table below which time all versions of the clock stay, so that the next incarnation begins above them. A
- * disk that hangs holds up the clock, and with it the writes of clients, for a moment only: the other members may have all
- * that a write needs, so the clock then goes on without its note, as it does on a full disk. The next incarnation would
- * issue versions that are too low only if the wall clock were set back as well.
+ * Persists an upper bound on the clock's versions, so that the next incarnation starts above it.
+ *
+ * A hanging disk blocks the clock, and with it client writes, only briefly. The other members may be enough
+ * for a write, so the clock then continues without a persisted bound, as it does on a full disk. The next
+ * incarnation would only issue versions that are too low if the wall clock were also set back.
  */
 import { StorageError, type StoreDone } from '../storage.js';
 import type { RecordTable } from './record-table.js';
 import { clockWrite } from './store-metadata.js';
 
 /**
- * The longest that a clock waits for its note; for the first one, before the node begins, it waits as long as it takes.
- * Higher holds up writes for longer when the disk hangs.
+ * How long the clock waits for its bound to be persisted. The first write, before the node starts, has no
+ * timeout. A higher value blocks writes for longer when the disk hangs.
  */
 const waitMsMax = 2000;
 
 interface ClockNotesOptions {
   table: RecordTable;
-  /** What is noted already. */
+  /** The bound that is already persisted. */
   ceilingMs: number;
-  /** The disk has failed: the store must accept no more writes. */
+  /** Called if the disk fails. The store must then stop accepting writes. */
   onFailed: (error: StorageError) => void;
 }
 
@@ -26,13 +27,13 @@ export class ClockNotes {
   readonly #options: ClockNotesOptions;
   #ceilingMs: number;
   #wantedMs: number;
-  /** The first note is written. */
+  /** Whether the first bound has been written. */
   #hasBegun = false;
   #isWriting = false;
   #isEnding = false;
-  /** The disk has let a clock wait in vain, and has not answered since. */
+  /** True after a write has timed out, until the disk responds again. */
   #isOverdue = false;
-  /** Who waits for a note of this time. */
+  /** Callers waiting for a bound to be persisted. */
   #waiting: { readonly ceilingMs: number; readonly done: StoreDone }[] = [];
   #timer: NodeJS.Timeout | undefined;
 
@@ -42,12 +43,12 @@ export class ClockNotes {
     this.#wantedMs = options.ceilingMs;
   }
 
-  /** The highest time that is noted. */
+  /** The highest persisted bound. */
   get ceilingMs(): number {
     return this.#ceilingMs;
   }
 
-  /** Calls `done` when the time is noted, or with an error if it is not, or not soon. */
+  /** Calls `done` once the bound is persisted, or with an error if that fails or times out. */
   reserve(ceilingMs: number, done: StoreDone): void {
     if (ceilingMs <= this.#ceilingMs) {
       done();
@@ -62,12 +63,12 @@ export class ClockNotes {
     if (!this.#isWriting) this.#write();
   }
 
-  /** The store is being closed: the note that is being written is the last one. */
+  /** Called when the store closes. No further write starts after the current one. */
   end(): void {
     this.#isEnding = true;
   }
 
-  /** Writes one note at a time, however many are wanted meanwhile. */
+  /** Writes one bound at a time, however many are requested in the meantime. */
   #write(): void {
     const ceilingMs = this.#wantedMs;
     this.#isWriting = true;
@@ -98,7 +99,7 @@ export class ClockNotes {
     this.#answer(error);
   }
 
-  /** Answers everybody whose time is noted, and with an error all others, too. */
+  /** Calls back everyone whose bound is persisted. If there is an error, the rest are called back with it. */
   #answer(error: StorageError | undefined): void {
     const answered = this.#waiting.filter(
       ({ ceilingMs }) => error !== undefined || ceilingMs <= this.#ceilingMs,
@@ -109,7 +110,7 @@ export class ClockNotes {
 }
 
 function overdue(): StorageError {
-  return new StorageError('overloaded', `The disk has not answered for ${waitMsMax} ms.`, {
+  return new StorageError('overloaded', `The disk has not responded for ${waitMsMax} ms.`, {
     definite: false,
   });
 }

@@ -143,13 +143,13 @@ describe('a data directory', () => {
     await store.bind({ clusterId: 'one', ringSize: 64 });
     await store.bind({ clusterId: 'one', ringSize: 64 });
     await expect(store.bind({ clusterId: 'two', ringSize: 64 })).rejects.toThrow(
-      /belongs to cluster one, and this node is in cluster two/,
+      /belongs to cluster one, but this node is in cluster two/,
     );
     await store.bind({ clusterId: 'one', ringSize: 16 });
     expect(store.identity.ringSize).toBe(16);
     await store.close();
     expect(await refusal({ directory, nodeId: 'node2@127.0.0.1' })).toMatch(
-      /^foreign-store: .* belongs to node node1@127.0.0.1, and this is node node2@127.0.0.1/,
+      /^foreign-store: .* belongs to node node1@127.0.0.1, but this is node node2@127.0.0.1/,
     );
   });
 
@@ -162,7 +162,7 @@ describe('a data directory', () => {
   it('says what is wrong with a path that cannot be one', async () => {
     const file = join(folder(), 'file');
     writeFileSync(file, '');
-    expect(await refusal({ directory: file })).toMatch(/^unusable: .* a file has that name\.$/);
+    expect(await refusal({ directory: file })).toMatch(/^unusable: .* a file with that name exists\.$/);
     expect(await refusal({ directory: join(file, 'below') })).toMatch(/^unusable: .* a part of its path is/);
   });
 });

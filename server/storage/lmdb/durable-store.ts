@@ -1,8 +1,8 @@
 /**
- * Opens a durable store: one directory with the records of all partitions of one node, the node's identity and
- * incarnation, and the ceiling of its clock. Writes go to a write-ahead log (write-ahead-log.ts), which makes them
- * durable, and from there in the background to a table (record-table.ts), as in etcd with its log and bbolt. All
- * partitions share one log, so they share its flushes.
+ * Opens a durable store: one directory that holds all of a node's partitions, its identity and incarnation,
+ * and its clock ceiling. Writes become durable in a write-ahead log (write-ahead-log.ts) and move to a table
+ * (record-table.ts) in the background, much like etcd's log and bbolt. All partitions share one log, and
+ * therefore its flushes.
  */
 import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
@@ -56,7 +56,8 @@ async function openStore(options: DurableStoreOptions): Promise<DurableStore> {
       acceptLoss: options.acceptLoss ?? false,
       makeRoom: () => removeBallast(directory),
     });
-    // The store serves the held operations from memory and moves them to the table bit by bit: the log must keep them.
+    // Held operations are served from memory and move to the table gradually, so the log must keep them
+    // durably.
     if (held !== undefined) await Promise.all(files.map((_, file) => flushed(disk!, file)));
     else await keepBallast(directory);
     return new OpenStore({
@@ -78,12 +79,12 @@ async function openStore(options: DurableStoreOptions): Promise<DurableStore> {
   }
 }
 
-/** The store's own files, and the folder of the node's ring files. */
+/** Matches the store's own files and the directory of ring files. */
 const ownFile = /^(table\.mdb(-lock)?|log-\d+|spare|ring)$/;
 
 /**
- * Lets nobody but the owner read the directory and the files of the store, whatever made them. Other files in there are
- * left alone. A directory of another owner, as volumes of containers are, stays as it is.
+ * Restricts the directory and the store's files to their owner, however they were created. Other files are
+ * left alone. A directory owned by another user, as is common for container volumes, is left unchanged.
  */
 function keepPrivate(directory: string): void {
   try {
@@ -100,7 +101,7 @@ function nextIdentity(stored: StoreIdentity | undefined, options: DurableStoreOp
   const { directory, nodeId } = options;
   if (stored === undefined) return { nodeId, storeId: randomUUID(), incarnation: 1 };
   if (stored.nodeId !== nodeId)
-    throw foreignStore(directory, `belongs to node ${stored.nodeId}, and this is node ${nodeId}`);
+    throw foreignStore(directory, `belongs to node ${stored.nodeId}, but this is node ${nodeId}`);
   return { ...stored, incarnation: stored.incarnation + 1 };
 }
 
@@ -118,10 +119,11 @@ async function flushDirectory(path: string): Promise<void> {
 }
 
 /**
- * Keeps two processes from opening one store. Resolves to a function that unlocks; rejects with `in-use`.
+ * Prevents two processes from opening the same store. Resolves with an unlock function, or rejects with
+ * `in-use`.
  *
- * The lock is a socket without a file (Linux' abstract namespace), named after the directory's inode. It ends with the
- * process, so there is never a stale lock to remove. It does nothing on other systems, and does not see processes in
+ * The lock is a socket in Linux's abstract namespace, named after the directory's inode. It disappears with
+ * the process, so it can never go stale. It has no effect on other systems, and does not see processes in
  * another network namespace, such as a second container on the same volume.
  */
 async function lockDirectory(directory: string): Promise<() => void> {

@@ -1,15 +1,16 @@
 /**
- * One partition of a durable store, in layers like an LSM tree. A read takes the first layer that knows the key:
+ * One partition of a durable store, layered like an LSM tree. A read uses the first layer that knows the key:
  *
- *   recent  operations that no checkpoint has taken; they are in the log, or on their way there
- *   moving  operations that the checkpoint is writing to the table, or has written; then it serves as a cache
+ *   recent  operations since the last checkpoint started, which are in the log or about to be
+ *   moving  operations that the checkpoint is writing to the table; afterwards this layer is a cache
  *   table   all other records
  *
- * Recent and moving are memory storages. Their keys are *names* (see record-format.ts), and their values records in the
- * format of the disk, empty if the key was removed. A checkpoint turns the recent layer into the moving one.
+ * The first two layers are memory storages. Their keys are *names* (see record-format.ts), and their values
+ * are records in the on-disk format, or empty for a removed key. A checkpoint turns the recent layer into the
+ * moving one.
  *
- * Every record from the table is checked. A corrupt one is never served: a get throws, and a scan leaves it out and
- * reports it.
+ * Every record read from the table is verified. A corrupt one is never served: a get throws, and a scan skips
+ * and reports it.
  */
 import assert from 'node:assert/strict';
 import type { HashSeed } from '../key-table.js';
@@ -40,21 +41,23 @@ import type { WriteAheadLog } from './write-ahead-log.js';
 export interface StoreParts {
   readonly table: RecordTable;
   readonly log: WriteAheadLog;
-  /** The secret seed for the hashes of keys. */
+  /** The secret seed for hashing keys. */
   readonly hashSeed: HashSeed;
   /** Returns true, and charges the operation, if the store clearly has space for it. Otherwise `admit` must decide. */
   admitsQuickly(bytes: number): boolean;
   /** Throws a StorageError if the store cannot accept the operation now. */
   admit(bytes: number, growth: Growth): void;
-  /** Reserves space in the log; see `WriteAheadLog.reserve`. Deletes may use the emergency file's space for it. */
+  /**
+   * Reserves space in the log; see `WriteAheadLog.reserve`. A delete may remove the ballast file to get it.
+   */
   reserve(bytes: number, isDelete: boolean): { chunk: Buffer; at: number };
   /** Called with the size of each operation that was appended to the log. */
   appended(bytes: number): void;
-  /** Called when a scan finds a corrupt record. Its key is as the damage has left it. */
+  /** Called when a scan finds a corrupt record. The key itself may be damaged. */
   onCorrupt(position: number, key: Buffer): void;
 }
 
-/** Results of a search in memory: the key is not there, was removed, or has a record. */
+/** Results of an in-memory lookup: the key is unknown, was removed, or has a record. */
 const unknown = 0;
 const removed = 1;
 const found = 2;
@@ -68,7 +71,7 @@ export class LmdbStorage implements Storage {
   readonly #now: PartitionStatistics;
   #inTable: PartitionStatistics;
   #isVisiting = false;
-  /** The names of the keys in memory, while a scan is in progress; see NamesInMemory. */
+  /** The sorted names of in-memory keys, kept while a scan is in progress. */
   #names: NamesInMemory | undefined;
   /** The record that was found in memory is `#bytes[#recordAt..#end)`. */
   #bytes: Buffer = nothing;
@@ -76,7 +79,10 @@ export class LmdbStorage implements Storage {
   #end = 0;
   readonly #view = emptyRecordView();
   #tableKey = Buffer.alloc(tableKeyBytes(keyBytesMax + 1));
-  /** The last table key that was read, and the statistics of its record: a put mostly follows a get of the same key. */
+  /**
+   * Caches the last table key read and its record's statistics, because a put usually follows a get of the
+   * same key.
+   */
   #lastKey = Buffer.alloc(tableKeyBytes(keyBytesMax + 1));
   #lastKeyBytes = 0;
   #last = noStatistics();
@@ -120,7 +126,8 @@ export class LmdbStorage implements Storage {
     const isAdmitted = this.#store.admitsQuickly(bytes);
     if (!isAdmitted)
       this.#store.admit(bytes, record.tombstone ? this.#growthOf(key, keyStart, keyEnd) : 'value');
-    // Encoded before any lookup, which may change the memory that `record` is a view of.
+    // Encode the record before any lookup of its value, which could overwrite the memory that `record` points
+    // to.
     const { chunk, at } = this.#store.reserve(bytes, record.tombstone);
     const keyAt = at + operationHeaderBytes;
     const recordAt = writeTableKey(chunk, keyAt, this.position, key, keyStart, keyEnd);
@@ -156,7 +163,7 @@ export class LmdbStorage implements Storage {
     return accumulator;
   }
 
-  /** In the order of the keys' bytes. Long keys with the same beginning are ordered by their hashes. */
+  /** Scans in byte order. Long keys with the same prefix are ordered by hash. */
   scan(
     after: Buffer | undefined,
     limit: number,
@@ -167,7 +174,7 @@ export class LmdbStorage implements Storage {
     this.#names ??= new NamesInMemory(this.#namesInMemory());
     const names = this.#names.after(after && this.#nameOf(after));
     let visited = 0;
-    /** Visits the next name in memory, unless it was removed; false if the limit is reached. */
+    /** Visits the next in-memory name unless it was removed. Returns false if the limit is reached. */
     const visitNext = (): boolean => {
       const name = Buffer.from(names.next!, 'latin1');
       if (this.#find(name, 0, name.length) === found) {
@@ -226,14 +233,14 @@ export class LmdbStorage implements Storage {
   }
 
   /**
-   * Called at the start: an operation that is in the log, and that the table has no room for. Table key and record lie one
-   * behind the other; the record is empty if the key was removed.
+   * Takes over, at startup, a logged operation that does not fit into the table. The record directly follows
+   * the table key, and is empty if the key was removed.
    */
   held(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {
     this.#accept(bytes, keyAt, recordAt, end);
   }
 
-  /** For the checkpoint: whether the moving layer has operations that are not in the table. */
+  /** Whether the moving layer has operations that are not in the table yet. */
   get hasMoving(): boolean {
     return !this.#isMoved;
   }
@@ -256,17 +263,17 @@ export class LmdbStorage implements Storage {
     this.#lastKeyBytes = 0;
   }
 
-  /** For the checkpoint: the writes of the moving layer, in the table's order. */
+  /** Returns the moving layer's writes in table order. */
   moving(): TableWrite[] {
     return tableWritesOf(this.#moving, this.position);
   }
 
-  /** For the checkpoint: the statistics of the partition in the table. */
+  /** The partition's statistics, counting only what is in the table. */
   get inTable(): Readonly<PartitionStatistics> {
     return this.#inTable;
   }
 
-  /** For the checkpoint: notes the new statistics of the table. `isDone`: it has the whole moving layer. */
+  /** Records a checkpoint's progress. `isDone` means that the whole moving layer is now in the table. */
   moved(inTable: PartitionStatistics, isDone: boolean): void {
     this.#inTable = inTable;
     this.#isMoved = isDone;
@@ -282,7 +289,10 @@ export class LmdbStorage implements Storage {
     this.#store.appended(end - keyAt);
   }
 
-  /** Makes the operation the newest on its key. Throws a StorageError, having changed nothing, if there is no room. */
+  /**
+   * Makes the operation the latest one for its key. If there is no space, it throws a StorageError and
+   * changes nothing.
+   */
   #accept(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {
     const change = statisticsOf(recordAt - keyAt, bytes, recordAt, end);
     subtractStatistics(change, this.#statisticsOf(bytes, keyAt, recordAt));
@@ -296,7 +306,7 @@ export class LmdbStorage implements Storage {
     if (this.#names?.add(bytes.toString('latin1', nameAt, recordAt)) === false) this.#names = undefined;
   }
 
-  /** The statistics of the record that a write replaces, intact or not. */
+  /** Returns the statistics of the record that a write replaces, even if that record is corrupt. */
   #statisticsOf(bytes: Buffer, keyAt: number, keyEnd: number): PartitionStatistics {
     const known = this.#find(bytes, keyAt + positionBytes, keyEnd);
     if (known !== unknown) return statisticsOf(keyEnd - keyAt, this.#bytes, this.#recordAt, this.#end);
@@ -311,14 +321,14 @@ export class LmdbStorage implements Storage {
   #getFromTable(tableKey: Buffer, out: RecordView): boolean {
     const record = this.#inTable.count === 0 ? undefined : this.#readTable(tableKey);
     if (record === undefined) return false;
-    // Copied, since the next get uses the buffer again, and a view must last longer.
+    // Copy the record, because the next get reuses the buffer and the view must outlive that.
     const recordAt = tableKey.length;
     const end = recordAt + this.#store.table.lastBytes;
     const copy = Buffer.allocUnsafe(end);
     tableKey.copy(copy);
     copy.set(record.subarray(0, end - recordAt), recordAt);
     if (!isIntact(copy, 0, recordAt, end)) {
-      throw new StorageError('corrupt', `A record of partition ${this.position} is damaged on the disk.`, {
+      throw new StorageError('corrupt', `A record in partition ${this.position} is corrupt on disk.`, {
         definite: true,
       });
     }
@@ -326,7 +336,7 @@ export class LmdbStorage implements Storage {
     return true;
   }
 
-  /** The record of a table key, at the start of a longer, reused buffer. Also sets `#last`. */
+  /** Reads a record into the start of a larger, reused buffer. Also updates `#last`. */
   #readTable(tableKey: Buffer): Buffer | undefined {
     const { table } = this.#store;
     const record = table.get(tableKey);
@@ -341,7 +351,7 @@ export class LmdbStorage implements Storage {
     return this.#find(tableKey, positionBytes, tableKey.length);
   }
 
-  /** Searches the layers in memory for a name. */
+  /** Looks up a name in the in-memory layers. */
   #find(name: Buffer, start: number, end: number): number {
     const view = this.#view;
     if (!this.#recent.get(name, start, end, view) && !this.#moving.get(name, start, end, view))
@@ -352,24 +362,27 @@ export class LmdbStorage implements Storage {
     return this.#recordAt === this.#end ? removed : found;
   }
 
-  /** The names of all operations that may not be in the table yet, some more than once. */
+  /** Returns the names of all operations that may not be in the table yet, possibly with duplicates. */
   #namesInMemory(): string[] {
     const layers = this.#isMoved ? [this.#recent] : [this.#recent, this.#moving];
     return layers.flatMap(namesIn);
   }
 
-  /** The name of a key, by which it is found and ordered: its table key without the position. */
+  /** Returns the name used to find and order a key, which is its table key without the position. */
   #nameOf(key: Buffer): string {
     return this.#writeKey(key, 0, key.length).toString('latin1', positionBytes);
   }
 
-  /** The table key, in a buffer that the next call uses again. */
+  /** Returns the table key in a buffer that the next call reuses. */
   #writeKey(key: Buffer, start: number, end: number): Buffer {
     const keyEnd = writeTableKey(this.#tableKey, 0, this.position, key, start, end);
     return this.#tableKey.subarray(0, keyEnd);
   }
 
-  /** Points `view` at a record of the table and returns its key, or reports it and returns undefined. */
+  /**
+   * Points `view` at a table record and returns its key. If the record is corrupt, reports it and returns
+   * undefined.
+   */
   #viewEntry({ key, value }: TableEntry, view: RecordView): Buffer | undefined {
     const bytes = Buffer.concat([key, value]);
     if (!isIntact(bytes, 0, key.length, bytes.length)) {
@@ -400,7 +413,7 @@ function namesIn(layer: MemoryStorage): string[] {
   }, []);
 }
 
-/** The writes of a layer to the table, in the table's order. */
+/** Converts a layer to table writes, in table order. */
 function tableWritesOf(layer: MemoryStorage, position: number): TableWrite[] {
   const writes = layer.reduce<TableWrite[]>((list, name, { value, valueStart, valueEnd }) => {
     const key = Buffer.allocUnsafe(positionBytes + name.length);
@@ -412,18 +425,18 @@ function tableWritesOf(layer: MemoryStorage, position: number): TableWrite[] {
   return writes.sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-/** Later names are kept in a list of their own up to this number, since merging them touches all names. */
+/** Up to this many newly added names are kept in a separate list, because merging them touches every name. */
 const lateMax = 1000;
-/** With this many more later names, the scan has probably been abandoned. */
+/** If this many more names arrive before the scan continues, it has probably been abandoned. */
 const unseenMax = 10_000;
 
 /**
- * The sorted names of a partition's keys in memory, for a scan that takes a few records at a time. They are sorted once,
- * and names that are added during the scan are merged in.
+ * The sorted names of a partition's in-memory keys, for a scan that reads a few records at a time. They are
+ * sorted once, and names added during the scan are merged in.
  */
 class NamesInMemory {
   #sorted: string[];
-  /** Names that were added later; sorted if `#isLateSorted`. */
+  /** Names added after the initial sort. They are sorted only if `#isLateSorted` is true. */
   #late: string[] = [];
   #isLateSorted = true;
 
@@ -431,13 +444,13 @@ class NamesInMemory {
     this.#sorted = [...new Set(names)].sort();
   }
 
-  /** Adds a name. Returns false if there are too many: a new list is then cheaper. */
+  /** Adds a name. Returns false once there are so many that rebuilding the list is cheaper. */
   add(name: string): boolean {
     this.#isLateSorted = false;
     return this.#late.push(name) <= lateMax + unseenMax;
   }
 
-  /** The names behind `name`, or all, in order. Valid until the next `add`. */
+  /** Returns the names after `name`, or all names, in order. The result is valid until the next `add`. */
   after(name: string | undefined): OrderedNames {
     if (!this.#isLateSorted) this.#sortLate();
     return new OrderedNames([this.#sorted, this.#late], name);
@@ -452,7 +465,7 @@ class NamesInMemory {
   }
 }
 
-/** Walks through two sorted lists as one, without repeats. */
+/** Iterates over the union of two sorted lists, without duplicates. */
 class OrderedNames {
   /** The next name; undefined at the end. */
   next: string | undefined;
@@ -482,7 +495,7 @@ class OrderedNames {
   }
 }
 
-/** The number of names in a sorted list up to `name`, which is included. */
+/** Counts the names in a sorted list that are less than or equal to `name`. */
 function countUpTo(names: readonly string[], name: string): number {
   let [low, high] = [0, names.length];
   while (low < high) {

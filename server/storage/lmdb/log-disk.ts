@@ -1,10 +1,11 @@
 /**
- * The two files of the write-ahead log on a real disk, and what the errors of disks mean. Tests replace the disk.
+ * The two write-ahead log files on a real disk, and the classification of disk errors. Tests substitute their
+ * own disk.
  *
- * A file grows by a mebibyte of zeroes at a time, before anything is written there, as in etcd. So a flush need not wait
- * for the file system's journal, and a write to reserved space never meets a full disk. It grows in the background, well
- * before the room is needed. A burst that needs more takes it with its own write, where the disk has plenty: so the event
- * loop waits for the disk only while that is nearly full.
+ * As in etcd, a file is preallocated with zeroes, one mebibyte at a time. A flush then does not wait for the
+ * file system's journal, and a write to reserved space cannot hit a full disk. Preallocation runs in the
+ * background, ahead of the writes. If a burst outruns it and the disk has plenty of space, the write extends
+ * the file itself. The event loop therefore only waits for the disk when it is nearly full.
  */
 import {
   close,
@@ -24,16 +25,16 @@ import { StorageError } from '../storage.js';
 export type DiskDone = (error?: NodeJS.ErrnoException) => void;
 
 export interface LogDisk {
-  /** Makes sure of room up to this length of a file, or throws. Files are reused, so they rarely grow. */
+  /** Ensures that a file can hold this many bytes, or throws. Files are reused, so they rarely grow. */
   grow(file: number, bytes: number): void;
   /**
-   * Writes to a file at an offset, where there is room. With `writesThrough`, the bytes are durable when it is done. If
-   * others have filled the disk since `grow`, it fails, and may be tried again.
+   * Writes at an offset within the reserved space. With `writesThrough`, the bytes are durable on completion.
+   * The write can fail if another program has filled the disk since `grow`, and may then be retried.
    */
   write(file: number, buffers: readonly Buffer[], offset: number, done: DiskDone): void;
   /** Makes everything written to a file durable. */
   flush(file: number, done: DiskDone): void;
-  /** The whole content of a file. */
+  /** Reads a whole file. */
   read(file: number): Promise<Buffer>;
   close(done: DiskDone): void;
 }
@@ -44,14 +45,17 @@ export const logFileCount = 2;
 const growBytes = 2 ** 20;
 const zeroes = Buffer.alloc(growBytes);
 /**
- * A file with less room than this ahead of its writes grows in the background. Higher lets larger bursts have room that is
- * taken, and takes more of the disk for small stores.
+ * A file grows in the background when less than this is preallocated ahead of its writes. A higher value
+ * covers larger bursts, but wastes more disk space in small stores.
  */
 const aheadBytes = growBytes / 2;
-/** With so much more free space than a burst needs, the disk will not be full before the burst is written. */
+/**
+ * With this much free space beyond what a burst needs, the disk is unlikely to fill up before the burst is
+ * written.
+ */
 const plentyBytes = 64 * growBytes;
 
-/** Writes zeroes to a file from an offset on. */
+/** Writes zeroes to a file, starting at an offset. */
 type WriteZeroes = (
   descriptor: number,
   bytes: number,
@@ -60,15 +64,15 @@ type WriteZeroes = (
 ) => void;
 
 interface LogDiskOptions extends Partial<GrowthOptions> {
-  /** Every write is durable when it is done, in one system call. */
+  /** Makes every write durable on completion, in a single system call. */
   writesThrough: boolean;
 }
 
-/** What tests replace. */
+/** Functions that tests can replace. */
 interface GrowthOptions {
-  /** Lets files grow in the background. */
+  /** Used to grow files in the background. */
   readonly writeZeroes: WriteZeroes;
-  /** The free bytes of the disk, without waiting for it. */
+  /** Returns the disk's free space without blocking on the disk. */
   readonly freeBytes: () => number;
 }
 
@@ -106,15 +110,21 @@ export function openLogDisk(
 class LogFile {
   readonly path: string;
   readonly descriptor: number;
-  /** Up to here the file has its room on the disk. */
+  /** The file's allocated size. */
   #size: number;
-  /** Up to here writes were promised room, since the disk has plenty. */
+  /** Writes up to this offset were accepted without preallocation, because the disk had plenty of space. */
   #promised = 0;
-  /** The file grows in the background. */
+  /** Whether background preallocation is in progress. */
   #isGrowing = false;
-  /** The disk had no room for the last growth or write. The next one who needs room learns why. */
+  /**
+   * True if the last growth or write failed. The next `grow` that needs space retries synchronously and gets
+   * the error.
+   */
   #hasFailed = false;
-  /** Where it grows. Writes behind this place wait, or the zeroes would overwrite them. */
+  /**
+   * Where the current preallocation starts. Writes past this offset must wait, or the zeroes would overwrite
+   * them.
+   */
   #growingFrom = 0;
   readonly #held: (() => void)[] = [];
   #isClosing = false;
@@ -140,7 +150,7 @@ class LogFile {
       return;
     }
     const sizeBefore = this.#size;
-    // The file may grow at once behind what is being written.
+    // Update the size first, so that preallocation can start right after the bytes being written.
     this.#size = Math.max(sizeBefore, end);
     writeAll(this.descriptor, buffers, offset, (error) => {
       if (error !== undefined) {
@@ -153,12 +163,15 @@ class LogFile {
 
   close(done: () => void): void {
     this.#isClosing = true;
-    // The next file to be opened may get the same descriptor.
+    // Wait for preallocation to finish, because the next file to be opened may reuse this descriptor.
     if (!this.#isGrowing) close(this.descriptor, done);
     else this.#held.push(() => close(this.descriptor, done));
   }
 
-  /** Promises room up to this length, and a growth more, if the disk has plenty; otherwise takes it now, or throws. */
+  /**
+   * If the disk has plenty of space, accepts writes up to this length plus one increment. Otherwise allocates
+   * the space now, or throws.
+   */
   #promise(bytes: number): void {
     const promised = bytes + growBytes;
     if (!this.#hasFailed && this.#options.freeBytes() >= promised - this.#size + plentyBytes)
@@ -167,7 +180,7 @@ class LogFile {
   }
 
   #growNow(bytes: number): void {
-    // Writes fewer if the disk has no room for all of them.
+    // A write may be short if the disk is nearly full.
     while (this.#size < bytes)
       this.#size += writeSync(this.descriptor, zeroes, 0, zeroesAt(this.#size), this.#size);
     this.#hasFailed = false;
@@ -187,12 +200,12 @@ class LogFile {
   }
 }
 
-/** Up to the next whole mebibyte. */
+/** Returns the number of bytes up to the next mebibyte boundary. */
 function zeroesAt(size: number): number {
   return growBytes - (size % growBytes);
 }
 
-/** Writes all buffers. A signal may cut a write short; then this writes the rest. */
+/** Writes all buffers, and continues after a short write, which a signal can cause. */
 function writeAll(descriptor: number, buffers: readonly Buffer[], offset: number, done: DiskDone): void {
   writev(descriptor, buffers as Buffer[], offset, (error, written) => {
     if (error) {
@@ -211,13 +224,15 @@ function writeAll(descriptor: number, buffers: readonly Buffer[], offset: number
   });
 }
 
-/** Free bytes on the disk of a file or folder, as the system knows them without asking the disk. */
+/**
+ * Returns the free space on the file system that holds `path`. The kernel answers without accessing the disk.
+ */
 export function freeBytesOf(path: string): number {
   const { bavail, bsize } = statfsSync(path);
   return bavail * bsize;
 }
 
-/** Whether the disk is full, which may pass. */
+/** Whether the error means that the disk is full, which may be temporary. */
 export function isDiskFull(error: Error): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return code === 'ENOSPC' || code === 'EDQUOT';
@@ -228,16 +243,16 @@ export function diskFull(cause?: unknown): StorageError {
   return new StorageError('storage-full', 'The disk is full.', { definite: true, cause });
 }
 
-/** The end of a sentence about the directory, by the code of the operating system. */
+/** Maps an operating system error code to the rest of a sentence about the directory. */
 const reasons: Readonly<Record<string, string>> = {
   EACCES: 'is not readable and writable for this user',
   EPERM: 'is not readable and writable for this user',
-  EROFS: 'is on a file system that is mounted read-only',
+  EROFS: 'is on a read-only file system',
   ENOTDIR: 'cannot be created: a part of its path is a file',
-  EEXIST: 'cannot be created: a file has that name',
+  EEXIST: 'cannot be created: a file with that name exists',
 };
 
-/** The error of a directory that the operating system refuses, or whose disk is full. */
+/** Creates the error for a directory that is inaccessible or on a full disk. */
 export function directoryError(directory: string, cause: unknown): StorageError {
   const error = cause instanceof Error ? cause : new Error(String(cause));
   if (error instanceof StorageError || isDiskFull(error) || / no space left /i.test(` ${error.message} `)) {
@@ -252,9 +267,9 @@ export function directoryError(directory: string, cause: unknown): StorageError 
   return new StorageError('unusable', `The data directory ${directory} ${what}.`, { definite: true, cause });
 }
 
-/** The error of a directory that belongs to another node or cluster. */
+/** Creates the error for a directory that belongs to another node or cluster. */
 export function foreignStore(directory: string, text: string): StorageError {
-  const advice = 'choose the directory of this node, or an empty one';
+  const advice = "use this node's own directory, or an empty one";
   return new StorageError('foreign-store', `The data directory ${directory} ${text}: ${advice}.`, {
     definite: true,
   });

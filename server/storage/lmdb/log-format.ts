@@ -1,13 +1,13 @@
 /**
- * The format of the write-ahead log: a sequence of groups. A group is what one write makes durable. Its checksum covers
- * all of it, so it counts completely or not at all. A group has the store's incarnation, a generation (the number of
- * times that the log has changed files) and a sequence number, so that the remains of an earlier use of the file are
- * never taken for the next group.
+ * The write-ahead log is a sequence of groups, each made durable by one write. A checksum covers the whole
+ * group, so it is applied completely or not at all. Each group carries the store's incarnation, a generation
+ * (how often the log has switched files) and a sequence number, so leftovers from an earlier use of the file
+ * are never mistaken for the next group.
  *
  *   group      4 bytes magic, 4 CRC-32 of the rest, 4 size of the operations, 4 incarnation, 4 generation,
- *              6 sequence, 6 sequence up to which groups were flushed when this one was written, 8 zero
- *   operation  4 bytes size of what follows the table key, 2 size of the table key, 1 kind, 1 zero; table key;
- *              of a put the record
+ *              6 sequence, 6 last sequence that was flushed when this group was written, 8 zero
+ *   operation  4 bytes size of what follows the table key, 2 size of the table key, 1 kind, 1 zero;
+ *              the table key; for a put, the record
  */
 import { crc32 } from 'node:zlib';
 import type { ByteRange } from '../../byte-range.js';
@@ -24,11 +24,14 @@ export interface GroupHeader {
   incarnation: number;
   generation: number;
   sequence: number;
-  /** Groups up to this one were flushed before this group was written: if one is missing, the disk has lost it. */
+  /**
+   * All groups up to this one were flushed before this group was written. If one is missing, the disk has
+   * lost it.
+   */
   flushedSequence: number;
 }
 
-/** Writes the header of a group, for which the first range begins with `groupHeaderBytes` of room. */
+/** Writes a group's header into the first `groupHeaderBytes` of its first range. */
 export function sealGroup(ranges: readonly ByteRange[], header: GroupHeader): void {
   const { bytes, start, end } = ranges[0]!;
   const total = ranges.reduce((sum, range) => sum + range.end - range.start, 0);
@@ -45,7 +48,9 @@ export function sealGroup(ranges: readonly ByteRange[], header: GroupHeader): vo
   bytes.writeUInt32LE(checksum, start + 4);
 }
 
-/** The header of the group at an offset, and its end; undefined if there is no complete group. */
+/**
+ * Returns the header and end offset of the group at `at`, or undefined if there is no complete group there.
+ */
 export function readGroup(log: Buffer, at: number): { header: GroupHeader; end: number } | undefined {
   if (at + groupHeaderBytes > log.length || log.readUInt32LE(at) !== magic) return undefined;
   const end = at + groupHeaderBytes + log.readUInt32LE(at + 8);
@@ -59,7 +64,10 @@ export function readGroup(log: Buffer, at: number): { header: GroupHeader; end: 
   return { header, end };
 }
 
-/** All complete groups from an offset on, whatever lies between them: shows what a damaged log has lost. */
+/**
+ * Yields every complete group from an offset on, skipping anything in between. This reveals what a damaged
+ * log has lost.
+ */
 export function* findGroups(log: Buffer, from: number): Generator<GroupHeader> {
   const pattern = Buffer.alloc(4);
   pattern.writeUInt32LE(magic);

@@ -1,6 +1,6 @@
 /**
- * An open durable store. It accepts operations into the log, and writes them to the table in the background, one
- * checkpoint after the other. A checkpoint that a full disk has stopped continues when there is room.
+ * An open durable store. It appends operations to the log, and checkpoints them into the table in the
+ * background, one checkpoint at a time. A checkpoint that runs out of disk space is retried later.
  */
 import { randomInt } from 'node:crypto';
 import { StorageError, type StoreDone } from '../storage.js';
@@ -26,7 +26,7 @@ import { type LogPlace, WriteAheadLog } from './write-ahead-log.js';
 /** How often free space is measured while nothing is written. */
 const spaceWatchMs = 250;
 /** A checkpoint that ran out of space is retried early once this much more is available. */
-const retryGainBytes = 2 ** 20;
+const retryGainBytes = 512 * 1024;
 
 interface OpenStoreParts {
   options: DurableStoreOptions;
@@ -36,7 +36,9 @@ interface OpenStoreParts {
   disk: LogDisk;
   identity: StoreIdentity;
   recovery: RecoveryReport;
-  /** Groups that the table has no room for. The log is then still that of an older incarnation. */
+  /**
+   * Groups that do not fit into the table. If there are any, the log still belongs to an older incarnation.
+   */
   held: readonly LoggedGroup[] | undefined;
   unlock: () => void;
 }
@@ -51,20 +53,22 @@ export class OpenStore implements DurableStore {
   readonly #unlock: () => void;
   readonly #parts: StoreParts;
   readonly #storages = new Map<number, LmdbStorage>();
-  /** Of each partition when the store was opened: its first use must not wait for the disk. */
+  /** Each partition's statistics, loaded at startup so that its first use does not wait for the disk. */
   readonly #statistics: ReadonlyMap<number, PartitionStatistics>;
   #identity: StoreIdentity;
   readonly #clock: ClockNotes;
-  /** Bytes of all operations that are not in the table, and of those that no checkpoint has taken. */
+  /** The size of all operations not yet in the table, and of those that no checkpoint has picked up. */
   #pendingBytes = 0;
   #recentBytes = 0;
+  /** Whether a delete is among the operations that are not in the table. */
+  #hasDeletes = false;
   #timer: NodeJS.Timeout | undefined;
   #checkpointing: Promise<void> | undefined;
   /** Set while the last checkpoint ran out of space, with the space that was available then. */
   #tableFull: { readonly availableBytes: number } | undefined;
   /**
-   * The log belongs to an older incarnation, and has operations that the table has no room for. Until the table has them,
-   * the log must not be overwritten.
+   * True while the log belongs to an older incarnation and has operations that do not fit into the table. It
+   * must not be overwritten until they are in the table.
    */
   #logIsOlder = false;
   readonly #budget: DiskBudget;
@@ -153,7 +157,7 @@ export class OpenStore implements DurableStore {
     let storage = this.#storages.get(position);
     if (storage === undefined) {
       if (!Number.isInteger(position) || position < 0 || position >= positionsMax)
-        throw new RangeError(`a store has positions 0 to ${positionsMax - 1}, and not ${position}`);
+        throw new RangeError(`position must be from 0 to ${positionsMax - 1}, got ${position}`);
       storage = new LmdbStorage(position, this.#parts, this.#statistics.get(position) ?? noStatistics());
       this.#storages.set(position, storage);
     }
@@ -177,7 +181,7 @@ export class OpenStore implements DurableStore {
     if (known.clusterId !== undefined && known.clusterId !== clusterId)
       throw foreignStore(
         this.#directory,
-        `belongs to cluster ${known.clusterId}, and this node is in cluster ${clusterId}`,
+        `belongs to cluster ${known.clusterId}, but this node is in cluster ${clusterId}`,
       );
     if (known.clusterId === undefined || known.ringSize !== ringSize)
       await this.#setIdentity({ ...known, clusterId, ringSize });
@@ -201,7 +205,7 @@ export class OpenStore implements DurableStore {
 
   async checkpoint(): Promise<void> {
     await new Promise<void>((resolve) => this.#log.drain(resolve));
-    // The checkpoint in progress may have begun before the last put.
+    // A running checkpoint may have started before the last put.
     while (this.#checkpointing !== undefined) await this.#checkpointing.catch(() => undefined);
     await this.#checkpoint();
   }
@@ -228,7 +232,7 @@ export class OpenStore implements DurableStore {
   }
 
   async #setIdentity(identity: StoreIdentity): Promise<void> {
-    // Set at once, so that the next change builds on this one. Commits keep their order.
+    // Update it immediately, so that the next change builds on this one. Commits run in order.
     this.#identity = identity;
     await this.#table.commit([identityWrite(identity, { logIsOlder: this.#logIsOlder })]);
   }
@@ -257,8 +261,11 @@ export class OpenStore implements DurableStore {
     });
   }
 
-  /** If another program has used up the reserve, a delete frees the emergency file to get into the log. */
+  /**
+   * If another program has used up the reserve, a delete removes the ballast file to make space in the log.
+   */
   #reserve(bytes: number, isDelete: boolean): { chunk: Buffer; at: number } {
+    this.#hasDeletes ||= isDelete;
     try {
       return this.#log.reserve(bytes);
     } catch (error) {
@@ -282,7 +289,7 @@ export class OpenStore implements DurableStore {
     }
   }
 
-  /** Takes over held groups as if they had just been written, and a checkpoint of them had met the full disk. */
+  /** Takes over held groups as if they had just been written and their checkpoint had run out of space. */
   #hold(groups: readonly LoggedGroup[]): void {
     visitOperations(groups, (bytes, keyAt, recordAt, end) => {
       this.storageOf(bytes.readUInt16BE(keyAt)).held(bytes, keyAt, recordAt, end);
@@ -293,13 +300,13 @@ export class OpenStore implements DurableStore {
     this.#tableFull = { availableBytes: 0 };
   }
 
-  /** Called when the table has everything of the older log. */
+  /** Called once everything in the older log is in the table. */
   async #beginLog(): Promise<void> {
     this.#logIsOlder = false;
     await keepBallast(this.#directory);
   }
 
-  /** Begins a checkpoint at once if there is enough to write, and otherwise after `checkpointMs`. */
+  /** Starts a checkpoint now if there is enough to write, and otherwise after `checkpointMs`. */
   #scheduleCheckpoint(): void {
     if (this.#checkpointing !== undefined || this.#isClosed || this.failure !== undefined) return;
     const dueBytes = Math.min(this.#limits.checkpointBytes, this.#budget.checkpointBytes);
@@ -311,7 +318,7 @@ export class OpenStore implements DurableStore {
   }
 
   #checkpointInBackground(): void {
-    // The error is kept in `#tableFull` or the log, where the next put finds it.
+    // The error is recorded in `#tableFull` or in the log, where the next put sees it.
     if (this.#checkpointing === undefined && !this.#isClosed) this.#checkpoint().catch(() => undefined);
   }
 
@@ -329,11 +336,14 @@ export class OpenStore implements DurableStore {
   async #runCheckpoint(): Promise<void> {
     try {
       const { place, bytes } = this.#beginMove();
-      // The moving layers may have operations that were on their way to the log.
+      // The moving layers may contain operations that have not reached the log yet.
       await succeeded((done) => this.#log.sync(done));
       await succeeded((done) => this.#log.flush(done));
+      if (this.#hasDeletes && this.#table.space().availableBytes < retryGainBytes)
+        removeBallast(this.#directory);
       await checkpoint(this.#table, [...this.#storages.values()], place, this.isFull);
       this.#pendingBytes -= bytes;
+      if (this.#pendingBytes === 0) this.#hasDeletes = false;
       this.#log.release(place);
       this.#tableFull = undefined;
       if (this.#logIsOlder) await this.#beginLog();
@@ -341,13 +351,18 @@ export class OpenStore implements DurableStore {
     } catch (error) {
       if (isStorageFull(error)) {
         this.#tableFull = { availableBytes: this.#table.space().availableBytes };
+        // The space watch sees the gain and retries.
+        if (this.#hasDeletes) removeBallast(this.#directory);
         this.#budget.measure();
       } else this.#log.fail(error as Error);
       throw error;
     }
   }
 
-  /** The moving layers get all operations up to this place of the log, and those that are on their way behind it. */
+  /**
+   * The moving layers get all operations up to the returned log position, plus those still waiting to be
+   * logged.
+   */
   #beginMove(): { place: LogPlace; bytes: number } {
     const bytes = this.#pendingBytes;
     this.#recentBytes = 0;
@@ -360,7 +375,7 @@ function succeeded(begin: (done: StoreDone) => void): Promise<void> {
   return new Promise<void>((resolve, reject) => begin((error) => (error ? reject(error) : resolve())));
 }
 
-/** A full disk is no error here: the log has everything, and the next start writes it to the table. */
+/** A full disk is harmless here: the log has everything, and the next start replays it into the table. */
 function ignoreFullDisk(error: unknown): void {
   if (!isStorageFull(error)) throw error;
 }

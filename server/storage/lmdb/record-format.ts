@@ -1,30 +1,30 @@
 /**
- * The format of a record on the disk, in the table and in the log:
+ * The on-disk record format, used in both the table and the log:
  *
- *   table key  2 bytes id of the partition; then the *name* of the key. The name is the key itself. For a key above
- *              `keyBytesMax`, it is the key's first bytes and the SHA-256 of all of it: one byte longer than any short
- *              key, so that the two never collide.
- *   record     1 byte flags, 1 byte format, 2 zero; 16 bytes version; in format 2 the expiry in 8 bytes, big-endian;
- *              for a long key its length in 4 bytes and the key; the value; 4 bytes CRC-32 of table key and record.
+ *   table key  2 bytes partition ID, then the key's *name*. The name is normally the key itself. For a key
+ *              longer than `keyBytesMax`, it is a prefix plus the SHA-256 of the whole key, which is one
+ *              byte longer than any short key, so the two kinds never collide.
+ *   record     1 byte flags, 1 byte format, 2 zero; 16 bytes version; in format 2, an 8-byte big-endian
+ *              expiry; for a long key, its 4-byte length and the key; the value; 4 bytes CRC-32.
  *
- * Records without an expiry have format 1, which older versions of rkv read and write. They refuse format 2, which they
- * would misread.
+ * Records without an expiry use format 1, which older versions of rkv can read and write. Those versions
+ * reject format 2 instead of misreading it.
  *
- * The checksum covers the table key, so a record under the wrong key counts as corrupt.
+ * The checksum covers the table key as well as the record, so a record under the wrong key counts as corrupt.
  *
- * This file also has the statistics of a partition, which follow from its table keys and records.
+ * This file also computes partition statistics from table keys and records.
  */
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { RecordView } from '../storage.js';
 import { expiryBytes, neverExpires, readExpiry, versionBytes, writeExpiry } from '../version.js';
 
-/** The longest key that the table keeps whole. */
+/** The longest key that the table stores without hashing. */
 export const keyBytesMax = 1000;
-/** Positions from here on belong to the store's own records, and not to partitions. */
+/** Positions from this one up are reserved for the store's metadata. */
 export const positionsMax = 0xff00;
 
-/** The size of the position, before the name. */
+/** The size of the position prefix in a table key. */
 export const positionBytes = 2;
 const hashBytes = 32;
 const longKeyBytes = keyBytesMax + 1;
@@ -36,7 +36,6 @@ const versionAt = 4;
 const bodyAt = versionAt + versionBytes;
 const checksumBytes = 4;
 
-/** The size of the table key of a key. */
 export function tableKeyBytes(keyBytes: number): number {
   return positionBytes + (keyBytes > keyBytesMax ? longKeyBytes : keyBytes);
 }
@@ -73,7 +72,7 @@ export function writeTableKey(
   return start + longKeyBytes;
 }
 
-/** Writes the record behind its table key, which begins at `keyAt`, and returns its end. */
+/** Writes the record after its table key, which starts at `keyAt`, and returns the end offset. */
 export function writeRecord(
   target: Buffer,
   keyAt: number,
@@ -99,7 +98,7 @@ export function writeRecord(
   return target.writeUInt32LE(crc32(target.subarray(keyAt, at)), at);
 }
 
-/** Whether table key and record, one behind the other in `bytes[keyAt..end)`, are undamaged. */
+/** Verifies the checksum of the table key and record in `bytes[keyAt..end)`. */
 export function isIntact(bytes: Buffer, keyAt: number, recordAt: number, end: number): boolean {
   const format = bytes[recordAt + 1];
   if (format !== stayingFormat && format !== expiringFormat) return false;
@@ -123,31 +122,31 @@ export function viewRecord(bytes: Buffer, recordAt: number, end: number, out: Re
   out.valueEnd = end - checksumBytes;
 }
 
-/** Whether a record, perhaps a damaged one, is marked as no tombstone. */
+/** Whether a record, even a corrupt one, is marked as a value and not as a tombstone. */
 function isLive(bytes: Buffer, recordAt: number): boolean {
   return (bytes[recordAt]! & tombstoneFlag) === 0;
 }
 
-/** The key of an intact record with this name. */
+/** Returns the full key of an intact record with this name. */
 export function keyOf(name: Buffer, record: Buffer, recordAt: number): Buffer {
   if ((record[recordAt]! & longKeyFlag) === 0) return name;
   const start = bodyOf(record, recordAt) + 4;
   return record.subarray(start, start + record.readUInt32LE(start - 4));
 }
 
-/** The offset behind the fields that every record has. */
+/** Returns the offset after the fields that every record has. */
 function bodyOf(bytes: Buffer, recordAt: number): number {
   return recordAt + bodyAt + (bytes[recordAt + 1] === expiringFormat ? expiryBytes : 0);
 }
 
-/** The size of a partition, counted with each change, since a scan of a million records would take too long. */
+/** A partition's size, updated on every change because scanning a million records would take too long. */
 export interface PartitionStatistics {
   count: number;
   liveCount: number;
   bytesUsed: number;
 }
 
-/** Bytes that the table takes for each record beside table key and record. */
+/** The table's overhead per record. */
 const tableOverheadBytes = 10;
 
 export function noStatistics(): PartitionStatistics {
@@ -161,8 +160,8 @@ export function addStatistics(to: PartitionStatistics, change: PartitionStatisti
 }
 
 /**
- * Not written as an addition times -1: that turns 0 into -0, which is no small integer to V8, and every put would allocate
- * numbers.
+ * This is separate from addition because multiplying by -1 turns 0 into -0. V8 cannot store that as a small
+ * integer, so every put would allocate.
  */
 export function subtractStatistics(from: PartitionStatistics, change: PartitionStatistics): void {
   from.count -= change.count;
@@ -170,7 +169,10 @@ export function subtractStatistics(from: PartitionStatistics, change: PartitionS
   from.bytesUsed -= change.bytesUsed;
 }
 
-/** The share of one key, whose record is `record[recordAt..end)`, intact or not; undefined or empty if it has none. */
+/**
+ * Returns one key's contribution to the statistics. Its record, which may be corrupt, is
+ * `record[recordAt..end)`. An undefined or empty record means that the key has none.
+ */
 export function statisticsOf(
   tableKeyBytes: number,
   record: Buffer | undefined,

@@ -1,11 +1,14 @@
 /**
- * The table: one LMDB environment with the records of all partitions, in the order of their table keys. Every transaction
- * is flushed before it counts, so a power loss never damages the table; it is only behind the log.
+ * The table is one LMDB environment that holds the records of all partitions, ordered by table key. Every
+ * transaction is flushed before it completes, so a power loss never corrupts the table. It can only lag
+ * behind the log.
  */
+
 import { mkdtempSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
+import { reasonOf } from '../../../platform/rkv-error.js';
 import { StorageError } from '../storage.js';
 import { diskFull, freeBytesOf, isDiskFull } from './log-disk.js';
 import { positionBytes } from './record-format.js';
@@ -24,9 +27,12 @@ export interface TableEntry {
 const mapFullCode = -30792;
 const noSpaceCode = 28;
 const ioErrorCode = 5;
-/** With less free space than this, an I/O error means that the disk is full. */
+/** With less free space than this, an I/O error is assumed to mean that the disk is full. */
 const roomBytesMin = 2 ** 20;
-/** With less free space than this, a transaction may fill the disk: a checkpoint's takes some hundred kilobytes. */
+/**
+ * Below this much free space, a transaction may fill the disk. A typical checkpoint transaction takes a few
+ * hundred kilobytes.
+ */
 const roomBytesLow = 16 * roomBytesMin;
 const damageCodes = new Set<unknown>([-30797, -30796, -30793, -30794]);
 
@@ -57,15 +63,15 @@ export interface TableSpace {
 export class RecordTable {
   readonly #database: RootDatabase<Buffer, Buffer>;
   readonly #path: string;
-  /** Resolves when the last transaction has ended. */
+  /** Resolves when the last transaction has finished. */
   #ended: Promise<unknown> = Promise.resolve();
 
   /** The last transaction that ran out of space inside LMDB, although the estimate said that it would fit. */
   #misjudged: { readonly neededBytes: number; readonly availableBytes: number } | undefined;
 
-  /** `mapBytesMax` is the address space to reserve, and the largest size of the file. */
+  /** `mapBytesMax` is the address space to reserve, which is also the maximum file size. */
   static async open(path: string, mapBytesMax: number): Promise<RecordTable> {
-    // Imported here, since every command of the command line would load the engine otherwise.
+    // Imported lazily, so that CLI commands that do not need LMDB do not load it.
     const { open } = await import('lmdb');
     const database = withLockInMemory(path, (path) =>
       open<Buffer, Buffer>({
@@ -75,7 +81,7 @@ export class RecordTable {
         keyEncoding: 'binary',
         mapSize: mapBytesMax,
         maxDbs: 1,
-        // With overlapping flushes, commits would be faster, and done before they are durable.
+        // Overlapping syncs would be faster, but commits would complete before they are durable.
         overlappingSync: false,
       }),
     );
@@ -87,7 +93,10 @@ export class RecordTable {
     this.#path = path;
   }
 
-  /** The record of a table key, or undefined. It is the first `lastBytes` of a buffer that the next call reuses. */
+  /**
+   * Returns the record for a table key, or undefined. The record is the first `lastBytes` of a buffer that
+   * the next call reuses.
+   */
   get(key: Buffer): Buffer | undefined {
     try {
       return this.#database.getBinaryFast(key);
@@ -96,19 +105,19 @@ export class RecordTable {
     }
   }
 
-  /** The size of the record that the last get found. */
+  /** The size of the record found by the last `get`. */
   get lastBytes(): number {
     return (this.#database as unknown as { lastSize: number }).lastSize;
   }
 
-  /** A snapshot of the records of a partition, in the order of their table keys; those behind `after`, if given. */
+  /** Yields a snapshot of a partition's records in table key order, starting after `after` if it is given. */
   *partition(position: number, after?: Buffer): Generator<TableEntry> {
     const [first, end] = [position, position + 1].map((number) => {
       const key = Buffer.alloc(positionBytes);
       key.writeUInt16BE(number);
       return key;
     });
-    // The next possible key in the order of bytes is the same one with a zero behind it.
+    // In byte order, the next possible key is the same key with a zero byte appended.
     const start = after === undefined ? first! : Buffer.concat([after, Buffer.alloc(1)]);
     try {
       yield* this.#database.getRange({ start, end: end! }) as Iterable<TableEntry>;
@@ -118,9 +127,9 @@ export class RecordTable {
   }
 
   /**
-   * One transaction, durable and visible when it resolves. Rejects with a StorageError, having written nothing. Each waits
-   * for the one before: while the disk hangs it occupies one of the few threads that Node.js has for files, logins and
-   * names of hosts.
+   * Runs one transaction, which is durable and visible when the promise resolves. On failure it rejects with
+   * a StorageError and writes nothing. Transactions run one at a time, because on a hanging disk each would
+   * block one of the few threads that Node.js shares among file I/O, password checks and DNS lookups.
    */
   commit(writes: readonly TableWrite[]): Promise<void> {
     const done = this.#ended.then(() => this.#commit(writes));
@@ -129,18 +138,18 @@ export class RecordTable {
   }
 
   async #commit(writes: readonly TableWrite[]): Promise<void> {
-    // If the disk fills up, LMDB's own thread would print a stack trace; on this thread it throws.
+    // If the disk fills up, an asynchronous commit prints a stack trace, whereas a synchronous one throws.
     const bytes = writes.reduce((sum, write) => sum + bytesOf(write), 0);
     if (freeBytesOf(this.#path) < roomBytesLow + this.space().neededBytes(writes.length, bytes)) {
       this.commitSync((put) => writes.forEach(put));
       return;
     }
-    // All puts and removes of one turn are one transaction.
+    // All puts and removes in one event loop turn form one transaction.
     const committed = new Set<Promise<boolean>>();
     for (const { key, record } of writes)
       committed.add(record === undefined ? this.#database.remove(key) : this.#database.put(key, record));
     try {
-      // All are awaited, since an unhandled rejection would end the process. Most are the same promise.
+      // Await all of them, because an unhandled rejection would crash the process. Most are the same promise.
       await Promise.all(committed);
       this.#database.resetReadTxn();
     } catch (error) {
@@ -182,7 +191,7 @@ export class RecordTable {
 
   #writeError(cause: unknown): StorageError {
     const { code } = cause as { code?: unknown };
-    const text = cause instanceof Error ? cause.message : String(cause);
+    const text = reasonOf(cause);
     const isFull =
       code === mapFullCode ||
       code === noSpaceCode ||
@@ -226,14 +235,14 @@ function pagesOf({ treeBranchPageCount, treeLeafPageCount, overflowPages }: Page
   return treeBranchPageCount + treeLeafPageCount + overflowPages;
 }
 
-/** More than LMDB needs for its readers. */
+/** More than LMDB needs for its reader table. */
 const lockBytes = 2 ** 14;
 
 /**
- * Opens LMDB with its lock file in memory, where the system has such a place. LMDB notes each read there, through a memory
- * map: beside the table, on a disk that hangs, the first such note after the system has saved the file would stop the
- * event loop. The lock file is named after the table, so LMDB gets the path of a link to it. Both links are deleted as soon
- * as LMDB has the files open.
+ * Opens LMDB with its lock file on a memory-backed file system, if there is one. LMDB records every read in
+ * that file through a memory map. On a hanging disk, the first such update after a writeback would block the
+ * event loop. LMDB names the lock file after the table, so it is given a symlink to the table. Both paths are
+ * deleted once LMDB has opened the files.
  */
 function withLockInMemory<A>(path: string, open: (path: string) => A): A {
   const folder = folderInMemory(`${basename(path)}-lock`);
@@ -247,7 +256,9 @@ function withLockInMemory<A>(path: string, open: (path: string) => A): A {
   }
 }
 
-/** A new folder in memory with an empty lock file, whose room is taken; undefined if there is none. */
+/**
+ * Creates a directory in /dev/shm with a preallocated lock file. Returns undefined if that is not possible.
+ */
 function folderInMemory(lockFile: string): string | undefined {
   if (process.platform !== 'linux') return undefined;
   let folder: string | undefined;
@@ -261,7 +272,7 @@ function folderInMemory(lockFile: string): string | undefined {
   }
 }
 
-/** The cause of a failed commit: LMDB's binding rejects with an error that contains a promise of the real one. */
+/** Unwraps a failed commit. The LMDB binding rejects with an error that holds a promise of the real cause. */
 async function innermost(error: unknown): Promise<unknown> {
   const inner = (error as { commitError?: Promise<never> }).commitError;
   if (inner === undefined) return error;
@@ -273,7 +284,7 @@ async function innermost(error: unknown): Promise<unknown> {
 }
 
 function readError(cause: unknown): StorageError {
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = reasonOf(cause);
   const isDamage = damageCodes.has((cause as { code?: unknown }).code);
   return new StorageError(isDamage ? 'corrupt' : 'storage-failed', `The table cannot be read: ${text}.`, {
     definite: true,
@@ -284,14 +295,16 @@ function readError(cause: unknown): StorageError {
 const ballastBytes = 2 ** 20;
 
 /**
- * Deletes the ballast file, to free its space when the store starts on a full disk: before it may serve even reads, it
- * has to save its new incarnation and its clock.
+ * Deletes the ballast file to free space on a full disk. A delete may need that space, and so does startup,
+ * which must save the new incarnation and the clock before it can serve reads.
  */
 export function removeBallast(directory: string): void {
   rmSync(ballastPath(directory), { force: true });
 }
 
-/** Creates the ballast file in a data directory, unless free space is low: then clients need it more. */
+/**
+ * Creates the ballast file in a data directory, unless free space is so low that client data needs it more.
+ */
 export async function keepBallast(directory: string): Promise<void> {
   const path = ballastPath(directory);
   try {

@@ -1,13 +1,13 @@
 /**
- * Recovery, the first step of a store that is opened: replays the log into the table and begins a new incarnation, both
- * in one durable transaction. So a crash during recovery only repeats it, and a group of an earlier incarnation is never
- * taken for one of the new.
+ * Recovery runs when a store is opened. It replays the log into the table and starts a new incarnation in one
+ * durable transaction. A crash during recovery just repeats it, and groups from an earlier incarnation are
+ * never mistaken for new ones.
  *
- * If the disk has no room for that, only the new incarnation begins. The log stays as it is, and its groups are *held*:
- * the store serves them from memory, and accepts no writes until the table has them.
+ * If the replay does not fit on the disk, only the new incarnation is started. The log is left as it is and
+ * its groups are *held*: the store serves them from memory, and rejects writes until they are in the table.
  *
- * The log ends at the first incomplete group. A crash leaves such a group behind. But if a later group shows that it was
- * flushed, the disk has lost acknowledged writes.
+ * The log ends at the first incomplete group, which is normal after a crash. But if a later group shows that
+ * this one had been flushed, the disk has lost acknowledged writes.
  */
 import { StorageError } from '../storage.js';
 import { findGroups, forEachOperation, type GroupHeader, readGroup } from './log-format.js';
@@ -27,7 +27,7 @@ import {
 } from './store-metadata.js';
 import type { RecoveryReport, StoreIdentity } from './store-options.js';
 
-/** A group of operations in the bytes of a log. */
+/** The location of one group within a log file's contents. */
 export interface LoggedGroup {
   log: Buffer;
   at: number;
@@ -43,9 +43,9 @@ interface RecoverOptions {
 }
 
 /**
- * `files` are the contents of the log's files. Throws `corrupt` if flushed groups are missing, unless that is accepted,
- * and `storage-full` if there is no room even for a new incarnation. Returns the held groups in order; `held` is undefined
- * if the table has everything.
+ * Recovers from `files`, the contents of the log files. Throws `corrupt` if flushed groups are missing and
+ * `acceptLoss` is off, or `storage-full` if there is no space even for a new incarnation. Returns the held
+ * groups in order, or undefined for `held` if everything is in the table.
  */
 export function recover(
   table: RecordTable,
@@ -58,7 +58,7 @@ export function recover(
   if (groupsLost > 0 && !acceptLoss) {
     throw new StorageError(
       'corrupt',
-      `The log is damaged: ${groupsLost} acknowledged groups of writes cannot be read. ` +
+      `The write-ahead log is corrupt: ${groupsLost} acknowledged groups of writes cannot be read. ` +
         'Start with --accept-loss to continue without them; other replicas may still have these writes.',
       { definite: true },
     );
@@ -86,7 +86,7 @@ export function recover(
   return { report, held: hasRoom ? undefined : groups };
 }
 
-/** Returns false if the disk had no room for the commit, which then changed nothing. */
+/** Returns false if the commit did not fit on the disk, in which case it changed nothing. */
 function succeedsUnlessFull(commit: () => void): boolean {
   try {
     commit();
@@ -129,7 +129,7 @@ export function visitOperations(
     forEachOperation(log, at, end, (_, keyAt, recordAt, recordEnd) => visit(log, keyAt, recordAt, recordEnd));
 }
 
-/** The groups behind a place, in order, and the sequence number of the last one. */
+/** Returns the groups after a log position, in order, and the last sequence number. */
 function readLog(
   files: readonly Buffer[],
   place: TablePlace,
@@ -157,7 +157,7 @@ function readLog(
   }
 }
 
-/** The number of unreadable groups behind the last readable one that had been flushed, as later groups show. */
+/** Counts the unreadable groups that later groups prove had been flushed. */
 function countLost(files: readonly Buffer[], last: number, incarnation: number): number {
   let flushed = last;
   for (const log of files) {

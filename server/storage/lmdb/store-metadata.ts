@@ -1,6 +1,6 @@
 /**
- * The store's own records in the table, with checksums like all others: its identity, the place of the log up to which
- * the table is complete, the ceiling of the clock, and the statistics of each partition.
+ * The store's metadata, kept in the table as ordinary checksummed records: its identity, the log position up
+ * to which the table is complete, the clock ceiling, and each partition's statistics.
  */
 import { emptyRecordView, StorageError } from '../storage.js';
 import {
@@ -21,7 +21,10 @@ import type { LogPlace } from './write-ahead-log.js';
 const ownPosition = 0xffff;
 const statisticsPosition = 0xfffe;
 const storeFormat = 2;
-/** The format while the log belongs to an older incarnation: older versions of rkv would take such a log for empty. */
+/**
+ * This format is used while the log belongs to an older incarnation, because older versions of rkv would
+ * treat such a log as empty.
+ */
 const olderLogFormat = 3;
 
 export function identityWrite(identity: StoreIdentity, { logIsOlder = false } = {}): TableWrite {
@@ -31,7 +34,7 @@ export function identityWrite(identity: StoreIdentity, { logIsOlder = false } = 
   });
 }
 
-/** The identity of the store; undefined if it is new. */
+/** Returns the store's identity, or undefined if the store is new. */
 export function readIdentity(table: RecordTable): StoreIdentity | undefined {
   const found = readOwn<StoreIdentity & { format: number }>(table, ownPosition, 'identity');
   if (found === undefined) return undefined;
@@ -39,16 +42,16 @@ export function readIdentity(table: RecordTable): StoreIdentity | undefined {
   if (format === storeFormat || format === olderLogFormat) return identity;
   throw new StorageError(
     'foreign-store',
-    `The data directory has format ${format}, and this version of rkv reads ${storeFormat}: use the version that wrote it.`,
+    `The data directory has format ${format}, but this version of rkv reads ${storeFormat}. Use the version that wrote it.`,
     {
       definite: true,
     },
   );
 }
 
-/** The place of the log up to which the table is complete. */
+/** The log position up to which the table is complete. */
 export interface TablePlace extends LogPlace {
-  /** The incarnation of the log, if it is older than the store's last one: see recovery.ts. */
+  /** The log's incarnation, if it is older than the store's latest one. See recovery.ts. */
   incarnation?: number;
 }
 
@@ -76,7 +79,7 @@ export function readStatistics(table: RecordTable, position: number): PartitionS
   return readOwn<PartitionStatistics>(table, statisticsPosition, String(position)) ?? noStatistics();
 }
 
-/** The statistics of all partitions that have some. */
+/** Reads the statistics of every partition that has any. */
 export function readAllStatistics(table: RecordTable): Map<number, PartitionStatistics> {
   const positions = Array.from(table.partition(statisticsPosition), ({ key }) =>
     Number(key.toString('latin1', positionBytes)),
@@ -103,7 +106,7 @@ function readOwn<T>(table: RecordTable, position: number, name: string): T | und
   if (found === undefined) return undefined;
   const bytes = Buffer.concat([tableKey, found.subarray(0, table.lastBytes)]);
   if (!isIntact(bytes, 0, tableKey.length, bytes.length)) {
-    throw new StorageError('corrupt', `The store's own record "${name}" is damaged on the disk.`, {
+    throw new StorageError('corrupt', `The store's metadata record "${name}" is corrupt on disk.`, {
       definite: true,
     });
   }

@@ -1,63 +1,66 @@
-/** The durable store as its node sees it: options and limits, and the store itself. */
+/** The durable store's interface, options and limits. */
 import type { NodeStore, Storage, StorageError } from '../storage.js';
 import type { openLogDisk } from './log-disk.js';
 
 /**
- * The durability of a write when it is acknowledged.
+ * How durable a write is when it is acknowledged.
  *
- * - `sync`: flushed to the disk. It survives a power loss.
- * - `batch`: written to the operating system, and flushed at most `windowMs` later, plus the time of the flush. It
- *   survives a crash of the process; a power loss may take the last window.
- * - `os`: written to the operating system, and flushed when that chooses, or by the next checkpoint. It survives a crash
- *   of the process.
+ * - `sync`: flushed to disk. It survives a power loss.
+ * - `batch`: handed to the operating system, and flushed within `windowMs` plus the flush time.
+ *   It survives a process crash, but a power loss can lose the last window.
+ * - `os`: handed to the operating system, and flushed at its discretion or by the next checkpoint.
+ *   It survives a process crash.
  */
 export type Durability = { kind: 'sync' } | { kind: 'batch'; windowMs: number } | { kind: 'os' };
 
-/** The default window. Lower loses less in a power loss, and flushes more often: here at most ten times a second. */
+/** A shorter window loses less in a power loss, but flushes more often. */
 export const batchWindowMsDefault = 100;
 
-/** The level by its name in the configuration and on the command line. */
+/** Converts a durability name from the configuration or the command line. */
 export function durabilityOf(name: 'sync' | 'batch' | 'os', windowMs = batchWindowMsDefault): Durability {
   return name === 'batch' ? { kind: name, windowMs } : { kind: name };
 }
 
 export interface DurableStoreOptions {
-  /** Created if it does not exist. Belongs to one node. */
+  /** The data directory, which is created if necessary. It belongs to a single node. */
   directory: string;
-  /** The name of the node. The directory of another node is refused. */
+  /** The node's name. A directory that belongs to another node is rejected. */
   nodeId: string;
   /** Default `sync`. */
   durability?: Durability;
-  /** Opens the store although a damaged log has lost acknowledged writes. Only other replicas may still have them. */
+  /**
+   * Opens the store even if a corrupt log has lost acknowledged writes. Other replicas may still have them.
+   */
   acceptLoss?: boolean;
-  /** Called when a scan has left out a corrupt record. */
+  /** Called when a scan skips a corrupt record. */
   onCorrupt?: (position: number, key: Buffer) => void;
-  /** Called once, when the store has failed and accepts no more writes. Its node should stop. */
+  /** Called once if the store fails and stops accepting writes. The node should then stop. */
   onFailed?: (error: StorageError) => void;
   /** Called when the store starts or stops rejecting new values because its disk is full. */
   onFullChanged?: (isFull: boolean) => void;
   limits?: Partial<DurableStoreLimits>;
-  /** The disk of the log, for tests. */
+  /** Lets tests replace the log's disk. */
   openDisk?: typeof openLogDisk;
 }
 
 export interface DurableStoreLimits {
   /**
-   * The most bytes of operations that are not in the table yet. They are kept in memory, and replayed after a crash. At
-   * the limit, writes fail with `overloaded`, or `storage-full` if the disk has no room. It also limits the size of one
-   * record. Higher allows longer bursts of writes, and makes the start after a crash slower.
+   * Maximum size of the operations that are not in the table yet. They are kept in memory and replayed after
+   * a crash. At the limit, writes fail with `overloaded`, or with `storage-full` if the disk is full. This
+   * also limits the size of one record. A higher value absorbs longer write bursts, but slows down recovery.
    */
   pendingBytesMax: number;
   /**
-   * A checkpoint begins at this many bytes of such operations. Higher writes the same keys and pages less often; it
-   * takes memory, up to twice as much for small records, and makes the replay after a crash longer.
+   * A checkpoint starts when this many bytes have accumulated, or sooner on a nearly full disk. A higher
+   * value rewrites the same keys and pages less often, but slows down recovery and uses more memory (up to
+   * twice this for small records).
    */
   checkpointBytes: number;
-  /** A checkpoint begins at the latest after this time. Higher writes frequently changed keys less often. */
+  /** Maximum delay before a checkpoint starts. A higher value writes hot keys less often. */
   checkpointMs: number;
   /** See WriteAheadLog. */
   segmentBytes: number;
-  /** The largest size of the table's file, and the address space that it takes. */
+  /** The maximum size of the table file, and the address space reserved for it. */
   tableBytesMax: number;
 }
 
@@ -70,50 +73,56 @@ export const durableStoreLimits: Readonly<DurableStoreLimits> = {
 };
 
 export interface DurableStore extends NodeStore {
-  /** The storage of the partition at a position; the same one each time. */
+  /** Returns a partition's storage, which is the same object on every call. */
   storageOf(position: number): Storage;
-  /** The owner of the store. Each open begins a new incarnation, which is durable before the store is used. */
+  /**
+   * Identifies the store's owner. Each open starts a new incarnation, which is durable before the store is
+   * used.
+   */
   readonly identity: Readonly<StoreIdentity>;
   /**
-   * Saves the cluster of the records, and the size of its ring. Rejects with `foreign-store` if they belong to another
-   * cluster. Resolves when it is durable.
+   * Durably records the cluster and ring size. Rejects with `foreign-store` if the data belongs to another
+   * cluster.
    */
   bind(cluster: { clusterId: string; ringSize: number }): Promise<void>;
   /** The result of recovery when the store was opened. */
   readonly recovery: Readonly<RecoveryReport>;
-  /** Why the store accepts no more writes; undefined while it does. */
+  /** The error that stopped the store from accepting writes, if any. */
   readonly failure: StorageError | undefined;
   /** Moves everything from the log into the table now. */
   checkpoint(): Promise<void>;
   /**
-   * Makes everything durable and closes the files. Rejects if that fails. `clockMs` is the highest time of an issued
-   * version: the next incarnation can begin there, and not at the reserved ceiling.
+   * Makes everything durable and closes the files, or rejects. `clockMs` is the highest time of any issued
+   * version, which lets the next incarnation start there instead of at the reserved ceiling.
    */
   close(clockMs?: number): Promise<void>;
 }
 
-/** What recovery found in the log. Operations are puts and deletes; groups are written together. */
+/**
+ * What recovery found in the log. An operation is a put or a delete, and a group is a batch of operations
+ * written together.
+ */
 export interface RecoveryReport {
   groupsReplayed: number;
   operationsReplayed: number;
-  /** Flushed groups that the disk has lost. Above zero only with `acceptLoss`. */
+  /** Flushed groups that the disk has lost. This can only be nonzero with `acceptLoss`. */
   groupsLost: number;
-  /** Operations that stay in the log and in memory, since the disk has no room for them in the table. */
+  /** Operations that remain in the log and in memory because they do not fit into the table. */
   operationsHeld: number;
 }
 
-/** The owner of a store, and the number of times that it was opened. */
+/** Identifies a store's owner and counts how often it has been opened. */
 export interface StoreIdentity {
   /** The name of the node. */
   nodeId: string;
-  /** A random id from the creation of the store: a node that has lost its disk gets another one. */
+  /** A random ID assigned when the store was created. A node that loses its disk gets a new one. */
   storeId: string;
   /** Undefined until the node has a cluster. */
   clusterId?: string;
-  /** The size of the ring at the node's last start. */
+  /** The ring size when the node last started. */
   ringSize?: number;
   /** The epoch of the last ring that the node used in that cluster. */
   ringEpoch?: number;
-  /** Counts the opens of the store. */
+  /** How many times the store has been opened. */
   incarnation: number;
 }

@@ -1,14 +1,14 @@
 /**
- * The write-ahead log, with group commit. Every change is written here first. Changes that arrive while a group is being
- * written form the next group, so any number of writers share one flush. The log never reorders, and acknowledges a
- * group only after all groups before it.
+ * The write-ahead log, with group commit. Every change is written here first. Changes that arrive during a
+ * write form the next group, so any number of writers share one flush. The log never reorders, and
+ * acknowledges groups in order.
  *
- * The log alternates between two files. It switches to the other one when the table has everything in there, and grows
- * the current one until then.
+ * The log alternates between two files. It switches once everything in the other file is in the table, and
+ * grows the current file until then.
  *
- * On a full disk the log refuses an operation before it accepts it, since it makes sure of the space first. So it never
- * loses what it has accepted; if others have taken the space all the same, it waits until there is some. Any other error
- * is final, since an operating system may report a failed flush only once.
+ * The log reserves space before it accepts an operation, so a full disk never makes it lose an accepted one.
+ * If another program takes that space anyway, the log waits and retries. Any other error is fatal, because
+ * the operating system may report a failed flush only once.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../../byte-range.js';
@@ -22,9 +22,12 @@ interface WriteAheadLogOptions {
   disk: LogDisk;
   durability: Durability;
   incarnation: number;
-  /** For the hashes of keys that are not written yet. */
+  /** The seed for hashing keys that have not been written yet. */
   hashSeed: HashSeed;
-  /** The log switches files at this length. Higher means fewer, larger checkpoints, and a longer replay. */
+  /**
+   * Returns the length at which the log switches files. A higher value means fewer, larger checkpoints and a
+   * longer replay.
+   */
   segmentBytes: () => number;
   /** Called after each write. */
   onWritten: () => void;
@@ -34,7 +37,7 @@ interface WriteAheadLogOptions {
 
 type SyncDone = (error?: StorageError) => void;
 
-/** A place between two groups of the log. */
+/** A position between two groups in the log. */
 export interface LogPlace {
   generation: number;
   offset: number;
@@ -44,34 +47,38 @@ export interface LogPlace {
 const chunkBytes = 256 * 1024;
 
 /**
- * While the disk is idle, a group is closed when a turn of the event loop has added nothing, and at the latest after the
- * duration of the last write, or this time. So a few clients, which get their replies together and write again together,
- * share one write. Of many clients, some go ahead, and the disk writes for them while the event loop serves the others.
+ * While the disk is idle, a group closes as soon as an event loop turn adds nothing to it, but no later than
+ * the duration of the last write or this limit. A few clients that get their replies together therefore share
+ * the next write too. With many clients, some go first, and the disk writes for them while the event loop
+ * serves the rest.
  */
 const gatherMsMax = 2;
-/** A group that others have left no room for is written again after this time. */
+/** Delay before retrying a write that failed because another program filled the disk. */
 const roomRetryMs = 500;
-/** If the last operation is younger than this, the event loop is busy, and the next write begins without waiting. */
+/**
+ * If the last append is more recent than this, the event loop is busy, so the next write starts without
+ * waiting.
+ */
 const atWorkMs = 0.15;
 
 export class WriteAheadLog {
   readonly #options: WriteAheadLogOptions;
   #open: LogGroup;
   #inFlight: LogGroup | undefined;
-  /** After a failure: groups that the disk may have or not, the newest first. */
+  /** After a failure, the groups that may or may not be on disk, newest first. */
   #lost: LogGroup[] = [];
   #isScheduled = false;
-  /** The store is being closed: nobody waits for room any more. */
+  /** True while the store is closing. Writes then stop waiting for disk space. */
   #isEnding = false;
   /** The time of the last append, and the duration of the last write. */
   #appendedMs = 0;
   #writeMs = gatherMsMax;
   #generation = 0;
   #offset = 0;
-  /** The last group that was written, and the last one known to be flushed. */
+  /** Sequence numbers of the last group written and of the last one known to be flushed. */
   #writtenSequence = 0;
   #flushedSequence = 0;
-  /** The first generation that the table does not have completely. */
+  /** The oldest generation that is not completely in the table. */
   #neededGeneration = 0;
   #chunk: Buffer = Buffer.allocUnsafeSlow(chunkBytes);
   #chunkEnd = 0;
@@ -79,9 +86,9 @@ export class WriteAheadLog {
   #spareChunk: Buffer | undefined;
   #flushTimer: NodeJS.Timeout | undefined;
   #isFlushingBatch = false;
-  /** The window of another batch has ended while one was being flushed. */
+  /** True if another batch window expired during the current flush. */
   #isBatchDue = false;
-  /** By file with unflushed groups: the last of them. */
+  /** Maps each file with unflushed groups to the last of those groups. */
   readonly #unflushed = new Map<number, number>();
   #failure: StorageError | undefined;
   #whenIdle: (() => void)[] = [];
@@ -91,19 +98,19 @@ export class WriteAheadLog {
     this.#open = new LogGroup(options.hashSeed);
   }
 
-  /** Why the log accepts no more operations; undefined while it does. */
+  /** The error that stopped the log from accepting operations, if any. */
   get failure(): StorageError | undefined {
     return this.#failure;
   }
 
-  /** Behind the last group that was written. */
+  /** The position after the last group written. */
   get place(): LogPlace {
     return { generation: this.#generation, offset: this.#offset, sequence: this.#writtenSequence };
   }
 
   /**
-   * Returns a buffer with room for an operation from `at` on. `append` adds the operation to the log; without it, the
-   * next `reserve` returns the same room. Throws a StorageError if the disk has no room.
+   * Returns a buffer with space for an operation starting at `at`. Call `append` to add the operation, or the
+   * next `reserve` returns the same space. Throws a StorageError if the disk is full.
    */
   reserve(bytes: number): { chunk: Buffer; at: number } {
     assert(this.#failure === undefined);
@@ -120,7 +127,7 @@ export class WriteAheadLog {
     return { chunk: this.#chunk, at: this.#chunkEnd + header };
   }
 
-  /** Adds the operation that was written into the reserved room, `bytes` with its header, to the open group. */
+  /** Adds the operation in the reserved space to the open group. `bytes` includes its header. */
   append(bytes: number): void {
     const group = this.#open;
     this.#appendedMs = performance.now();
@@ -133,18 +140,21 @@ export class WriteAheadLog {
     this.#schedule();
   }
 
-  /** Whether an operation on the key with this table key is not written yet. */
+  /** Whether an operation on this table key has not been written yet. */
   isUnwritten(tableKey: Buffer): boolean {
     if (this.#open.has(tableKey) || this.#inFlight?.has(tableKey) === true) return true;
     return this.#lost.some((group) => group.has(tableKey));
   }
 
-  /** Whether everything appended is written. */
+  /** Whether all appended operations have been written. */
   get isWritten(): boolean {
     return this.#open.bytes === 0 && this.#inFlight === undefined && this.#lost.length === 0;
   }
 
-  /** Calls `done` when everything appended is as durable as the level promises, or with the failure of the log. */
+  /**
+   * Calls `done` once everything appended is as durable as the durability level promises, or with an error if
+   * the log fails.
+   */
   sync(done: SyncDone): void {
     if (this.#failure !== undefined) done(this.#failure);
     else if (this.#open.bytes > 0) this.#open.waiting.push(done);
@@ -152,12 +162,12 @@ export class WriteAheadLog {
     else done();
   }
 
-  /** The table now has everything before the place, so the log need not keep it. */
+  /** Tells the log that everything before this position is in the table and may be overwritten. */
   release(place: LogPlace): void {
     this.#neededGeneration = place.generation;
   }
 
-  /** Flushes what the durability level leaves to the operating system. */
+  /** Flushes whatever the durability level has left in the operating system's cache. */
   flush(done: SyncDone): void {
     if (this.#failure !== undefined || this.#options.durability.kind === 'sync') {
       done(this.#failure);
@@ -173,7 +183,7 @@ export class WriteAheadLog {
       if (next !== undefined && this.#failure === undefined) {
         const [file, last] = next;
         this.#options.disk.flush(file, (error) => {
-          // Not before: a concurrent flush must not rely on this one, which may fail.
+          // Clear the entry only now, because a concurrent flush must not rely on one that may still fail.
           if (error === undefined && this.#unflushed.get(file) === last) this.#unflushed.delete(file);
           flushNext(error);
         });
@@ -185,7 +195,7 @@ export class WriteAheadLog {
     flushNext();
   }
 
-  /** From now on a write that finds the disk full is an error, so that the store can be closed. */
+  /** Makes a full disk a fatal error from now on, so that closing the store cannot hang. */
   end(): void {
     this.#isEnding = true;
   }
@@ -203,7 +213,7 @@ export class WriteAheadLog {
     this.#options.disk.close(() => done());
   }
 
-  /** Places the group behind the last one, or at the beginning of the other file. */
+  /** Places the group after the previous one, or at the start of the other file. */
   #place(group: LogGroup): void {
     const before = this.#inFlight;
     group.generation = before?.generation ?? this.#generation;
@@ -281,7 +291,7 @@ export class WriteAheadLog {
     this.#inFlight = undefined;
     const { durability } = this.#options;
     if (durability.kind === 'sync') this.#flushedSequence = this.#writtenSequence;
-    // Not before: a flush that began earlier may have missed this group.
+    // Record the group only now, because a flush that started earlier may have missed it.
     else this.#unflushed.set(this.#generation % logFileCount, this.#writtenSequence);
     if (durability.kind === 'batch' && this.#flushTimer === undefined)
       this.#flushTimer = setTimeout(() => {
@@ -291,13 +301,16 @@ export class WriteAheadLog {
     const isAtWork = performance.now() - this.#appendedMs < atWorkMs;
     this.#options.onWritten();
     this.#keepChunkOf(group);
-    // Before the callbacks, which take about as long as a write.
+    // Start the next write before running the callbacks, which take about as long as a write.
     if (isAtWork) this.#startWrite();
     for (const done of group.waiting) done();
     this.#goOn();
   }
 
-  /** One flush at a time: on a disk that hangs, each occupies one of the few threads that Node.js has for files. */
+  /**
+   * Runs one flush at a time, because on a hanging disk each would block one of Node.js's few file I/O
+   * threads.
+   */
   #flushBatch(): void {
     this.#isBatchDue = this.#isFlushingBatch;
     if (this.#isFlushingBatch) return;
@@ -308,7 +321,7 @@ export class WriteAheadLog {
     });
   }
 
-  /** Keeps a chunk of a written group for reuse, unless it has operations of the open group. */
+  /** Keeps one of a written group's chunks for reuse, unless the open group also uses it. */
   #keepChunkOf({ ranges }: LogGroup): void {
     for (const { bytes } of ranges) {
       const isInUse = bytes === this.#chunk || this.#open.ranges.some((range) => range.bytes === bytes);
@@ -316,7 +329,7 @@ export class WriteAheadLog {
     }
   }
 
-  /** Ends the log for good, and passes the error to all waiting callbacks. */
+  /** Fails the log permanently and passes the error to all waiting callbacks. */
   fail(cause: Error): void {
     if (this.#failure !== undefined) return;
     this.#failure = new StorageError(
@@ -325,7 +338,6 @@ export class WriteAheadLog {
       { definite: false, cause },
     );
     clearTimeout(this.#flushTimer);
-    // The newest first, since `unwritten` searches them in this order.
     this.#lost = [this.#open, ...(this.#inFlight === undefined ? [] : [this.#inFlight])];
     this.#open = new LogGroup(this.#options.hashSeed);
     this.#options.onFailed(this.#failure);
@@ -341,34 +353,34 @@ export class WriteAheadLog {
   }
 }
 
-/** The operations of one write, as bytes. */
+/** The encoded operations of one write. */
 class LogGroup {
   readonly ranges: ByteRange[] = [];
   readonly waiting: SyncDone[] = [];
   bytes = 0;
-  /** Its place in the log, from the first operation on. */
+  /** The group's position in the log, assigned with its first operation. */
   generation = 0;
   offset = 0;
   readonly #seed: HashSeed;
-  /** The table keys of its operations, each once, as far as they have been read; and their indices, from one. */
+  /** The distinct table keys indexed so far, and a hash table of their one-based indices. */
   readonly #keys: ByteRange[] = [];
   readonly #table = new KeyTable();
   #rangesRead = 0;
   #readTo = 0;
 
-  /** The seed is a secret: clients choose the keys. */
+  /** The seed must be secret, because clients choose the keys. */
   constructor(seed: HashSeed) {
     this.#seed = seed;
   }
 
-  /** Whether it has an operation on the key with this table key. */
+  /** Whether the group has an operation on this table key. */
   has(tableKey: Buffer): boolean {
     if (this.bytes === 0) return false;
     this.#readKeys();
     return this.#find(tableKey, 0, tableKey.length);
   }
 
-  /** Goes on where it ended last: only reads need the keys, and most groups see none. */
+  /** Indexes keys lazily and incrementally, because only reads need them and most groups are never read. */
   #readKeys(): void {
     for (let at = this.#rangesRead; at < this.ranges.length; at++) {
       const { bytes, start, end } = this.ranges[at]!;
