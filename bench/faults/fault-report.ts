@@ -81,7 +81,8 @@ function lineOf(fault: FaultReport): string {
     const [down, starting] = [undoneFromSeconds - fromSeconds, toSeconds - undoneFromSeconds];
     parts.push(`down for ${down.toFixed(1)} s, ready ${starting.toFixed(1)} s after its start`);
   }
-  if (effect !== null) parts.push(...effectTexts(effect));
+  // "No errors" would suggest that the store survived a fault that never took place.
+  if (effect !== null && (state !== 'failed' || effect.errors > 0)) parts.push(...effectTexts(effect));
   if (state !== 'failed') parts.push(outcome === 'inconclusive' ? `inconclusive: ${reason}` : reason);
   return `  ${fromSeconds.toFixed(1)} s  ${label}: ${parts.join('; ')}`;
 }

@@ -106,7 +106,7 @@ describe('a single fault', () => {
   ])('makes the run inconclusive if it %s, unless it was unplanned', (_, outcome) => {
     const { reports, checks } = run([outcome], healthy);
     expect(conclude(checks)).toMatchObject({ outcome: 'inconclusive', exitCode: 5 });
-    expect(faultLines(reports)[1]).not.toContain('recovered');
+    expect(faultLines(reports)[1]).not.toMatch(/recovered|no errors/);
     expect(run([{ ...outcome, unplanned: true }], healthy).checks).toMatchObject([
       { outcome: 'inconclusive', required: false },
     ]);

@@ -1,5 +1,7 @@
 // Drives the live page of real runs in a real browser.
+import { globSync, readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
+import { readResults } from '../../results/read-run.js';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -123,3 +125,32 @@ test('a run goes on when the port of its page is taken', async () => {
     run.child.kill('SIGKILL');
   });
 });
+
+test('a fault from the page is measured in a run without planned faults', async () => {
+  await withFolder(async (folder) => {
+    const cluster = ['--nodes', '1', '-n', '1', '-r', '1', '-w', '1', '--ring-size', '8'];
+    const load = ['--operations', 'put=1', '--rate', '50', '--duration', '10m'];
+    const { run, address } = await startWithPage(folder, [...cluster, ...load]);
+    const { origin, hash } = new URL(address);
+    const post = (command: string, body = '') =>
+      fetch(`${origin}/api/${command}`, { method: 'POST', headers: { 'x-rkv-token': hash.slice(1) }, body });
+    const untilSeconds = (seconds: number) =>
+      until(`${seconds} s of load`, () => secondsMeasured(join(folder, 'runs')) >= seconds, 60_000);
+    await untilSeconds(2);
+    expect((await post('fault', 'pause node1 1s')).status).toBe(200);
+    await untilSeconds(secondsMeasured(join(folder, 'runs')) + 3);
+    await post('stop');
+    await run.ended;
+    const [fault] = (await readResults(join(folder, 'runs/current/results.json'))).faults!;
+    expect(fault).toMatchObject({ unplanned: true, kind: 'pause' });
+    expect(fault!.effect!.beforePerSecond).toBeGreaterThan(0);
+    expect(fault!.effect!.worstLatencyMs).toBeGreaterThan(500);
+  });
+});
+
+/** Reads the elapsed time from the last row of summary.csv while the run is still writing it. */
+function secondsMeasured(runs: string): number {
+  const [summary] = globSync(join(runs, '2*', 'summary.csv'));
+  const lastRow = summary && readFileSync(summary, 'utf8').trim().split('\n').at(-1);
+  return Number.parseFloat(lastRow ?? '') || 0;
+}
