@@ -16,13 +16,13 @@ const notesOf = (...hosts: string[]) =>
     lookup,
   );
 
-test('a name with several addresses is said to be one server of them', async () => {
+test('warns that only one of several addresses gets the load', async () => {
   expect(await notesOf('cache.test', 'cache.test', 'six.test')).toEqual([
     'cache.test has 2 addresses, and the load goes to one of them. For all of them, write --endpoint 10.0.0.1:6379,10.0.0.2:6379',
     'six.test has 2 addresses, and the load goes to one of them. For all of them, write --endpoint [fd00::1]:6379,[fd00::2]:6379',
   ]);
 });
 
-test('one server has no line, and neither has a name that nobody knows', async () => {
+test('has no note for a single server or an unknown name', async () => {
   expect(await notesOf('one.test', 'nowhere.test', '10.0.0.9', 'localhost')).toEqual([]);
 });

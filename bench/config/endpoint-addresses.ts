@@ -1,5 +1,4 @@
-// Names of stores that stand for several servers, as a DNS entry with several addresses does: a driver connects to one of
-// them, and whoever reads the result should know.
+// Warns about host names that resolve to several servers. A driver connects to only one of them, which affects the result.
 import { lookup as lookUp } from 'node:dns/promises';
 import { isIP } from 'node:net';
 
@@ -13,8 +12,8 @@ type Lookup = (host: string) => Promise<readonly { address: string; family: numb
 const resolve: Lookup = (host) => lookUp(host, { all: true });
 
 /**
- * A line for each name with several addresses, with what reaches all of them. One address of IPv4 and one of IPv6 are the
- * same server. A name that cannot be resolved has no line: the driver reports it.
+ * Returns a note for each name with several addresses. One IPv4 and one IPv6 address count as the same server. A name that
+ * does not resolve gets no note, because the driver reports that.
  */
 export async function addressNotes(endpoints: readonly Endpoint[], lookup = resolve): Promise<string[]> {
   const named = endpoints.filter(

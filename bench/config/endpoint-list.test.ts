@@ -11,10 +11,11 @@ const endpoints = [
   'nats://token@b:4222',
   'http://host/kv/{key}?fields=a,b',
   'postgres://host/shop?options=-c%20search_path%3Dapp,public',
+  'postgres://app@a:5432,[::1]:5433,c/shop?target_session_attrs=primary',
   'unix:/run/redis.sock',
 ];
 
-test('a list has the endpoints that were written into it', () => {
+test('splits a list into the endpoints that were joined', () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...endpoints), { minLength: 1, maxLength: 5 }), (list) => {
       expect(endpointsOf(list.join(','))).toEqual(list);
@@ -23,7 +24,7 @@ test('a list has the endpoints that were written into it', () => {
   );
 });
 
-test('no text is lost, whatever it is', () => {
+test('loses no text', () => {
   const text = fc.string({ unit: fc.constantFrom(',', '@', '/', '://', ':', '1', 'a', '?') });
   fc.assert(
     fc.property(text, (given) => endpointsOf(given).join(',') === given),

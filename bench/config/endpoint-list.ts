@@ -1,6 +1,9 @@
-// Splits the value of `--endpoint` at its commas. A comma in the password, path or parameters of a URL belongs to that URL.
+// Splits the value of `--endpoint` at its commas. A comma in a URL's password, host list, path or query belongs to that URL.
 
 const beginsEndpoint = /^\s*(?:[a-z][\w+.-]*:\/|unix:|(?:\[[^\]]*\]|[\w.-]+):\d+\s*(?:,|$))/i;
+const host = String.raw`(?:\[[^\]]*\]|[\w%][\w%.-]*)`;
+/** Matches the rest of a host list that a path or query ends, as in `postgres://a:5432,b:5432/shop`, or a host with no port. */
+const moreHosts = new RegExp(String.raw`^${host}(?:(?::\d+)?(?:,${host}(?::\d+)?)*[/?]|,|$)`);
 
 export function endpointsOf(text: string): string[] {
   const pieces = text.split(',');
@@ -15,8 +18,8 @@ export function endpointsOf(text: string): string[] {
 }
 
 function continues(before: string, rest: string): boolean {
-  const [, behindScheme] = /:\/\/(.*)/s.exec(before) ?? [];
-  if (behindScheme === undefined) return false;
-  const isInLogin = !behindScheme.includes('@') && /^[^/]*@/.test(rest);
-  return isInLogin || (/[/?]/.test(behindScheme) && !beginsEndpoint.test(rest));
+  const [, afterScheme] = /:\/\/(.*)/s.exec(before) ?? [];
+  if (afterScheme === undefined) return false;
+  const isInLogin = !afterScheme.includes('@') && /^[^/]*@/.test(rest);
+  return isInLogin || (/[/?]/.test(afterScheme) ? !beginsEndpoint.test(rest) : moreHosts.test(rest));
 }

@@ -14,14 +14,14 @@ test.each<BenchConfigInput>([
   { endpoint: 'redis://hunter2@host' },
   { endpoint: 'nats://hunter2@host' },
   { endpoint: 'nats://host', login: { user: 'hunter2' } },
-])('the one word of %j is the password, which results do not keep', async (config) => {
+])('the lone word in %j is the password, which results do not keep', async (config) => {
   vi.stubEnv('REDISCLI_AUTH', '').stubEnv('NATS_PASSWORD', '');
   const plan = await planOf(config);
   expect(plan.driverOptions).toEqual({ password: 'hunter2' });
   expect(JSON.stringify(configOf(plan))).not.toContain('hunter2');
 });
 
-test('the URL of a flag wins over the options of a file, and leaves its others', async () => {
+test('a URL from a flag overrides only those options of a file that it sets', async () => {
   const file = {
     driverOptions: { database: 3, readFrom: 'replicas' },
     login: { user: 'old', passwordFile: 'old' },
@@ -37,12 +37,19 @@ test('the URL of a flag wins over the options of a file, and leaves its others',
   expect(optionsAt('host:6379')).toEqual({ ...file.driverOptions, ...file.login });
 });
 
-test('a driver of the user keeps its own option "user", whatever its name', () => {
+test('a later endpoint drops the fallback hosts of an earlier one', async () => {
+  const earlier = { driverOptions: { fallbackHosts: [{ host: 'production', port: 5432 }] } };
+  const postgres = (await builtInDriver('postgres'))!;
+  for (const endpoint of ['postgres://test', 'test:5432'])
+    expect(resolveBenchPlan(postgres, earlier, { endpoint }).driverOptions).toEqual({});
+});
+
+test('a custom driver keeps its option "user", even if it has a built-in name', () => {
   const driverOptions = { user: 'app' };
   expect(resolveBenchPlan({ name: 'nats' }, { driverOptions }).driverOptions).toEqual(driverOptions);
 });
 
-test('the one word of an HTTP URL is sent as curl sends it, and not kept either', async () => {
+test('the lone word in an HTTP URL is sent as curl sends it, and not kept either', async () => {
   vi.stubEnv('RKV_PASSWORD', '');
   const plan = await planOf({ endpoint: 'http://hunter2@host' });
   expect(plan.driverOptions).toEqual({ headers: { authorization: `Basic ${btoa('hunter2:')}` } });
@@ -54,7 +61,7 @@ test.each<[BenchConfigInput, string]>([
   [{ endpoint: 'redis://app@host', login: { passwordFile: 'file' } }, ''],
   [{ endpoint: 'redis://host', login: { user: 'app' } }, ''],
   [{ endpoint: 'postgres://app@host' }, ''],
-])('that of %j is a user, where REDISCLI_AUTH is "%s"', async (config, variable) => {
+])('the lone word in %j is a user name when REDISCLI_AUTH is "%s"', async (config, variable) => {
   vi.stubEnv('REDISCLI_AUTH', variable);
   const { driverOptions } = await planOf(config);
   expect([driverOptions.user, driverOptions.password]).toEqual(['app', undefined]);

@@ -1,11 +1,11 @@
-// A driver's options from the URL of its store, and from the layers of a configuration.
+// Merges the driver options from a store URL with those from the layers of a configuration.
 import type { Driver } from '../driver.js';
 import type { BenchConfig } from '../schema.js';
 import { isStoreUrl, parseStoreUrl } from './store-url.js';
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** The drivers that take a name without a password for a secret, and where else their password may be. */
+/** These drivers treat a user name without a password as a secret. Each is listed with its password variable. */
 const passwordVariables: Readonly<Record<string, string>> = {
   redis: 'REDISCLI_AUTH',
   nats: 'NATS_PASSWORD',
@@ -13,48 +13,61 @@ const passwordVariables: Readonly<Record<string, string>> = {
 };
 
 /**
- * The settings of the URL with the `given` ones over them. The one word of `redis://secret@host`, `nats://token@host` or
- * `https://token@host` is a secret. It becomes a setting for one, since results keep the name of a user, and errors show it.
+ * Merges the URL's settings with the `given` ones, which win. The lone word in `redis://secret@host`, `nats://token@host` or
+ * `https://token@host` is a secret. It must not stay in `user`, because results and error messages show user names.
  */
 export function mergedOptions(
   { name: driver, logsIn }: Driver,
-  ofUrl: Options,
+  fromUrl: Options,
   given: Options,
 ): Record<string, unknown> {
-  const options = { ...ofUrl, ...given };
+  const options = { ...fromUrl, ...given };
   const { user, ...others } = options;
   const variable = Object.hasOwn(passwordVariables, driver) ? passwordVariables[driver] : undefined;
   if (logsIn !== true || variable === undefined || user === undefined) return options;
   const hasPassword = 'password' in others || 'passwordFile' in others || Boolean(process.env[variable]);
-  // The nats tool also takes --user alone for a token.
+  // The nats CLI also treats --user without a password as a token.
   const isSecret = !hasPassword && (driver === 'nats' || given.user === undefined);
   if (!isSecret) return options;
   if (driver !== 'http') return { ...others, password: user };
-  // As curl sends it: a user with an empty password.
+  // curl sends such a token as a user name with an empty password.
   const authorization = `Basic ${Buffer.from(`${user}:`).toString('base64')}`;
   return { ...others, headers: { authorization, ...(others.headers as object | undefined) } };
 }
 
 type OptionLayer = Pick<Partial<BenchConfig>, 'driverOptions' | 'login'>;
 
-/** The options of earlier layers, without those that the URL of a later layer sets. */
+/** Returns the options of earlier layers, minus those that a later layer's endpoint replaces. */
 export function belowUrl(
   { driverOptions, login }: OptionLayer,
   [first = '']: readonly string[],
 ): OptionLayer {
+  if (first === '') return {};
   const address = isStoreUrl(first) ? parseStoreUrl(first) : undefined;
-  if (typeof address !== 'object') return {};
-  const named = Object.keys(address.settings);
-  const replaced = named.includes('password') ? [...named, 'passwordFile'] : named;
+  const named = typeof address === 'object' ? Object.keys(address.settings) : [];
+  // The fallback hosts of another address must never get this run's load.
+  const replaced = [...named, 'fallbackHosts', ...(named.includes('password') ? ['passwordFile'] : [])];
   return {
     ...(driverOptions && { driverOptions: without(driverOptions, replaced) }),
     ...(login && { login: without(login, replaced) }),
   };
 }
 
-/** The options of an earlier run, without those that a URL replaces: login, TLS, database and path. */
+/** Returns the options of an earlier run, minus those that belong to its address, which a new URL replaces. */
 export function withoutAddress(options: Options): Record<string, unknown> {
-  return without(options, ['user', 'passwordFile', 'tls', 'database', 'options', 'path']);
+  return without(options, [
+    'user',
+    'passwordFile',
+    'tls',
+    'preferTls',
+    'channelBinding',
+    'database',
+    'options',
+    'path',
+    'fallbackHosts',
+    'targetSessionAttrs',
+    'prepare',
+  ]);
 }
 
 function without(options: Options, names: readonly string[]): Record<string, unknown> {

@@ -4,7 +4,7 @@ import { redisDriver } from '../../drivers/redis.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
 
-test('no part of a URL ends in an exception, and no password in a message', () => {
+test('never throws, and never shows a password', () => {
   const part = fc.string({ maxLength: 6 });
   const scheme = fc.constantFrom('redis', 'postgres', 'http', 'unix', 'sqlite', 'nats', 'x');
   const url = fc.tuple(
@@ -19,7 +19,7 @@ test('no part of a URL ends in an exception, and no password in a message', () =
       const read = parseStoreUrl(parts.join(''));
       expect(typeof read === 'string' ? read : read.host).not.toBe('');
     }),
-    { seed: 18, numRuns: 1000 },
+    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
   );
   const password = fc.stringMatching(/^[a-z@:/#?%]{0,5}secret[a-z@:/#?%]{0,5}$/);
   fc.assert(
@@ -27,12 +27,29 @@ test('no part of a URL ends in an exception, and no password in a message', () =
       const read = parseStoreUrl(`${name}://user:${secret}@host/1`);
       if (typeof read === 'string') expect(read).not.toContain('secret');
     }),
-    { seed: 18, numRuns: 1000 },
+    { seed: 18, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) },
   );
 });
 
+test.each(['redis', 'unix', 'postgres', 'mysql', 'memcached', 'etcd', 'nats', 'dynamodb', 'rkv'])(
+  'a parameter of %s:// has an effect or is rejected',
+  (scheme) => {
+    const name = fc.oneof(
+      fc.constantFrom('constructor', 'db', 'table', 'host', 'schema'),
+      fc.stringMatching(/^\w{1,12}$/),
+    );
+    fc.assert(
+      fc.property(name, fc.constantFrom('7', 'true', 'x'), (parameter, value) => {
+        const plain = parseStoreUrl(`${scheme}://h`);
+        expect(parseStoreUrl(`${scheme}://h?${parameter}=${value}`)).not.toEqual(plain);
+      }),
+      { seed: 37 },
+    );
+  },
+);
+
 describe('the URL of a store', () => {
-  test('has the host and port of PostgreSQL from its variables, where it names none', () => {
+  test('falls back to PGHOST and PGPORT', () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.stubEnv('PGHOST', '/run/pg').stubEnv('PGPORT', '6000');
     expect(parseStoreUrl('postgres:///shop')).toMatchObject({ host: '/run/pg', port: 6000 });
@@ -61,7 +78,45 @@ describe('the URL of a store', () => {
       '/var/run/postgresql:5432',
       { database: 'shop' },
     ],
-    ['postgres:///shop?host=db&port=1&application_name=app', 'postgres', 'db:1', { database: 'shop' }],
+    [
+      'postgres://x:9/shop?host=db&port=1&application_name=app',
+      'postgres',
+      'db:1',
+      { database: 'shop', applicationName: 'app' },
+    ],
+    [
+      'postgres://a:1,[::1],c:3?target_session_attrs=primary',
+      'postgres',
+      'a:1',
+      {
+        fallbackHosts: [
+          { host: '::1', port: 5432 },
+          { host: 'c', port: 3 },
+        ],
+        targetSessionAttrs: 'primary',
+      },
+    ],
+    ['postgres://?host=a,b&port=7', 'postgres', 'a:7', { fallbackHosts: [{ host: 'b', port: 7 }] }],
+    [
+      'postgres://host?pgbouncer=true&connect_timeout=3',
+      'postgres',
+      'host:5432',
+      { prepare: false, connectTimeoutMs: 3000 },
+    ],
+    [
+      'mysql://host?charset=utf8mb4&sessionVariables=a=1,b=2',
+      'mysql',
+      'host:3306',
+      { sessionVariables: 'a=1,b=2' },
+    ],
+    ['etcd://host?serializable=true', 'etcd', 'host:2379', { serializable: true }],
+    [
+      'nats://host/b?storage=memory&replicas=3',
+      'nats',
+      'host:4222',
+      { bucket: 'b', storage: 'memory', replicas: 3 },
+    ],
+    ['dynamodb://host?consistent=1&region=r', 'dynamodb', 'host:8000', { consistent: true, region: 'r' }],
     ['http://host/@me/{key}?port=100%', 'http', 'host:80', { path: '/@me/{key}?port=100%' }],
     ['https://host/kv/{key}?raw=1', 'http', 'host:443', { path: '/kv/{key}?raw=1', tls: true }],
     ['http://host:8098/buckets/b/keys/', 'http', 'host:8098', { path: '/buckets/b/keys/{key}' }],
@@ -69,10 +124,10 @@ describe('the URL of a store', () => {
     ['etcd://host', 'etcd', 'host:2379', {}],
     ['etcds://root:x@host:1', 'etcd', 'host:1', { user: 'root', password: 'x', tls: true }],
     ['etcd://host?tls=true', 'etcd', 'host:2379', { tls: true }],
-    ['etcd://host?tls=false', 'etcd', 'host:2379', {}],
+    ['etcd://host?tls=false', 'etcd', 'host:2379', { tls: false }],
     ['mysql://app@host/shop', 'mysql', 'host:3306', { user: 'app', database: 'shop' }],
     ['mariadb://host/shop?ssl-mode=REQUIRED', 'mysql', 'host:3306', { database: 'shop', tls: true }],
-    ['mysql://host?ssl-mode=PREFERRED', 'mysql', 'host:3306', {}],
+    ['mysql://host?ssl-mode=PREFERRED', 'mysql', 'host:3306', { preferTls: true }],
     ['mysql://host?ssl=true', 'mysql', 'host:3306', { tls: true }],
     ['mysql://root@localhost?socket=/run/my.sock', 'mysql', '/run/my.sock:0', { user: 'root' }],
     ['jdbc:mysql://host?useSSL=true', 'mysql', 'host:3306', { tls: true }],
@@ -113,12 +168,12 @@ describe('the URL of a store', () => {
     ['lmdb://data', 'lmdb', `${process.cwd()}/data:0`, {}],
     ['LevelDB:data', 'leveldb', `${process.cwd()}/data:0`, {}],
     ['./data', undefined, `${process.cwd()}/data:0`, {}],
-  ])('%s has its parts', (text, driver, place, settings) => {
+  ])('parses %s', (text, driver, place, settings) => {
     const address = parseStoreUrl(text);
     if (typeof address === 'string') throw new Error(address);
     expect(`${address.host}:${address.port}`).toBe(place);
-    expect(address).toMatchObject({ driver, settings });
-    expect(Object.keys(address.settings)).toEqual(Object.keys(settings));
+    expect(address.driver).toBe(driver);
+    expect(address.settings).toStrictEqual(settings);
   });
 
   test.each([
@@ -126,26 +181,44 @@ describe('the URL of a store', () => {
     ['redis://:secret@host/users', /names the database "users"; write a number/],
     ['redis://:secret@', /is not a URL|has no host/],
     ['redis://:secret#1@host', /%23/],
-    ['redis://:p@ss/secret@host/2', /an @ behind the host; in a password, @ : \/ # are written as %40/],
-    ['https://a:p@ss/secret@host/{key}', /an @ behind the host/],
-    ['redis://:100%secret@host', /a % itself is written as %25/],
+    ['redis://:p@ss/secret@host/2', /an @ after the host; in a password, write @ : \/ # as %40/],
+    ['https://a:p@ss/secret@host/{key}', /an @ after the host/],
+    ['redis://:100%secret@host', /write % itself as %25/],
     ['redis://host:99999', /has the port 99999; ports are 1 to 65535/],
     ['valkey://host:0', /has the port 0; ports are/],
-    ['redis://host:secret', /has a port that is no number/],
+    ['redis://host:secret', /has a port that is not a number/],
     ['postgres://host/db?sslmod=require', /has the parameter sslmod; did you mean sslmode\?/],
-    ['postgres://host/db?sslmode=verify', /has the sslmode "verify"; write require, verify-full or disable/],
-    ['etcd://host?tls=on', /has tls=on; write tls=true or tls=false/],
-    ['http://host/kv/{ky}', /has \{ky\}, which is no placeholder; the key stands where \{key\} is/],
-    ['redis:host:1', /has no \/\/ behind the scheme; write for example redis:\/\/127/],
+    [
+      'postgres://host/db?sslmode=verify',
+      /has sslmode=verify; write require, verify-full, prefer or disable/,
+    ],
+    ['etcd://host?tls=on', /has tls=on; write true or false/],
+    ['http://host/kv/{ky}', /has \{ky\}, which is not a placeholder; write \{key\}/],
+    ['redis:host:1', /has no \/\/ after the scheme; write for example redis:\/\/127/],
+    ['redis://host?socket_timeout=1', /socket_timeout, which rkv cannot apply; remove it/],
+    ['unix:/run/redis.sock?tls=true', /has the parameter tls/],
+    ['postgres://host?sslpassword=secret', /has the parameter sslpassword/],
+    ['mysql://host?charset=latin1', /write utf8, the only value that rkv supports/],
+    ['rediss://host?ssl_cert_reqs=none', /write required/],
+    ['rediss://host?ssl=false', /sets tls twice/],
+    ['redis://host/1?db=2', /sets database twice/],
+    ['redis://:secret@host?password=secret2', /sets password twice/],
+    ['etcd://host?sslmode=prefer', /write require, verify-full or disable/],
+    ['postgres://host?sslcert=a', /needs both sslcert and sslkey/],
+    ['postgres://a,b:x/shop', /has a port that is not a number/],
+    ['postgres://a,b,c?port=1,2', /has 2 ports for 3 hosts/],
+    ['mysql://a:1,b:2/shop', /lists several hosts; write a complete URL for each/],
+    ['mysql://host/shop#1', /has a #/],
+    ['sqlite::memory:', /in-memory/],
     ['unix:', /has no path; write for example unix:\/run/],
     ['sqlite:', /has no path; write for example sqlite:/],
     ['http://a:secret@host/?q', /write \{key\} there/],
-  ])('%s is refused with what is wrong, without the password', (text, message) => {
+  ])('rejects %s with a redacted explanation', (text, message) => {
     expect(parseStoreUrl(text)).toMatch(message);
     expect(parseStoreUrl(text)).not.toMatch(/secret/);
   });
 
-  test('is no host and port', () => {
+  test('is not confused with host:port', () => {
     expect(['localhost:6379', '[::1]:6379', 'redis:6379', 'sqlite:80'].filter(isStoreUrl)).toEqual([]);
     expect(withoutPassword('redis://a:b:c@host')).toBe('redis://a:(not shown)@host');
   });
@@ -159,7 +232,7 @@ test('the URL chooses the driver, unless one is named with it or after it', () =
   expect(driverNameOf({ endpoints: ['host:1'] })).toBe('rkv');
 });
 
-test('a plan has the settings of the URL under those of the configuration', () => {
+test('driverOptions override the settings of the URL', () => {
   const plan = (endpoints: string[], driverOptions = {}) =>
     resolveBenchPlan(redisDriver, { endpoints, driverOptions });
   expect(plan(['redis://:a@x:1/2', 'y:2'], { database: 5 })).toMatchObject({
@@ -198,7 +271,7 @@ test.each([
   'nats://hunter2@host:99999',
   'rediss://hunter2@host:99999',
   'db:6379,password=hunter2,ssl=true',
-])('the refusal of the endpoint %s shows no secret', (endpoint) => {
+])('the error for the endpoint %s shows no secret', (endpoint) => {
   const plan = () => resolveBenchPlan({ name: 'x' }, { endpoint });
   expect(plan).toThrow(/endpoint/);
   expect(plan).not.toThrow(/hunter2/);

@@ -1,56 +1,53 @@
-// Addresses of stores as the URLs that people have in their configurations: `redis://:p%40ss@host/2`,
-// `postgres://app@host/shop`, `unix:/run/redis.sock`, `https://host/kv/{key}`, `sqlite:data/shop.db`. The scheme names the
-// driver, and the rest becomes its settings. A message never shows a password.
-
+// Parses the store URLs that applications use: `redis://:p%40ss@host/2`, `postgres://app@host/shop`, `unix:/run/redis.sock`,
+// `https://host/kv/{key}`, `sqlite:data/shop.db`. The scheme selects the driver, and the rest becomes its settings.
+// Invariants: no part of a URL is silently ignored, and no message shows a password.
 import { resolve } from 'node:path';
-import { nearestName } from '../../platform/nearest-name.js';
-import { firstOf, isOn, tlsModeParameters, tlsModes, tlsOf, tlsSwitches } from './url-tls.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import {
+  dynamodbParameters,
+  etcdParameters,
+  loginParameters,
+  mysqlParameters,
+  natsParameters,
+  type ParameterTable,
+  postgresParameters,
+  readParameters,
+  redisParameters,
+  type Settings,
+  setOnce,
+  tlsParameters,
+  withTls,
+} from './store-url-parameters.js';
 
-export interface StoreAddress {
-  /** The built-in driver of the scheme; undefined for a path alone. */
+export interface StoreAddress extends Host {
+  /** The scheme's built-in driver. Undefined for a bare path. */
   readonly driver: string | undefined;
-  /** The absolute path of a unix socket, a file or a folder, with port 0; otherwise a name or an IP address. */
-  readonly host: string;
-  readonly port: number;
-  /** As in `driverOptions`. */
+  /** These have the same names as `driverOptions`. */
   readonly settings: Settings;
 }
 
-type Settings = Readonly<Record<string, unknown>>;
+interface Host {
+  /** A host name or an IP address, or the absolute path of a Unix socket, file or folder. */
+  readonly host: string;
+  /** 0 for a path, except for PostgreSQL's socket directory. */
+  readonly port: number;
+}
 
 interface Scheme {
   readonly driver: string;
   readonly port: number;
   readonly tls?: true;
-  /** What the path behind the host says; nothing by default. */
-  readonly path?: 'database number' | 'database' | 'table' | 'bucket' | 'path of keys';
-  /** Parameters that it has beside those of all. */
-  readonly parameters?: readonly string[];
-  /** Parameters that are true or false, and settings of the same name. */
-  readonly flags?: readonly string[];
+  /** The setting that the URL's path provides. Without it, a path is rejected. */
+  readonly path?: 'database' | 'table' | 'bucket';
+  /** Its parameters, besides those for credentials and TLS. */
+  readonly parameters?: ParameterTable;
 }
 
-const redis = {
-  driver: 'redis',
-  port: 6379,
-  path: 'database number',
-  parameters: ['db', 'readFrom'],
-} as const;
-const postgres = {
-  driver: 'postgres',
-  port: 5432,
-  path: 'database',
-  parameters: ['sslmode', 'host', 'port', 'dbname', 'options', 'schema', 'currentSchema'],
-} as const;
-const mysql = {
-  driver: 'mysql',
-  port: 3306,
-  path: 'database',
-  parameters: [...tlsModeParameters, 'socket', 'unix_socket', 'socketPath'],
-  flags: ['allowPublicKeyRetrieval'],
-} as const;
-const etcd = { driver: 'etcd', port: 2379 } as const;
-const nats = { driver: 'nats', port: 4222, path: 'bucket' } as const;
+const redis: Scheme = { driver: 'redis', port: 6379, path: 'database', parameters: redisParameters };
+const postgres: Scheme = { driver: 'postgres', port: 5432, path: 'database', parameters: postgresParameters };
+const mysql: Scheme = { driver: 'mysql', port: 3306, path: 'database', parameters: mysqlParameters };
+const etcd: Scheme = { driver: 'etcd', port: 2379, parameters: etcdParameters };
+const nats: Scheme = { driver: 'nats', port: 4222, path: 'bucket', parameters: natsParameters };
 const schemes: Readonly<Record<string, Scheme>> = {
   redis,
   rediss: { ...redis, tls: true },
@@ -61,25 +58,25 @@ const schemes: Readonly<Record<string, Scheme>> = {
   postgresql: postgres,
   mysql,
   mariadb: mysql,
-  http: { driver: 'http', port: 80, path: 'path of keys' },
-  https: { driver: 'http', port: 443, tls: true, path: 'path of keys' },
+  http: { driver: 'http', port: 80 },
+  https: { driver: 'http', port: 443, tls: true },
   memcached: { driver: 'memcached', port: 11211 },
   etcd,
   etcds: { ...etcd, tls: true },
   nats,
-  // The scheme of NATS itself.
+  // NATS clients use this scheme for TLS.
   tls: { ...nats, tls: true },
-  dynamodb: { driver: 'dynamodb', port: 8000, path: 'table' },
+  dynamodb: { driver: 'dynamodb', port: 8000, path: 'table', parameters: dynamodbParameters },
   rkv: { driver: 'rkv', port: 7001 },
 };
 
-/** Stores in the load generator, whose place is a file or a folder. */
+/** These stores run inside the load generator, so their address is a file or folder. */
 const embedded: readonly string[] = ['lmdb', 'sqlite', 'leveldb'];
 const names = [...Object.keys(schemes), ...embedded];
 
 const pathPattern = /^(\/|\.\.?\/)/;
 
-/** Without the client that frameworks name in it: `jdbc:mysql://host`, `postgresql+psycopg://host`, `mysql2://host`. */
+/** Removes the client library that frameworks name in a URL: `jdbc:mysql://`, `postgresql+psycopg://`, `mysql2://`. */
 function withoutClient(text: string): string {
   return text
     .trim()
@@ -89,141 +86,138 @@ function withoutClient(text: string): string {
     .replace(/^redis[+-](?:unix|socket):\/\//i, 'unix://');
 }
 
-/** The scheme in lower case, and the rest behind its colon. `redis:6379` has none: that is a host with a port. */
+/** Splits a URL into its lowercase scheme and the rest. `redis:6379` is a host and a port, so it has no scheme. */
 function schemeOf(text: string): [name: string, rest: string] | undefined {
   const [, name = '', rest = ''] = /^([a-z][a-z0-9+.-]*):(.*)$/is.exec(withoutClient(text)) ?? [];
   const isUrl = rest.startsWith('/') || (names.includes(name.toLowerCase()) && !/^\d+$/.test(rest));
   return isUrl ? [name.toLowerCase(), rest] : undefined;
 }
 
-/** Whether the text is a URL or a path, and not `host:port`. */
+/** Whether the text is a URL or a path, as opposed to `host:port`. */
 export function isStoreUrl(text: string): boolean {
   return pathPattern.test(text.trim()) || schemeOf(text) !== undefined;
 }
 
-/** The built-in driver for the URL; undefined if the text is none, or of a scheme without a driver. */
+/** Returns the URL's built-in driver, or undefined if the text is not a URL with a known scheme. */
 export function driverOfUrl(text: string): string | undefined {
   const [name = ''] = schemeOf(text) ?? [];
   if (embedded.includes(name)) return name;
   return Object.hasOwn(schemes, name) ? schemes[name]!.driver : undefined;
 }
 
-/** The address, or a message that says what is wrong with the URL. */
+/** Returns the address, or an error message if the URL is invalid. */
 export function parseStoreUrl(written: string): StoreAddress | string {
   const text = written.trim();
   if (pathPattern.test(text)) return { driver: undefined, host: resolve(text), port: 0, settings: {} };
   const [name = '', rest = ''] = schemeOf(text) ?? [];
-  const address = embedded.includes(name)
-    ? addressOfFile(name, rest)
-    : addressOfServer(name, rest, withoutClient(text));
-  return typeof address === 'string' ? `"${withoutPassword(text)}" ${address}` : address;
+  try {
+    if (embedded.includes(name)) return fileAddress(name, rest);
+    return name === 'unix' ? socketAddress(rest) : serverAddress(name, rest);
+  } catch (error) {
+    if (error instanceof RkvError) return `"${withoutPassword(text)}" ${error.message}`;
+    throw error;
+  }
 }
 
-/** The URL with its password left out, for messages. What stands where a port belongs may be one, too. */
+/** Redacts a URL for messages. Anything but digits in the place of the port may be a password too. */
 export function withoutPassword(text: string): string {
   return text
-    .replace(/(\b(?:password|passwd|pwd|pass|token|secret)\s*=\s*)(?:'[^']*'|[^&\s]*)/gi, '$1(not shown)')
+    .replace(
+      /((?:password|passwd|token|secret|api[_-]?key|\b(?:pwd|pass|auth))\s*=\s*)(?:'[^']*'|[^&\s]*)/gi,
+      '$1(not shown)',
+    )
     .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
     .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
     .replace(/^((?:nats|tls|rediss?|valkeys?|unix|https?):\/\/)[^/@:]*@/i, '$1(not shown)@')
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
 }
 
-/** A message without the passwords of the URLs among `words`, whichever flag they were given to. */
+/** Redacts from `message` the passwords of all URLs in the command line `words`, whichever flag they belong to. */
 export function withoutPasswordsOf(words: readonly string[], message: string): string {
   const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
   return urls.reduce((text, url) => {
-    // From behind the slashes: a URL that was taken for a path has lost one of them.
+    // The match starts at the second slash, because a URL that was mistaken for a path has lost the first.
     const [given, shown] = [url, withoutPassword(url)].map((one) => one.slice(url.indexOf('://') + 2));
     return text.replaceAll(given!, () => shown!);
   }, message);
 }
 
-/** `sqlite:shop.db?journalMode=wal`: what stands behind the path are settings. */
-function addressOfFile(driver: string, written: string): StoreAddress | string {
+/** Parses `sqlite:shop.db?journalMode=wal`. The parameters are the driver's settings, and the driver rejects unknown ones. */
+function fileAddress(driver: string, written: string): StoreAddress {
   const [, path = '', query = ''] = /^(?:\/\/)?([^?]*)\??(.*)$/s.exec(written) ?? [];
-  if (path === '') return `has no path; write for example ${driver}:/var/tmp/benchmark`;
+  if (path === '') throw new RkvError(`has no path; write for example ${driver}:/var/tmp/benchmark`);
+  if (/^\/?:memory:$/.test(path))
+    throw new RkvError(`names an in-memory database, which rkv cannot use; put a file on a RAM disk instead`);
+  const given = [...new URLSearchParams(query)];
   const settings = Object.fromEntries(
-    [...new URLSearchParams(query)].map(([name, value]) => [
-      name,
-      value === 'true' ? true : value === 'false' ? false : value,
-    ]),
+    given.map(([name, value]) => [name, value === 'true' ? true : value === 'false' ? false : value]),
   );
+  if (Object.keys(settings).length < given.length)
+    throw new RkvError('repeats a parameter; give each one once');
   return { driver, host: resolve(path), port: 0, settings };
 }
 
-function addressOfServer(name: string, rest: string, text: string): StoreAddress | string {
+/** Parses `unix:/run/redis.sock?db=1`. The path may follow two slashes and credentials. */
+function socketAddress(rest: string): StoreAddress {
+  const [, user = '', password = '', path = '', query = ''] =
+    /^(?:\/\/(?:([^/:]*)(?::(.*))?@(?=\/))?)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
+  if (path === '') throw new RkvError('has no path; write for example unix:/run/redis.sock');
+  // A password with a ? in it would otherwise be quoted as a parameter.
+  if (query.includes('@') && path.includes(':')) throw new RkvError(strayAt);
+  const settings = readParameters(new URLSearchParams(query), { ...loginParameters, ...redisParameters });
+  setOnce(settings, 'user', tryDecode(user) ?? user);
+  setOnce(settings, 'password', tryDecode(password) ?? password);
+  return { driver: 'redis', host: resolve(tryDecode(path) ?? path), port: 0, settings };
+}
+
+const encodingHint = 'in a password, write @ : / # as %40 %3A %2F %23';
+const strayAt = `has an @ after the host; ${encodingHint}`;
+
+function serverAddress(name: string, rest: string): StoreAddress {
   const scheme = Object.hasOwn(schemes, name) ? schemes[name] : undefined;
   if (scheme === undefined)
-    return `has the scheme ${name}, for which rkv has no driver; it has ${names.join(', ')}, and takes HOST:PORT with --driver`;
-  if (name === 'unix') return addressOfSocket(scheme, rest);
-  if (!rest.startsWith('//'))
-    return `has no // behind the scheme; write for example ${name}://127.0.0.1:${scheme.port}`;
-  const url = readUrl(text);
-  if (typeof url === 'string') return url;
-  // What stands behind the host may be the end of a password.
-  const behindHost = url.pathname + url.search + url.hash;
-  if (behindHost.includes('@') && (scheme.path !== 'path of keys' || url.username || url.password))
-    return 'has an @ behind the host; in a password, @ : / # are written as %40 %3A %2F %23';
-  const problem = parameterProblem(url.searchParams, scheme);
-  if (problem !== undefined) return problem;
-  const place = placeOf(url, scheme);
-  if (place === undefined) return `has no host; write for example ${name}://127.0.0.1:${scheme.port}`;
-  const behind = settingsOfPath(text, url, scheme);
-  if (typeof behind === 'string') return behind;
-  const [user, password] = [url.username, url.password].map(decodeURIComponent);
-  const settings = {
-    // To a web server, they are a part of the path.
-    ...(scheme.path === 'path of keys' ? {} : loginIn(url.searchParams)),
-    ...(user ? { user } : {}),
-    ...(password ? { password } : {}),
-    ...behind,
-    ...flagsOf(url.searchParams, scheme),
-    ...tlsOf(url.searchParams, scheme.tls === true),
+    throw new RkvError(
+      `has the scheme ${name}, for which rkv has no driver; use one of ${names.join(', ')}, or HOST:PORT with --driver`,
+    );
+  const { driver } = scheme;
+  const example = `write for example ${name}://127.0.0.1:${scheme.port}`;
+  const [, login = '', hostList, tail = ''] = /^\/\/([^/?#]*@)?([^/?#]*)(.*)$/s.exec(rest) ?? [];
+  if (hostList === undefined) throw new RkvError(`has no // after the scheme; ${example}`);
+  // What follows the host may be the end of a password, so this check precedes those that quote parts of the URL.
+  if (tail.includes('@') && (driver !== 'http' || login !== '' || !URL.canParse(`${name}://${hostList}`)))
+    throw new RkvError(strayAt);
+  const urls = hostList.split(',').map((host) => parseUrl(`${name}://${login}${host}${tail}`, host));
+  const url = urls[0]!;
+  const { host, port, ...settings } = driver === 'http' ? httpSettings(url, tail) : settingsOf(url, scheme);
+  setOnce(settings, 'user', decode(url.username));
+  setOnce(settings, 'password', decode(url.password));
+  if (scheme.tls) setOnce(settings, 'tls', true);
+  const [first, ...fallbackHosts] = hostsOf(urls, { host, port }, scheme);
+  if (first === undefined) throw new RkvError(`has no host; ${example}`);
+  if (fallbackHosts.length > 0 && driver !== 'postgres')
+    throw new RkvError('lists several hosts; write a complete URL for each, separated by commas');
+  return {
+    driver,
+    ...first,
+    settings: withTls(fallbackHosts.length > 0 ? { ...settings, fallbackHosts } : settings),
   };
-  return { driver: scheme.driver, ...place, settings };
 }
 
-/** `unix:/run/redis.sock?db=1`, also with two slashes before the path, and a login behind these. */
-function addressOfSocket({ driver }: Scheme, rest: string): StoreAddress | string {
-  const [, user, password, path = '', query = ''] =
-    /^(?:\/\/(?:([^/:]*)(?::(.*))?@(?=\/))?)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
-  if (path === '') return 'has no path; write for example unix:/run/redis.sock';
-  const parameters = new URLSearchParams(query);
-  const database = databaseNumber(parameters.get('db') ?? '');
-  if (typeof database === 'string') return database;
-  const login = Object.entries({ user, password }).flatMap(([name, text]) =>
-    text ? [[name, decoded(text) ?? text]] : [],
-  );
-  const settings = { ...loginIn(parameters), ...Object.fromEntries(login), ...database };
-  return { driver, host: resolve(decoded(path) ?? path), port: 0, settings };
+function parseUrl(text: string, host: string): URL {
+  const port = /:([^:\]]*)$/.exec(host)?.[1];
+  if (port !== undefined) parsePort(port);
+  if (!URL.canParse(text)) throw new RkvError(`is not a URL; ${encodingHint}`);
+  return new URL(text);
 }
 
-/** `?user=app&password=secret`, as libpq, JDBC and redis-py take them. */
-function loginIn(parameters: URLSearchParams): Settings {
-  const [user, password] = [firstOf(parameters, ['user', 'username']), parameters.get('password')];
-  return { ...(user ? { user } : {}), ...(password ? { password } : {}) };
+function parsePort(text: string): number {
+  const range = 'ports are 1 to 65535';
+  if (!/^\d+$/.test(text)) throw new RkvError(`has a port that is not a number; ${range}`);
+  if (Number(text) < 1 || Number(text) > 65_535) throw new RkvError(`has the port ${text}; ${range}`);
+  return Number(text);
 }
 
-const ports = 'ports are 1 to 65535';
-
-/** The URL, or what is wrong with it. */
-function readUrl(text: string): URL | string {
-  const [whole = '', authority = ''] = /^[^:]+:\/\/([^/?#]*)/.exec(text) ?? [];
-  if (URL.canParse(text) && !authority.endsWith(':')) {
-    const url = new URL(text);
-    if (url.port === '0') return `has the port 0; ${ports}`;
-    if (decoded(`${url.username}${url.password}`) === undefined)
-      return 'has a % that begins no code; a % itself is written as %25';
-    return url;
-  }
-  const port = /:([^:\]]*)$/.exec(authority.slice(authority.lastIndexOf('@') + 1))?.[1];
-  if (port === undefined || text.slice(whole.length).includes('@'))
-    return 'is not a URL; letters such as @ : / # in a password are written as %40 %3A %2F %23';
-  return /^\d+$/.test(port) ? `has the port ${port}; ${ports}` : `has a port that is no number; ${ports}`;
-}
-
-function decoded(text: string): string | undefined {
+function tryDecode(text: string): string | undefined {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -231,99 +225,67 @@ function decoded(text: string): string | undefined {
   }
 }
 
-const switches = ['true', 'false', '1', '0', ''];
+function decode(text: string): string {
+  const decoded = tryDecode(text);
+  if (decoded === undefined) throw new RkvError('has an invalid % escape; write % itself as %25');
+  return decoded;
+}
 
-/**
- * What is wrong with the parameters. Those of an application that mean nothing here may stay, unless they look like a known
- * one: `sslmod=require` must not connect without TLS.
- */
-function parameterProblem(
-  parameters: URLSearchParams,
-  { path, parameters: own = [], flags = [] }: Scheme,
-): string | undefined {
-  // To a web server, they are a part of the path.
-  if (path === 'path of keys') return undefined;
-  const known = [...tlsSwitches, ...own, ...flags];
-  for (const [name, value] of parameters) {
-    const nearest = known.includes(name) ? undefined : nearestName(name, known);
-    if (nearest !== undefined) return `has the parameter ${name}; did you mean ${nearest}?`;
-    if (tlsModeParameters.includes(name) && !tlsModes.includes(value.toLowerCase()))
-      return `has the ${name} "${value}"; write require, verify-full or disable`;
-    if ([...tlsSwitches, ...flags].includes(name) && !switches.includes(value.toLowerCase()))
-      return `has ${name}=${value}; write ${name}=true or ${name}=false`;
+/** As in libpq, the parameters `host` and `port` override the URL's own, and PGHOST and PGPORT fill in what is missing. */
+function hostsOf(urls: readonly URL[], given: Settings, { driver, port: defaultPort }: Scheme): Host[] {
+  const { PGHOST = '', PGPORT = '' } = driver === 'postgres' ? process.env : {};
+  // A host may be a percent-encoded socket path.
+  const ownHosts = urls.map(({ hostname }) => decode(hostname.replace(/^\[|\]$/g, ''))).join(',');
+  const hosts = String(given.host ?? (ownHosts || PGHOST)).split(',');
+  if (hosts.includes('')) return [];
+  const ports = String(
+    given.port ?? (urls.some(({ port }) => port) ? urls.map(({ port }) => port) : PGPORT),
+  ).split(',');
+  if (ports.length > 1 && ports.length !== hosts.length)
+    throw new RkvError(
+      `has ${ports.length} ports for ${hosts.length} hosts; give one port, or one for each host`,
+    );
+  return hosts.map((host, index) => {
+    const port = ports[index] ?? ports[0]!;
+    // PostgreSQL names the socket's directory, and the port completes the file name. Other stores name the socket itself.
+    if (host.startsWith('/') && driver !== 'postgres') return { host, port: 0 };
+    return { host, port: port === '' ? defaultPort : parsePort(port) };
+  });
+}
+
+function settingsOf(url: URL, { driver, path: setting, parameters }: Scheme): Record<string, unknown> {
+  if (url.hash !== '') throw new RkvError('has a #, which cuts off the rest; write it as %23');
+  const known = { ...loginParameters, ...tlsParameters, ...parameters };
+  const { schema, searchPath, ...settings } = readParameters(url.searchParams, known);
+  const path = decode(url.pathname.replace(/^\//, ''));
+  if (path !== '') {
+    if (setting === undefined) throw new RkvError('has a path, which this store does not use; remove it');
+    setOnce(settings, setting, driver === 'redis' ? databaseNumber(path) : path);
   }
-  return undefined;
+  if (schema !== undefined && searchPath !== undefined)
+    throw new RkvError('has both schema and currentSchema; remove one of them');
+  // Prisma's schema is one case-sensitive name, and JDBC's is a search path. `public` is searched by default, and a pooler
+  // may reject any option.
+  const wanted = schema === undefined ? searchPath : `"${String(schema).replaceAll('"', '""')}"`;
+  if (wanted === undefined || (schema ?? searchPath) === 'public') return settings;
+  const option = `-c search_path=${String(wanted).replace(/[\\\s]/g, '\\$&')}`;
+  return { ...settings, options: settings.options === undefined ? option : `${settings.options} ${option}` };
 }
 
-function flagsOf(parameters: URLSearchParams, { flags = [] }: Scheme): Settings {
-  const given = [...parameters].filter(([name]) => flags.includes(name));
-  return Object.fromEntries(given.map(([name, value]) => [name, isOn(value)]));
+/** The query of an HTTP URL belongs to the server. The path is kept as written, because `URL` would encode `{key}`. */
+function httpSettings({ searchParams }: URL, tail: string): Record<string, unknown> {
+  const [path = '', fragment] = tail.split('#');
+  if (fragment) throw new RkvError('has a #, which cuts off the rest; write it as %23');
+  const tls = /^(true|1|)$/i.test(searchParams.get('tls') ?? 'false') ? { tls: true } : {};
+  const [other] = /\{(?!key\})[^}]*\}/.exec(path) ?? [];
+  if (other !== undefined)
+    throw new RkvError(`has ${other}, which is not a placeholder; write {key} where the key goes`);
+  if (path.includes('{key}')) return { path, ...tls };
+  if (path.includes('?')) throw new RkvError('does not say where the key goes; write {key} there');
+  return path === '' || path === '/' ? {} : { path: `${path.replace(/\/$/, '')}/{key}` };
 }
 
-function placeOf(url: URL, { driver, port: usual }: Scheme): { host: string; port: number } | undefined {
-  const { searchParams: parameters } = url;
-  // As for libpq, what the URL leaves out comes from its variables.
-  const { PGHOST, PGPORT } = driver === 'postgres' ? process.env : {};
-  const port = Number(url.port || parameters.get('port') || PGPORT) || usual;
-  // libpq also takes a path in place of the host, with %2F for each slash.
-  const inHost = /^%2F/i.test(url.hostname) ? decoded(url.hostname) : undefined;
-  const named =
-    driver === 'http'
-      ? null
-      : (firstOf(parameters, ['host', 'socket', 'unix_socket', 'socketPath']) ??
-        inHost ??
-        (url.hostname === '' ? PGHOST : undefined));
-  // PostgreSQL names the folder of its sockets, and the port completes the name; the others name the socket.
-  if (named?.startsWith('/')) return { host: named, port: driver === 'postgres' ? port : 0 };
-  const host = url.hostname.replace(/^\[|\]$/g, '') || named;
-  return host ? { host, port } : undefined;
-}
-
-function settingsOfPath(text: string, url: URL, { path, driver }: Scheme): Settings | string {
-  if (path === 'path of keys') return pathOfKeys(text);
-  const first = decoded(url.pathname.replace(/^\//, ''));
-  if (first === undefined) return 'has a % that begins no code; a % itself is written as %25';
-  if (path === 'database number') {
-    const database = databaseNumber(first || (url.searchParams.get('db') ?? ''));
-    const readFrom = url.searchParams.get('readFrom');
-    return typeof database === 'string' || readFrom === null ? database : { ...database, readFrom };
-  }
-  if (path === 'database') {
-    const [database, table] = [url.searchParams.get('dbname') || first, url.searchParams.get('table')];
-    const options = driver === 'postgres' ? sessionOptions(url.searchParams) : '';
-    return {
-      ...(database ? { database } : {}),
-      ...(table ? { table } : {}),
-      ...(options ? { options } : {}),
-    };
-  }
-  if (first === '') return {};
-  return path === undefined ? 'has a path, which means nothing to this store' : { [path]: first };
-}
-
-/** libpq's `options`, and the schema of Prisma or JDBC: without them, the same statement may find another table. */
-function sessionOptions(parameters: URLSearchParams): string {
-  const schema = firstOf(parameters, ['schema', 'currentSchema']);
-  // Prisma's is one name, whose capitals count; JDBC's is a search path.
-  const path = schema && parameters.has('schema') ? `"${schema.replaceAll('"', '""')}"` : schema;
-  // `public` is searched anyway, and a pooler may refuse any option.
-  const searchPath = path && schema !== 'public' && `-c search_path=${path.replace(/[\\\s]/g, '\\$&')}`;
-  return [parameters.get('options'), searchPath].filter(Boolean).join(' ');
-}
-
-/** As it is written, since a URL would encode the braces of {key}. */
-function pathOfKeys(text: string): Settings | string {
-  const written = /^[^:]+:\/\/[^/?#]*([^#]*)/.exec(text)?.[1] ?? '';
-  const [other] = /\{(?!key\})[^}]*\}/.exec(written) ?? [];
-  if (other !== undefined) return `has ${other}, which is no placeholder; the key stands where {key} is`;
-  if (written.includes('{key}')) return { path: written };
-  if (written.includes('?')) return 'does not say where the key stands; write {key} there';
-  return written === '' || written === '/' ? {} : { path: `${written.replace(/\/$/, '')}/{key}` };
-}
-
-function databaseNumber(text: string): Settings | string {
-  if (text === '') return {};
-  return /^\d{1,4}$/.test(text)
-    ? { database: Number(text) }
-    : `names the database "${text}"; write a number, such as 2`;
+function databaseNumber(text: string): number {
+  if (!/^\d{1,4}$/.test(text)) throw new RkvError(`names the database "${text}"; write a number, such as 2`);
+  return Number(text);
 }
