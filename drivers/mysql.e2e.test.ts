@@ -1,16 +1,32 @@
-// The mysql driver on real servers of MariaDB and MySQL: the protocol that it speaks itself, and statements of the user.
+// The mysql driver against real MariaDB and MySQL servers.
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { parseStoreUrl, type StoreAddress } from '../bench/config/store-url.js';
-import { mariadbMissing, mysqlMissing, startMariadb, startMysql } from '../bench/testing/stores.js';
+import {
+  mariadbMissing,
+  mysqlMissing,
+  startMariadb,
+  startMysql,
+  type TestStore,
+} from '../bench/testing/stores.js';
 import { createAuthority, opensslMissing } from '../server/testing/certificates.js';
 import { driverConformance, openDriver } from './conformance.js';
 import { mysqlDriver } from './mysql.js';
+import type { SqlClient } from './sql/client.js';
+import { mysqlConnector } from './sql/mysql-client.js';
+import { checkMaintenance } from './sql/testing/check-maintenance.js';
 import { openStatements } from './sql/testing/open-statements.js';
-import { sqlDriverTests } from './sql/testing/sql-driver-tests.js';
+import {
+  createTable,
+  sqlLedgerTests,
+  sqlMaintenanceTest,
+  sqlSessionTests,
+  statementOpener,
+} from './sql/testing/sql-driver-tests.js';
+import { haproxyMissing, startHaproxy } from './testing/ledger.js';
 
 const servers = [
   {
@@ -37,6 +53,7 @@ for (const server of servers)
 function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof servers)[number]): void {
   let store: Awaited<ReturnType<typeof startMariadb>>;
   let folder: string;
+  let admin: SqlClient;
   const authority = opensslMissing || missing ? undefined : createAuthority();
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'rkv-mysql-'));
@@ -45,26 +62,101 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     if (authority !== undefined) {
       const files = authority.sign('server', 'IP:127.0.0.1');
       for (const [name, file] of Object.entries({ cert: files.cert, key: files.key })) {
-        // For the server's user.
+        // The server runs as another user, who must be able to read the copy.
         writeFileSync(join(folder, name), readFileSync(file), { mode: 0o644 });
         flags.push(`--ssl-${name}=${join(folder, name)}`);
       }
     }
     store = await start([...flags, '--max-allowed-packet=64M']);
+    admin = await (await mysqlConnector({ table: 'unused', database: 'mysql' }, 20_000))(endpoints()[0]!);
   });
   afterAll(async () => {
+    await admin?.close();
     await store?.stop();
     authority?.remove();
     await rm(folder, { recursive: true, force: true });
   });
   const endpoints = () => [{ host: '127.0.0.1', port: store.port }];
   driverConformance('mysql', mysqlDriver, { endpoints, skip: missing });
-  const settings = { database: 'mysql' };
-  const open = sqlDriverTests({ driver: mysqlDriver, endpoints, settings, openDriver });
+  const server = {
+    driver: mysqlDriver,
+    endpoint: () => endpoints()[0]!,
+    settings: { database: 'mysql' },
+    ask: async (text: string) => Number(Object.values((await admin.query(text)).rows[0] ?? {}).at(-1)),
+    // SLEEP would notice by itself that the client has gone.
+    sleep: 'SELECT BENCHMARK(500000000, 1 + RAND())',
+    sleepers: `SELECT count(*) FROM information_schema.processlist WHERE info LIKE 'SELECT BENCHMARK%'`,
+    create: 'CREATE TABLE IF NOT EXISTS ledger (name TEXT)',
+    inserts: `SHOW GLOBAL STATUS LIKE 'Com_insert'`,
+  };
+  const open = statementOpener(server);
+  const rowsIn = (table: string): Promise<number> => server.ask(`SELECT count(*) FROM ${table}`);
+  sqlMaintenanceTest(server, openDriver);
+  sqlSessionTests(server);
+  sqlLedgerTests('mysql', server, name === 'MariaDB' ? 'full' : 'brief');
+
+  describe.skipIf(haproxyMissing !== undefined)('behind HAProxy', () => {
+    let proxy: TestStore;
+    beforeAll(async () => {
+      proxy = await startHaproxy(store.port);
+    });
+    afterAll(() => proxy?.stop());
+    const proxied = { ...server, endpoint: () => ({ host: '127.0.0.1', port: proxy.port }) };
+    sqlSessionTests(proxied);
+    sqlLedgerTests('mysql', proxied, 'brief');
+  });
+
+  test('commits each operation and each clean-up when autocommit is off', async () => {
+    const table = await createTable(server);
+    const insert = `INSERT INTO ${table} VALUES ({key})`;
+    const { run } = await open(
+      { insert, twice: `${insert}; ${insert}` },
+      { sessionVariables: 'autocommit=0,completion_type=1' },
+    );
+    expect(await run('twice', 1)).toMatchObject({ code: '1062', definite: true });
+    expect(await run('insert', 2)).toBe('ok');
+    expect(await rowsIn(table)).toBe(1);
+
+    await server.ask('SET GLOBAL autocommit = 0');
+    onTestFinished(async () => void (await server.ask('SET GLOBAL autocommit = 1')));
+    await checkMaintenance(openDriver, mysqlDriver, endpoints(), server.settings);
+    expect(await rowsIn('kept_clean')).toBe(3);
+  });
+
+  test('rolls back the transaction that a failed procedure leaves open', async () => {
+    const table = await createTable(server);
+    const body = `START TRANSACTION; INSERT INTO ${table} VALUES (1); SIGNAL SQLSTATE '45000';`;
+    await server.ask(`CREATE PROCEDURE fails() BEGIN ${body} END`);
+    const { run } = await open({ call: 'CALL fails()', insert: `INSERT INTO ${table} VALUES (1)` });
+    expect(await run('insert')).toBe('ok');
+    await server.ask(`DELETE FROM ${table}`);
+    expect(await run('call')).toMatchObject({ code: '1644', definite: false });
+    expect(await run('insert')).toBe('ok');
+    expect(await rowsIn(table)).toBe(1);
+  });
+
+  test('does not call a failure definite when the rollback leaves changes behind', async () => {
+    await server.ask('CREATE TABLE test_myisam (id INT PRIMARY KEY) ENGINE = MyISAM');
+    const insert = 'INSERT INTO test_myisam VALUES (1)';
+    const { run } = await open({ twice: `BEGIN; ${insert}; ${insert}; COMMIT` });
+    expect(await run('twice')).toMatchObject({ code: '1062', definite: false });
+    expect(await rowsIn('test_myisam')).toBe(1);
+  });
+
+  test('counts SELECT ... INTO as missing only when it finds no row', async () => {
+    const { run } = await open({ into: 'SELECT 1 INTO @n FROM DUAL WHERE {key} = 1' });
+    expect([await run('into', 1), await run('into', 2)]).toEqual(['ok', 'missing']);
+  });
+
+  test('reads comments and escapes as the server does', async () => {
+    const text = `SELECT 1 FROM DUAL WHERE 'a\\'; b' = "a'; b" AND 1--{key} = 3 /*! AND 1 */ # it's; SELECT x`;
+    const { run } = await open({ text });
+    expect([await run('text', 2), await run('text', 3)]).toEqual(['ok', 'missing']);
+  });
 
   test('keeps a value that needs several packets', async () => {
     const { run, close } = await openDriver(mysqlDriver, endpoints());
-    // With the first one, the request fills a packet to its last byte.
+    // The first size makes the request fill a packet exactly.
     for (const size of [2 ** 24 - 23, 2 ** 24 + 7]) {
       const value = Buffer.alloc(size, 'abc');
       expect(await run('put', 3, value)).toEqual({ kind: 'ok' });
@@ -120,7 +212,7 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     expect(await run('read')).toBe('ok');
   });
 
-  // MySQL wants the password itself the first time, and a hash of it after that.
+  // MySQL needs the password itself on the first login, and only a hash after that.
   test('logs in for the first time without TLS', async () => {
     const users = ['tcp', 'socket', 'wary'].map((user) => `${user}@localhost IDENTIFIED BY 'p@ss'`);
     expect(await (await open({ users: `CREATE USER ${users.join()}` })).run('users')).toBe('ok');
@@ -139,12 +231,12 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     expect(await logIn(`mysql://socket:${rest}?socket=${store.socket}`)).toBe('ok');
     if (name === 'MySQL')
       await expect(logIn(`mysql://wary:${rest}?allowPublicKeyRetrieval=false`)).rejects.toThrow(
-        /wants the password encrypted; use --tls, or/,
+        /requires an encrypted password; use --tls, or/,
       );
     expect(await logIn(`mysql://wary:${rest}?allowPublicKeyRetrieval=true`)).toBe('ok');
   });
 
-  test('undoes a transaction that fails in the middle, and stays usable', async () => {
+  test('rolls back a transaction that fails in the middle, and stays usable', async () => {
     const { run: create } = await open({
       accounts: 'CREATE TABLE test_accounts (id INT PRIMARY KEY, n INT CHECK (n >= 0)) ENGINE = InnoDB',
     });
@@ -166,41 +258,36 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     expect(await run('moved', 0, '15')).toBe('ok');
   });
 
-  test('reads the results of a procedure, and ends what takes too long', async () => {
-    // In a list, each text is one statement, whatever is in it.
+  test('reads all results of a procedure, and reconnects after a kill', async () => {
+    // Each item of a list is one statement, even if it contains semicolons.
     const { run: create } = await open({
       two: ['CREATE PROCEDURE two_results() BEGIN SELECT 1; SELECT 2, 3; END'],
     });
     expect(await create('two')).toBe('ok');
-    const { run, expire } = await open({
+    const { run } = await open({
       two: 'CALL two_results()',
-      sleep: 'SELECT SLEEP(20)',
       fine: 'SELECT 1',
       kill: 'KILL CONNECTION_ID()',
     });
     expect(await run('two')).toBe('ok');
     expect(await run('fine')).toBe('ok');
-    const slow = run('sleep');
-    expire();
-    expect(await slow).toMatchObject({ code: 'connection_closed', definite: false });
-    expect(await run('fine')).toBe('ok');
     expect(await run('kill')).toMatchObject({ definite: false });
-    // The first one may be sent before the loss is known.
+    // The first of these may be sent before the client notices the kill.
     expect([await run('fine'), await run('fine')]).toContain('ok');
   });
 
-  test('says before the run what is wrong with a statement', async () => {
+  test('rejects an invalid statement before the run', async () => {
     const refused = (text: string) => open({ fine: 'SELECT 1', bad: text });
     await expect(refused('SELECT x FROM absent WHERE id = {key}')).rejects.toThrow(
-      /^the server refuses SELECT x FROM absent WHERE id = \?: Table 'mysql.absent' doesn't exist$/,
+      /^the server rejected SELECT x FROM absent WHERE id = \?: Table 'mysql.absent' doesn't exist$/,
     );
-    await expect(refused(`SELECT '\\'{key}\\''`)).rejects.toThrow(/it has 0 parameters, and 1 are drawn/);
+    await expect(refused('SELECT ?, {key}')).rejects.toThrow(/sees 2 parameters, but the statement has 1/);
     await expect(openStatements(mysqlDriver, endpoints(), { a: 'SELECT * FROM user' })).rejects.toThrow(
       /No database selected/,
     );
   });
 
-  test('logs in over TCP, TLS and the socket, and says why it does not get in', async () => {
+  test('logs in over TCP, TLS and the socket, and explains a failed login', async () => {
     const { run } = await open({
       user: "CREATE USER app@localhost IDENTIFIED BY 'p@ss'",
       grant: 'GRANT ALL ON *.* TO app@localhost',
@@ -214,12 +301,13 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     const secure = await openStatements(mysqlDriver, endpoints(), { cipher }, { ...login, tls });
     expect(await secure.run('cipher')).toBe('ok');
     await secure.close();
+    expect(await (await open({ cipher }, { ...login, preferTls: true })).run('cipher')).toBe('ok');
     const local = await openStatements(mysqlDriver, [{ host: store.socket, port: 0 }], { cipher }, login);
     expect(await local.run('cipher')).toBe('missing');
     await local.close();
     const wrong = openDriver(mysqlDriver, endpoints(), { ...login, password: 'x' });
     await expect(wrong).rejects.toThrow(
-      /refuses \(Access denied for user 'app'.*check --user, --password-file/,
+      /rejected the connection \(Access denied for user 'app'.*check --user, --password-file/,
     );
     await expect(openDriver(mysqlDriver, endpoints(), { ...login, tls: true })).rejects.toThrow(
       /is not trusted .*--tls-ca/,

@@ -1,4 +1,4 @@
-// Stores as their URLs name them: logins, databases, sockets and encryption.
+// Store URLs against real servers: credentials, databases, sockets and TLS.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -44,7 +44,7 @@ describe.skipIf(redisMissing !== undefined)(`Redis${redisMissing ?? ''}`, () => 
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('has a key in the database of the URL alone, over TCP and its socket', async () => {
+  test('uses the database in the URL, over TCP and the Unix socket', async () => {
     const second = await open(redisDriver, `redis://:p%40ss%3A1@127.0.0.1:${store.port}/2`);
     expect(await second.run('put', 1, Buffer.from('x'))).toMatchObject({ kind: 'ok' });
     const first = await open(redisDriver, `redis://:p%40ss%3A1@127.0.0.1:${store.port}`);
@@ -56,7 +56,7 @@ describe.skipIf(redisMissing !== undefined)(`Redis${redisMissing ?? ''}`, () => 
     await expect(absent).rejects.toThrow(/DB index is out of range/);
   });
 
-  test('is measured by its URL alone, and results keep no password', async () => {
+  test('needs only the URL, and keeps the password out of the results', async () => {
     await withFolder(async (results) => {
       const url = `redis://:p%40ss%3A1@127.0.0.1:${store.port}/3`;
       const load = ['--operations', 'set:1', '--max-operations', '10', '--no-charts', '--results', results];
@@ -76,7 +76,7 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL${postgresMissing ?? '
   });
   afterAll(() => store?.stop());
 
-  test('has the database and the user of the URL', async () => {
+  test('uses the database and the user in the URL', async () => {
     const { run, close } = await open(
       postgresDriver,
       `postgres://postgres:any@127.0.0.1:${store.port}/template1`,
@@ -88,36 +88,39 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL${postgresMissing ?? '
   });
 });
 
-test.skipIf(opensslMissing)('an HTTPS server gets its path, a login and a type', async () => {
-  const authority = createAuthority();
-  const { cert, key } = authority.sign('server', 'IP:127.0.0.1');
-  const asked: string[] = [];
-  const server = createServer({ cert: readFileSync(cert), key: readFileSync(key) }, (request, response) => {
-    const { authorization, 'content-type': type } = request.headers;
-    asked.push(`${request.method} ${request.url} ${authorization} ${type}`);
-    response.end();
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  const url = `https://app:secret@127.0.0.1:${port}/kv/{key}?w=1`;
-  const { run, close } = await open(httpDriver, url, { tls: { ca: authority.ca } });
-  expect(await run('put', 7, Buffer.from('x'))).toEqual({ kind: 'ok' });
-  const login = `Basic ${Buffer.from('app:secret').toString('base64')}`;
-  expect(asked).toEqual([
-    `GET /kv/rkv-check?w=1 ${login} undefined`,
-    `PUT /kv/7?w=1 ${login} application/octet-stream`,
-  ]);
-  await close();
-  server.close();
-  authority.remove();
-});
+test.skipIf(opensslMissing)(
+  'an HTTPS server receives the path, the credentials and a content type',
+  async () => {
+    const authority = createAuthority();
+    const { cert, key } = authority.sign('server', 'IP:127.0.0.1');
+    const asked: string[] = [];
+    const server = createServer({ cert: readFileSync(cert), key: readFileSync(key) }, (request, response) => {
+      const { authorization, 'content-type': type } = request.headers;
+      asked.push(`${request.method} ${request.url} ${authorization} ${type}`);
+      response.end();
+    }).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const url = `https://app:secret@127.0.0.1:${port}/kv/{key}?w=1`;
+    const { run, close } = await open(httpDriver, url, { tls: { ca: authority.ca } });
+    expect(await run('put', 7, Buffer.from('x'))).toEqual({ kind: 'ok' });
+    const login = `Basic ${Buffer.from('app:secret').toString('base64')}`;
+    expect(asked).toEqual([
+      `GET /kv/rkv-check?w=1 ${login} undefined`,
+      `PUT /kv/7?w=1 ${login} application/octet-stream`,
+    ]);
+    await close();
+    server.close();
+    authority.remove();
+  },
+);
 
 test.each([
   'redis://:s3cret@127.0.0.1:1',
   '--config=redis://:s3cret@127.0.0.1:1',
   '--driver=postgres://127.0.0.1:1/shop?password=s3cret',
   '--sink=otlp:ftp://app:s3cret@127.0.0.1:1',
-])('a URL in the wrong place is refused without its password: %s', async (word) => {
+])('a URL in the wrong place is rejected with its password redacted: %s', async (word) => {
   const { code, stderr } = await runRkv(['bench', 'run', word]);
   expect(code).toBe(3);
   expect(stderr).toContain('(not shown)');

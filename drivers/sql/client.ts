@@ -11,11 +11,16 @@ export interface QueryResult {
   readonly changed: number;
 }
 
-export interface SqlClient {
+/** What the login found out about the server session. */
+export interface SqlSessionInfo {
   /** A pooler may hand the server session to other clients between transactions. */
   readonly isPooled: boolean;
   /** Statements are prepared once per connection, instead of being parsed on every execution. */
   readonly prepares: boolean;
+  readonly autocommit: boolean;
+}
+
+export interface SqlClient extends SqlSessionInfo {
   query(text: string, values?: readonly unknown[]): Promise<QueryResult>;
   /** Returns the socket. The library reads no more from it. */
   takeOver(): Socket;

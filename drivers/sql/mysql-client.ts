@@ -61,9 +61,13 @@ export async function mysqlConnector(settings: Settings, timeoutMs: number): Pro
     const login = await logIn(endpoint, connectTimeoutMs);
     try {
       const silence = silenceMessage(endpoint, 'sends no reply', 'MySQL');
-      const origin = await withDeadline(startSession(login, sessionVariables), connectTimeoutMs, silence);
+      const { origin, autocommit } = await withDeadline(
+        startSession(login, sessionVariables),
+        connectTimeoutMs,
+        silence,
+      );
       const cancel = (): Promise<void> => kill(() => logIn(endpoint, cancelMsMax), login.id, origin);
-      return { ...login, isPooled: false, prepares: true, cancel };
+      return { ...login, isPooled: false, prepares: true, autocommit, cancel };
     } catch (error) {
       login.close();
       throw error;
@@ -73,14 +77,18 @@ export async function mysqlConnector(settings: Settings, timeoutMs: number): Pro
 
 const originQuery = 'SELECT host AS origin FROM information_schema.processlist WHERE id = ?';
 
-/** Applies the session variables. Returns the client address as the server sees it, or undefined if it does not say. */
-async function startSession(login: Login, sessionVariables: string | undefined): Promise<unknown> {
+/** Applies the session variables. `origin` is the client address as the server sees it, or undefined if it does not say. */
+async function startSession(
+  login: Login,
+  sessionVariables: string | undefined,
+): Promise<{ origin: unknown; autocommit: boolean }> {
   if (sessionVariables !== undefined)
     await login.query(`SET ${sessionVariables}`).catch((error: unknown) => {
       throw new Error(`cannot apply sessionVariables (${reasonOf(error)}); write NAME=VALUE,NAME=VALUE`);
     });
   const { rows } = await login.query('SELECT @@autocommit AS autocommit');
-  if (Number(rows[0]?.autocommit) === 0)
+  const autocommit = Number(rows[0]?.autocommit) !== 0;
+  if (!autocommit)
     announce('autocommit is off, so rkv ends each operation with a COMMIT, which counts toward its latency.');
   // Behind a proxy that makes up connection ids, this finds no row. Other servers with this protocol may lack the table.
   const found = await login
@@ -89,7 +97,7 @@ async function startSession(login: Login, sessionVariables: string | undefined):
       if (isServerError(error)) return undefined;
       throw error;
     });
-  return found?.rows[0]?.origin;
+  return { origin: found?.rows[0]?.origin, autocommit };
 }
 
 /** A load balancer may send the second connection to another server, so it takes a few attempts to find the right one. */

@@ -324,9 +324,10 @@ export class MysqlProtocol implements SqlProtocol {
     this.#isInRows = false;
     // A procedure may return several result sets.
     if ((status & moreResultsStatus) !== 0) return;
-    this.#status = status;
+    // MySQL sets the autocommit flag even in a session that inherited autocommit = 0 from the server.
+    this.#status = this.#replies.session.autocommit ? status : status & ~autocommitStatus;
     if ((status & inTransactionStatus) === 0) this.#finish(error, 'idle');
-    else this.#finish(error, (status & autocommitStatus) === 0 ? 'implicit' : 'open');
+    else this.#finish(error, (this.#status & autocommitStatus) === 0 ? 'implicit' : 'open');
   }
 
   /** An error packet has no status flags. Only an atomic statement in autocommit mode is known to leave no transaction. */

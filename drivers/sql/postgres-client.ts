@@ -13,7 +13,14 @@ import {
 } from '../wire/connect-errors.js';
 import { loginOf, secureOptionsOf } from '../wire/login.js';
 import { announce } from './announce.js';
-import { type Connect, cancelMsMax, type SqlClient, type SqlEndpoint, withDeadline } from './client.js';
+import {
+  type Connect,
+  cancelMsMax,
+  type SqlClient,
+  type SqlEndpoint,
+  type SqlSessionInfo,
+  withDeadline,
+} from './client.js';
 import { LoginSocket } from './login-socket.js';
 import { sqlSettings } from './settings.js';
 
@@ -86,6 +93,7 @@ export async function postgresConnector(settings: Settings, timeoutMs: number): 
       return clientOf(login, host, {
         isPooled: server.isProxied && settings.prepare !== true,
         prepares: settings.prepare ?? !server.isProxied,
+        autocommit: true,
       });
     } catch (error) {
       login.socket.socket.destroy();
@@ -131,11 +139,7 @@ async function describeServer(client: PgClient): Promise<{ isProxied: boolean; a
   }
 }
 
-function clientOf(
-  { client, socket }: Login,
-  endpoint: SqlEndpoint,
-  session: Pick<SqlClient, 'isPooled' | 'prepares'>,
-): SqlClient {
+function clientOf({ client, socket }: Login, endpoint: SqlEndpoint, session: SqlSessionInfo): SqlClient {
   const { host, port } = socketDirectoryOf(endpoint);
   // A host name may have several addresses, and only this one knows the session.
   const address = host.startsWith('/')

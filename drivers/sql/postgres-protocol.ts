@@ -107,7 +107,7 @@ export class PostgresProtocol implements SqlProtocol {
   }
 
   #nameOf(index: number): string {
-    if (!this.#replies.prepares) return '';
+    if (!this.#replies.session.prepares) return '';
     return `rkv_${createHash('sha256').update(this.#statements[index]!.text).digest('base64url').slice(0, 16)}`;
   }
 

@@ -43,7 +43,7 @@ function harness(kind: 'postgres' | 'mysql', isObserved: boolean) {
     flush: () => void connection.writer.take(),
   };
   const replies: SqlReplies = {
-    prepares: true,
+    session: { prepares: true, isPooled: false, autocommit: true },
     isObserved,
     ended: (rows, error) => void events.push(JSON.stringify({ rows, error })),
     observe: (source, start, end) => void events.push(`value ${source.toString('hex', start, end)}`),

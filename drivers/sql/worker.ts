@@ -7,7 +7,14 @@ import { reasonOf } from '../../platform/rkv-error.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
 import { announce } from './announce.js';
-import { type Connect, cancelMsMax, type SqlClient, type SqlEndpoint, withDeadline } from './client.js';
+import {
+  type Connect,
+  cancelMsMax,
+  type SqlClient,
+  type SqlEndpoint,
+  type SqlSessionInfo,
+  withDeadline,
+} from './client.js';
 import { commitHint, type SqlOperation, type SqlStatement, type SqlStatements } from './statement.js';
 
 export interface SqlError {
@@ -25,8 +32,8 @@ export type Transaction = 'idle' | 'open' | 'implicit';
 
 /** What a protocol reports to its worker. */
 export interface SqlReplies {
-  /** Whether the current connection keeps prepared statements. */
-  readonly prepares: boolean;
+  /** Describes the current connection. */
+  readonly session: SqlSessionInfo;
   /** Whether `observe` wants the first value of the running statement. */
   readonly isObserved: boolean;
   observe(source: Buffer, start: number, end: number): void;
@@ -111,8 +118,8 @@ export class SqlWorker implements SqlReplies {
     });
   }
 
-  get prepares(): boolean {
-    return this.#client!.prepares;
+  get session(): SqlSessionInfo {
+    return this.#client!;
   }
 
   get isObserved(): boolean {

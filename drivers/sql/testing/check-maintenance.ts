@@ -1,4 +1,4 @@
-// What `--clean-up` relies on, for a driver with a table of keys: it finds and deletes the keys of a prefix, and no others.
+// Checks what `--clean-up` relies on: a table driver finds and deletes the keys with a prefix, and no others.
 import { expect } from 'vitest';
 import type { Driver, DriverOptions, Outcome, StoreMaintenance } from '../../../bench/driver.js';
 
@@ -7,7 +7,7 @@ interface OpenDriver {
   close(): Promise<void>;
 }
 
-/** `open` is that of the conformance suite. */
+/** `open` is the conformance suite's `openDriver`. */
 export async function checkMaintenance(
   open: (...given: [Driver, DriverOptions['endpoints'], DriverOptions['settings']]) => Promise<OpenDriver>,
   driver: Driver,
@@ -26,7 +26,7 @@ export async function checkMaintenance(
     return work(maintenance).finally(() => maintenance.close());
   };
   const prefix = Buffer.from([98, 255]);
-  // Without a table there are no keys, and none is created.
+  // A missing table has no keys.
   await use(async (store) => {
     expect(store.place).toContain('kept_clean');
     expect(await store.findKeys!(prefix)).toEqual([]);

@@ -1,5 +1,5 @@
-// Runs statements of a user on a driver, one at a time, and gives the outcome of each; for tests.
-import { parseCommand } from '../../../bench/commands/command-template.js';
+// A test harness that runs user statements on a driver, one at a time, and returns the outcome of each.
+import { type CommandSyntax, parseCommand } from '../../../bench/commands/command-template.js';
 import {
   type ByteSlots,
   type Driver,
@@ -17,21 +17,25 @@ interface Failure {
   message: string;
 }
 
-export type StatementOutcome = 'ok' | 'missing' | Failure;
+type StatementOutcome = 'ok' | 'missing' | Failure;
 
 export interface OpenStatements {
   /** Runs the command of that name with a key and a value. */
   run(name: string, key?: string | number, value?: string | Buffer): Promise<StatementOutcome>;
-  /** Ends the operation in flight as a timeout does. */
+  /** Simulates a timeout of the operation in flight. */
   expire(): void;
+  /** Simulates an operation that ends before its last step. */
+  abandon(): void;
   close(): Promise<void>;
 }
 
+/** `steps` names the commands that form one multi-step operation, in order. */
 export async function openStatements(
   driver: Driver,
   endpoints: DriverOptions['endpoints'],
   commands: Readonly<Record<string, string | readonly string[]>>,
   settings: DriverOptions['settings'] = {},
+  steps: readonly string[] = [],
 ): Promise<OpenStatements> {
   const failures: Failure[] = [];
   const [keys, values] = [slot(), slot()];
@@ -42,7 +46,8 @@ export async function openStatements(
     operations: Object.entries(commands).map(([name, text]) => ({
       name,
       kind: 'get',
-      commands: parseCommand(text, 'sql').commands,
+      commands: parseCommand(text, driver.takesCommands as CommandSyntax).commands,
+      ...(steps.includes(name) && { step: { isFirst: name === steps[0], isLast: name === steps.at(-1) } }),
     })),
     keys,
     values,
@@ -67,6 +72,7 @@ export async function openStatements(
         session.flush();
       }),
     expire: () => session.expire(0),
+    abandon: () => session.abandon!(0),
     close: () => session.close(),
   };
 }
