@@ -163,7 +163,7 @@ function socketAddress(rest: string): StoreAddress {
     /^(?:\/\/(?:([^/:]*)(?::(.*))?@(?=\/))?)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
   if (path === '') throw new RkvError('has no path; write for example unix:/run/redis.sock');
   // A password with a ? in it would otherwise be quoted as a parameter.
-  if (query.includes('@') && path.includes(':')) throw new RkvError(strayAt);
+  if (query.includes('@') && /^\/\/[^/]*:/.test(rest)) throw new RkvError(strayAt);
   const settings = readParameters(new URLSearchParams(query), { ...loginParameters, ...redisParameters });
   setOnce(settings, 'user', tryDecode(user) ?? user);
   setOnce(settings, 'password', tryDecode(password) ?? password);
