@@ -10,8 +10,8 @@ import {
   type OperationTable,
   type RunTables,
   readJson,
+  readOperationTables,
   readRun,
-  readTablesBeside,
 } from '../results/read-run.js';
 import { fileLabel, type PercentileRow } from '../results/tables.js';
 import { comparisonChart } from './comparison-chart.js';
@@ -244,10 +244,14 @@ export async function drawThroughput(csvPath: string, pngPath: string, operation
 }
 
 async function readSubject(csvPath: string, operation: string): Promise<OperationSubject> {
-  const label = basename(csvPath).replace(/_latencies\.csv$/, '');
-  const tables = await readTablesBeside(csvPath);
+  const label = basename(csvPath).replace(/_(latencies|single)\.csv$/, '');
+  const tables = await readOperationTables(csvPath);
   const named = tables.results?.config.operations.find(({ name }) => fileLabel(name) === label);
-  return { ...subjectOf(tables, { ...tables, name: named?.name ?? operation }), operation };
+  return {
+    ...subjectOf(tables, { ...tables, name: named?.name ?? operation }),
+    operation,
+    successesOnly: tables.successesOnly === true,
+  };
 }
 
 /** Overlays several runs in one chart and writes it to `pngPath`. */
