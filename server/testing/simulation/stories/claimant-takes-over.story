@@ -17,8 +17,8 @@ at 0.5s put 30 via node2 => 30 of 30
 at 1s node4: RKV.LEAVE node4@127.0.0.1 => Success
     -> Success: staged leave request for 'node4@127.0.0.1'
 at 2s crash node1
-at 2.5s node2: RKV.PLAN => Failed: the claimant is 'node1@127.0.0.1'
-    -> Failed: the claimant is 'node1@127.0.0.1', and it cannot be reached. Another member takes over soon: try again.
+at 2.5s node2: RKV.PLAN => Failed: no answer from the claimant 'node1@127.0.0.1'
+    -> Failed: no answer from the claimant 'node1@127.0.0.1' (it cannot be reached). Another member will take over soon; try again then.
 at 8s node3: RKV.RING-STATUS => node2
     -> ================================== Claimant ===================================
     -> Claimant:  'node2@127.0.0.1'

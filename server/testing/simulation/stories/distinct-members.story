@@ -5,13 +5,13 @@ at 0s node1: SET k v1 => OK
     -> OK
 at 1s crash node2
 at 1.5s node1: SET k v2 => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 members needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required members can be reached; nothing was done. Retry when more members are up.
 at 2s node1: GET k => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 members needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required members can be reached; nothing was done. Retry when more members are up.
 at 2.5s node1: RKV.PUT k v3 N 2 W 2 NODES 2 => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 nodes needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required nodes can be reached; nothing was done. Retry when more members are up.
 at 2.7s node1: RKV.PUT k v4 N 2 W 2 PW 2 => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 primaries needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required primaries can be reached; nothing was done. Retry when more members are up.
 at 3s start node2
 at 6s node2: GET k => v1
     -> v1

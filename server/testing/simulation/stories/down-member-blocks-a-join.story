@@ -41,7 +41,7 @@ at 15s node1: RKV.PLAN => join
     -> 
     -> WARNING: Not all replicas will be on distinct nodes
     ->          (1 of 16 preference lists have fewer than 3 distinct nodes)
-    ->          'rkv admin rebalance' spreads them better, for more transfers.
+    ->          'rkv admin rebalance' spreads them better, at the cost of more transfers.
     -> 
     -> Transfers resulting from cluster changes: 5
     ->   1 transfers from 'node1@127.0.0.1' to 'node2@127.0.0.1'

@@ -4,7 +4,7 @@ cluster nodes=4 ring=16 n=3 r=2 w=2 storage=disk sync=2 seed=41
 at 0s put 100 via node1 => 100 of 100
     100 of 100
 at 1s node2: RKV.RESIZE 12 => power of two
-    -> Failed: '12' is no size of a ring: write a power of two from 8 to 1024, for example 64, or 'abort'
+    -> Failed: '12' is not a valid ring size. Use a power of two from 8 to 1024, for example 64, or 'abort'
 at 1.1s node2: RKV.RESIZE 64 => Success
     -> Success: staged resize ring request with new size: 64
 at 1.5s node1: RKV.PLAN => 16 to 64 partitions

@@ -5,13 +5,13 @@ at 0s node1: SET k v1 => OK
     -> OK
 at 1s split node3
 at 4s node3: SET k v2 => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 members needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required members can be reached; nothing was done. Retry when more members are up.
 at 4.5s node3: GET k => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 members needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required members can be reached; nothing was done. Retry when more members are up.
 at 4.6s node3: RKV.GET k R 1 PR 2 => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 primaries needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required primaries can be reached; nothing was done. Retry when more members are up.
 at 4.7s node3: RKV.PUT k v9 W 1 PW 2 => -UNAVAILABLE
-    -> -UNAVAILABLE only 1 of the 2 primaries needed can be reached; nothing was done. Retry when more members are up.
+    -> -UNAVAILABLE only 1 of the 2 required primaries can be reached; nothing was done. Retry when more members are up.
 at 5s node1: SET k v3 => OK
     -> OK
 at 5.5s node2: GET k => v3

@@ -7,7 +7,7 @@ at 0.2s slow-sync node3 400ms
 at 1s put 60 via node1
     4 of 60
 at 1.1s node1: SET other x => -BUSY
-    -> -BUSY 4 requests are waiting, the most this node allows; nothing was done. Retry later.
+    -> -BUSY 4 requests are pending, which is this node's limit; nothing was done. Retry later.
 at 4s slow-sync node1 0ms
 at 4.1s slow-sync node2 0ms
 at 4.2s slow-sync node3 0ms
