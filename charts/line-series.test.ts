@@ -35,7 +35,7 @@ it('marks one failed operation among a million', async () => {
   // One is the error mark, and the other is in the line's label.
   const heights = strokes.map(([line]) => Math.abs(Number(/ y2="([-\d.]+)"/.exec(line)?.[1] ?? 0)));
   expect(heights.filter((height) => height >= 10)).toHaveLength(1);
-  expect(textsOf(svg).join()).toContain('1 in all');
+  expect(textsOf(svg).join()).toContain('1 in total');
   const time = { endSeconds: 3, widthPx: 600, hasTitle: true };
   expect(errorMarks([{ elapsedSeconds: 1, value: 0 }], time, 100)).toEqual([]);
 });
