@@ -10,34 +10,31 @@ const endToEnd = [`${folders}/**/*.e2e.test.ts`];
 /** These tests patch the product or inspect V8's state, so each file needs its own process. */
 const simulation = ['server/testing/simulation/**/*.test.ts', 'server/coordinator/small-integers.test.ts'];
 
+const shared = {
+  setupFiles: ['./.ci/fixed-seed.ts'],
+  // A larger young generation and less inlining (see platform/v8-flags.ts) save a third of the CPU time of simulations
+  // and a tenth of that of unit tests.
+  execArgv: ['--min-semi-space-size=16', '--max-inlined-bytecode-size-cumulative=300'],
+  // No test needs extra root certificates, and every child process would parse them at start-up.
+  env: { NODE_EXTRA_CA_CERTS: '' },
+  testTimeout: 180_000,
+  hookTimeout: 120_000,
+  // Reloading all modules for each file would take a third of the time.
+  isolate: false,
+};
+
 export default defineConfig({
   test: {
     reporters: ['default', './.ci/closing-line.ts'],
     sequence: { sequencer: LongestFirst },
-    setupFiles: ['./.ci/fixed-seed.ts'],
-    // This suits two cores, because most end-to-end tests spend half of their time waiting.
+    // This suits two cores, because most end-to-end tests spend half of their time waiting. The projects do not inherit
+    // it, because --maxWorkers could then not override it.
     maxWorkers: 3,
-    // A larger young generation and less inlining (see platform/v8-flags.ts) save a third of the CPU time of simulations
-    // and a tenth of that of unit tests.
-    execArgv: ['--min-semi-space-size=16', '--max-inlined-bytecode-size-cumulative=300'],
-    // No test needs extra root certificates, and every child process would parse them at start-up.
-    env: { NODE_EXTRA_CA_CERTS: '' },
-    testTimeout: 180_000,
-    hookTimeout: 120_000,
-    // Reloading all modules for each file would take a third of the time.
-    isolate: false,
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'unit',
-          include: [`${folders}/**/*.test.ts`],
-          exclude: [...smoke, ...endToEnd, ...simulation],
-        },
-      },
-      { extends: true, test: { name: 'smoke', include: smoke } },
-      { extends: true, test: { name: 'e2e', include: endToEnd, exclude: simulation } },
-      { extends: true, test: { name: 'simulation', include: simulation, isolate: true } },
+      { test: { ...shared, name: 'unit', include: [`${folders}/**/*.test.ts`], exclude: [...smoke, ...endToEnd, ...simulation] } },
+      { test: { ...shared, name: 'smoke', include: smoke } },
+      { test: { ...shared, name: 'e2e', include: endToEnd, exclude: simulation } },
+      { test: { ...shared, name: 'simulation', include: simulation, isolate: true } },
     ],
   },
 });

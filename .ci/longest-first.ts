@@ -2,7 +2,7 @@
 // CPU-bound files alternate with files that mostly wait.
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Each of these takes half a minute or more. */
+/** The slowest files of both tiers. */
 const longest = [
   'server/e2e/chaos.e2e',
   'server/testing/simulation/register-run',
@@ -12,6 +12,10 @@ const longest = [
   'server/testing/simulation/mutations/mutations',
   'server/e2e/redis-suite.e2e',
   'bench/run/bench.e2e',
+  'bin/smoke',
+  'server/storage/lmdb/bad-disk',
+  'bench/search/search',
+  'charts/report/report',
 ];
 
 export class LongestFirst extends BaseSequencer {

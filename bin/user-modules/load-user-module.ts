@@ -1,1 +1,0 @@
-export { loadUserModule } from '../../platform/user-modules/load-user-module.js';
