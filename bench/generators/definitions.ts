@@ -1,5 +1,5 @@
-// All generators, by role and name. To add one, write its definition in the file of its kind, and put it on a list
-// here.
+// The registry of generators. To add one, write its definition, list it here, and add its row to
+// docs/reference/generators.md.
 
 import type { AnyDefinition, KeyGeneratorDefinition, ValueGeneratorDefinition } from './generator.js';
 import {
@@ -23,6 +23,7 @@ import {
   latestInt,
   normalInt,
   paretoInt,
+  powerLawInt,
   resampledParetoInt,
   scrambledZipfianInt,
   truncatedParetoInt,
@@ -31,6 +32,8 @@ import {
 } from './key-distributions.js';
 import { cyclicInt, insertSequence, partitionedSequentialInt, sequentialInt } from './key-sequences.js';
 import { constant, fileLineBin, functionKeys, uuidV4, uuidV4String, valgen } from './key-sources.js';
+import { memtierSequence } from './memtier-sequence.js';
+import { randomBin } from './random-bin.js';
 import {
   compressible,
   exponentialBin,
@@ -54,7 +57,7 @@ import {
 
 export type GeneratorRole = 'key' | 'value';
 
-/** In the order of README.md: integers, bytes, and converters. */
+/** Listed in the order of the reference page: integers, bytes, then converters. */
 export const keyGeneratorDefinitions: readonly KeyGeneratorDefinition[] = [
   uniformInt,
   paretoInt,
@@ -63,6 +66,7 @@ export const keyGeneratorDefinitions: readonly KeyGeneratorDefinition[] = [
   eightytwentyInt,
   zipfianInt,
   scrambledZipfianInt,
+  powerLawInt,
   latestInt,
   latestExponentialInt,
   hotspotInt,
@@ -71,6 +75,7 @@ export const keyGeneratorDefinitions: readonly KeyGeneratorDefinition[] = [
   sequentialInt,
   partitionedSequentialInt,
   cyclicInt,
+  memtierSequence,
   insertSequence,
   uuidV4,
   uuidV4String,
@@ -91,9 +96,9 @@ export const keyGeneratorDefinitions: readonly KeyGeneratorDefinition[] = [
   ycsbKey,
 ];
 
-/** In the order of README.md. */
 export const valueGeneratorDefinitions: readonly ValueGeneratorDefinition[] = [
   fixedBin,
+  randomBin,
   fixedChar,
   uniformBin,
   rangeBin,
@@ -127,7 +132,7 @@ function indexed(list: readonly AnyDefinition[]): ReadonlyMap<string, AnyDefinit
   );
 }
 
-/** The generator of that name or alias. */
+/** Looks up a generator by name or alias. */
 export function findDefinition(role: GeneratorRole, name: string): AnyDefinition | undefined {
   return byName[role].get(name);
 }

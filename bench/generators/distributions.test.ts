@@ -2,7 +2,8 @@
 // generator passes 999 times in 1000.
 import { describe, expect, test } from 'vitest';
 import { chiSquare, chiSquareMax, integersFrom } from '../testing/generator-context.js';
-import { scrambledZeta, zeta } from './key-distributions.js';
+import { scrambledZeta } from './key-distributions.js';
+import { scatter, zeta } from './zipf.js';
 
 const draws = 200_000;
 
@@ -31,7 +32,7 @@ function expectShares(counts: readonly number[], shares: readonly number[]): voi
 }
 
 describe('pareto_int', () => {
-  test('draws 80.75 % from the first fifth, and 2.74 % beyond the key space', () => {
+  test('draws 80.75% from the first fifth, and 2.74 % beyond the key space', () => {
     expect(shareBelow(['pareto_int', 100_000], 20_000)).toBeCloseTo(0.8075, 2);
     const beyond = 1 - shareBelow(['pareto_int', 100_000], 100_000);
     expect(Math.abs(beyond - 0.0274)).toBeLessThan(0.0012);
@@ -162,7 +163,7 @@ describe('eightytwenty_int', () => {
 });
 
 describe('exponential_int', () => {
-  test('falls off as YCSB’s does: 95 % of the untruncated draws in 85.7 % of the keys', () => {
+  test('falls off as YCSB’s does: 95% of the untruncated draws in 85.7 % of the keys', () => {
     const rate = -Math.log(0.05) / (100 * 0.8571428571);
     const whole = 1 - Math.exp(-rate * 100);
     const shares = Array.from(
@@ -201,3 +202,44 @@ function grayShares(count: number, theta: number): number[] {
 function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, one) => total + one, 0);
 }
+
+describe('Zipf with any exponent', () => {
+  function expectPowerLaw(counts: readonly number[], exponent: number, min = 1): void {
+    const weights = counts.map((_, index) => (min + index) ** -exponent);
+    const sum = weights.reduce((total, weight) => total + weight);
+    const { value, cells } = chiSquare(
+      counts,
+      weights.map((weight) => weight / sum),
+    );
+    expect(value).toBeLessThan(chiSquareMax(cells));
+  }
+
+  test.each([1, 1.000001, 1.3, 2.6, 6])('zipfian_int with theta %d follows the formula', (theta) => {
+    expectPowerLaw(frequencies(['zipfian_int', 200, theta], 200), theta);
+  });
+
+  test.each([0.3, 1, 1.7])(
+    'power_law_int and scrambled_zipfian_int follow it with exponent %d',
+    (exponent) => {
+      expectPowerLaw(frequencies(['power_law_int', 5, 99, exponent], 100).slice(5), exponent, 5);
+      const counts = frequencies(['scrambled_zipfian_int', 100, 0, exponent], 100);
+      const keyOf = scatter(100);
+      expectPowerLaw(
+        counts.map((_, rank) => counts[keyOf(rank)]!),
+        exponent,
+      );
+      expect(Math.abs(keyOf(0) - keyOf(1))).toBeGreaterThan(20);
+    },
+  );
+
+  test('extreme parameters stay in range', () => {
+    expect(frequencies(['zipfian_int', 10, 5000], 10)[0]).toBe(draws);
+    expect(shareBelow(['power_law_int', 2 ** 50, 2 ** 51, 1], 2 ** 50.5)).toBeCloseTo(0.5, 2);
+    expect(shareBelow(['power_law_int', 1, 2 ** 53 - 1, 2], 2)).toBeCloseTo(6 / Math.PI ** 2, 2);
+  });
+
+  test.each([1, 2, 6, 4096, 30_030])('scattering %d ranks loses no key', (count) => {
+    const keyOf = scatter(count);
+    expect(new Set(Array.from({ length: count }, (_, rank) => keyOf(rank))).size).toBe(count);
+  });
+});

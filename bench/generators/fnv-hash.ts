@@ -1,10 +1,10 @@
 // YCSB's hash of an integer: 64-bit FNV-1a over its eight bytes, lowest first, and the absolute value of the result.
 // It is computed without BigInt, in two halves of 32 bits: the prime is 2^40 + 435, so all products are exact.
 
-/** The result of the last call of `fnvHash`: a pair that is returned would be an allocation per key. */
+/** Holds the result of the last `fnvHash` call. Returning a pair would allocate for every key. */
 export const fnvHalves = { high: 0, low: 0 };
 
-/** Leaves the hash of a whole number from 0 to 2^53 in `fnvHalves`. */
+/** Hashes an integer from 0 to 2^53 and stores the result in `fnvHalves`. */
 export function fnvHash(value: number): void {
   let high = 0xcbf2_9ce4;
   let low = 0x8422_2325;
@@ -16,12 +16,12 @@ export function fnvHash(value: number): void {
     bytesHigh >>>= 8;
     const product = low * 435;
     const carry = Math.floor(product / 0x1_0000_0000);
-    // Times 2^40: the low half moves to the high one, shifted by eight more.
+    // Multiplying by 2^40 moves the low half into the high half, shifted by eight more bits.
     high = (Math.imul(high, 435) + carry + (low << 8)) >>> 0;
     low = product >>> 0;
   }
   if (high >= 0x8000_0000) {
-    // Two's complement, as Java's Math.abs does it.
+    // Negate in two's complement, as Java's Math.abs does.
     low = (~low + 1) >>> 0;
     high = (~high + (low === 0 ? 1 : 0)) >>> 0;
   }
@@ -32,7 +32,7 @@ export function fnvHash(value: number): void {
 /** The largest count that `fnvHashModulo` takes. */
 export const moduloMax = 2 ** 36;
 
-/** The hash of `value` modulo `count`, which is at most `moduloMax`. */
+/** Returns the hash of `value` modulo `count`, which must be at most `moduloMax`. */
 export function fnvHashModulo(value: number, count: number): number {
   fnvHash(value);
   const { high, low } = fnvHalves;

@@ -1,5 +1,6 @@
-// Calls a user's function for keys or values. The module's export is called once per worker, with the worker's number
-// and the user's parameters, and returns the function that is called for each draw with the worker's random stream.
+// Calls a user's generator module. Its export is called once per worker with the worker ID and the user's
+// parameters. It returns a function that receives the worker's random stream and generates one key or value
+// per call.
 import type { Random } from '../random/index.js';
 import {
   type GeneratorArguments,
@@ -16,7 +17,7 @@ export const functionParameters: readonly Parameter[] = [
   { kind: 'rest', name: 'parameters', about: 'passed to the export', min: 0, numbers: false },
 ];
 
-/** Throws GeneratorError when the export returns no function. */
+/** Throws a GeneratorError if the export does not return a function. */
 export function callGeneratorFunction(
   given: GeneratorArguments,
   context: GeneratorContext,
@@ -27,6 +28,6 @@ export function callGeneratorFunction(
   const draw: unknown = context.function(path, name)(context.workerId, ...given.rest('parameters'));
   if (typeof draw === 'function') return { draw: draw as (random: Random) => unknown, describe };
   throw new GeneratorError(
-    `${describe} must return a function, which is called for each draw, not ${String(draw)}`,
+    `${describe} must return a function that generates each key or value, not ${String(draw)}`,
   );
 }

@@ -1,6 +1,6 @@
-// What a generator is, and what its definition consists of. A generator turns draws from a random stream into keys or
-// values. One instance belongs to one worker, unless it is stateless. What it draws depends only on its specification,
-// the seed, the worker's number and the number of draws. Files and users' functions reach it through its context.
+// The generator interfaces. A generator turns a random stream into keys or values. Each worker has its own
+// instance unless the generator is stateless. The output depends only on the specification, the seed, the
+// worker ID and the number of calls. Files and user functions are passed in through the context.
 
 import { CsvError } from '../../platform/csv.js';
 import { TextEncodingError } from '../../platform/decode-text.js';
@@ -9,36 +9,36 @@ import type { Random } from '../random/index.js';
 
 export type KeyGenerator = IntegerKeys | ByteKeys;
 
-/** Keys that are integers from 0 up. On the wire they are decimal digits, unless there is an encoding. */
+/** Generates non-negative integer keys. They are sent as decimal digits unless an encoding is set. */
 export interface IntegerKeys {
   readonly kind: 'integer';
-  /** Number of different keys; Infinity when there is no limit. */
+  /** The number of distinct keys, or Infinity if there is no limit. */
   readonly keySpace: number;
-  /** The next key, or `exhausted`. */
+  /** Returns the next key, or `exhausted`. */
   next(random: Random): number;
   readonly encoding: KeyEncoding | undefined;
 }
 
-/** How an integer key becomes bytes; a pure function, so that a key can be kept as its integer. */
+/** Converts an integer key to bytes. The conversion is pure, so a key can be stored as its integer. */
 export interface KeyEncoding {
   readonly sizeBytesMax: number;
-  /** Writes the bytes at `offset` and returns their end. */
+  /** Writes the bytes at `offset` and returns the end offset. */
   write(integer: number, buffer: Buffer, offset: number): number;
 }
 
-/** Keys that are bytes from the start. */
+/** Generates keys directly as bytes. */
 export interface ByteKeys {
   readonly kind: 'bytes';
   readonly keySpace: number;
   readonly sizeBytesMax: number;
-  /** Writes the next key at `offset` and returns its end, or `exhausted`. */
+  /** Writes the next key at `offset` and returns the end offset, or `exhausted`. */
   write(random: Random, buffer: Buffer, offset: number): number;
 }
 
-/** In place of a key: the generator has no more keys, and its worker ends. */
+/** Returned instead of a key when the generator has run out. The worker then stops. */
 export const exhausted = -1;
 
-/** After each `draw`, the value is the part of `pool` from `start` to `end`, until the next draw. */
+/** After `draw`, the value is `pool[start..end)`. It stays valid until the next call. */
 export interface ValueGenerator {
   readonly sizeBytesMax: number;
   pool: Buffer;
@@ -47,37 +47,42 @@ export interface ValueGenerator {
   draw(random: Random): void;
 }
 
-/** Maximum size of a key, as in the rkv server. Each worker keeps room for its largest key. */
+/** The maximum key size, which matches the rkv server. Each worker reserves space for its largest key. */
 export const keyBytesLimit = 65_536;
 
-/** Maximum size of a key from a user's function; every worker keeps this much room. */
+/** The maximum size of a key from a user function. Every worker reserves this much space. */
 export const functionKeyBytesLimit = 1024;
 
-/** Maximum size of a value, as in Redis. */
+/** The maximum value size, which matches Redis. */
 export const valueBytesLimit = 512 * 1024 * 1024;
 
-/** Maximum size of a file for keys or values; each load thread keeps it in memory. */
+/** The maximum size of a key or value file. Each load thread keeps the file in memory. */
 export const generatorFileBytesLimit = 1024 * 1024 * 1024;
 
 /** Everything that a generator may use besides its parameters. */
 export interface GeneratorContext {
   readonly seed: readonly [number, number, number];
-  /** From 1 to `workers`. */
+  /** Ranges from 1 to `workers`. */
   readonly workerId: number;
   readonly workers: number;
-  /** Random bytes for values to be slices of: more than `bytes`, shared by the workers of a thread. */
+  /**
+   * Returns a buffer of random bytes, longer than `bytes`, to slice values from. The workers of a thread
+   * share it.
+   */
   pool(bytes: number): Buffer;
-  /** The content of a file that the specification names. */
+  /** Returns the content of a file named in the specification. */
   file(path: string): Buffer;
-  /** A function that the specification names. */
+  /** Returns a function named in the specification. */
   function(path: string, name: string): GeneratorFunction;
-  /** Number of keys that this worker has drawn from `insert_sequence`, for `latest_int`. */
+  /** Counts the keys this worker has generated with `insert_sequence`, so that `latest_int` can read them. */
   readonly inserted: { count: number };
-  /** Where sequences start in a resumed run, and how they report their position. */
+  /** Tells a sequence where to resume, and receives its current position. */
   readonly progress: { readonly resumeAt: number; reached(value: number): void } | undefined;
 }
 
-/** A user's function: called once per worker, it returns the function that draws each key or value. */
+/**
+ * A user function that is called once per worker. It returns the function that generates each key or value.
+ */
 export type GeneratorFunction = (
   workerId: number,
   ...parameters: (number | string)[]
@@ -86,7 +91,7 @@ export type GeneratorFunction = (
 export type AnyDefinition = KeyGeneratorDefinition | ValueGeneratorDefinition;
 
 export interface KeyGeneratorDefinition extends Definition {
-  /** The kind of its keys: integers (the default), bytes, or those of the generator inside it, in another form. */
+  /** Omitted for integer keys. `converted` means the keys of the nested generator in another form. */
   readonly gives?: 'bytes' | 'converted';
   create(given: GeneratorArguments, context: GeneratorContext): KeyGenerator;
 }
@@ -95,49 +100,49 @@ export interface ValueGeneratorDefinition extends Definition {
   create(given: GeneratorArguments, context: GeneratorContext): ValueGenerator;
 }
 
-/** What key and value generators have in common. */
 interface Definition {
   readonly name: string;
-  /** Other accepted names. */
   readonly aliases?: readonly string[];
-  /** What it draws, for `rkv bench list` and README.md: a phrase without a full stop. */
+  /** The description in `rkv bench list` and the reference page, without a final period. */
   readonly about: string;
   readonly example: GeneratorSpec;
-  /** The lists of parameters that it takes; they differ in length. */
+  /** The accepted parameter lists. Each must have a different length. */
   readonly forms: readonly (readonly Parameter[])[];
   /**
-   * A draw depends only on the random stream, and leaves the bytes of earlier values as they are. The workers of a thread
-   * share one instance of such a generator.
+   * True if the output depends only on the random stream and earlier values are never overwritten. The
+   * workers of a thread then share one instance.
    */
   readonly isStateless?: boolean;
-  /** Checks the parameters together: an error message, or undefined. */
+  /** Validates the combination of parameters. Returns an error message, or undefined. */
   check?(given: GeneratorArguments): string | undefined;
 }
 
-/** The parameters of one generator by name, already checked. */
+/** Gives access to a generator's validated parameters by name. */
 export interface GeneratorArguments {
-  /** `fallback` stands for a parameter that was left out. */
+  /** Returns `fallback` if the parameter was omitted. */
   number(name: string, fallback?: number): number;
   text(name: string, fallback?: string): string;
   rest(name: string): readonly (number | string)[];
-  /** Makes the nested generator; `changed` replaces parts of its context. */
+  /** Creates the nested generator. `changed` overrides parts of its context. */
   keys(name: string, changed?: Partial<GeneratorContext>): KeyGenerator;
   severalKeys(name: string): KeyGenerator[];
   severalValues(name: string): ValueGenerator[];
   values(name: string, changed?: Partial<GeneratorContext>): ValueGenerator;
 }
 
-/** What a parameter may be, for checks, error messages and documents. */
+/** Describes a parameter for validation, error messages and documentation. */
 export type Parameter =
   | { kind: 'whole'; name: string; about: string; min: number; max: number }
   | { kind: 'number'; name: string; about: string; min: number; max: number; open: boolean }
   | { kind: 'text'; name: string; about: string; choices?: readonly string[] }
-  /** A file to read, or a module to load whose export the next parameter names, before the generator is made. */
+  /**
+   * A path that is loaded before the generator is created. For a module, the next parameter names the export.
+   */
   | { kind: 'file' | 'module'; name: string; about: string }
-  /** Any number of further parameters: those of a user's function, or the pairs of a histogram. */
+  /** Takes all remaining parameters, such as the arguments of a user function or the pairs of a histogram. */
   | { kind: 'rest'; name: string; about: string; min: number; numbers: boolean }
   | { kind: 'keys' | 'values'; name: string; about: string }
-  /** All further parameters are generators. */
+  /** Takes all remaining parameters as nested generators. */
   | { kind: 'several-keys'; name: string; about: string; min: 2 }
   | { kind: 'several-values'; name: string; about: string; min: 1 };
 
@@ -145,7 +150,7 @@ export function whole(name: string, about: string, min = 0, max = largestInteger
   return { kind: 'whole', name, about, min, max };
 }
 
-/** With `open`, neither `min` nor `max` itself is allowed. */
+/** If `open` is true, `min` and `max` themselves are excluded. */
 export function real(name: string, about: string, min: number, max: number, open = false): Parameter {
   return { kind: 'number', name, about, min, max, open };
 }
@@ -170,7 +175,7 @@ export function values(name: string, about: string): Parameter {
   return { kind: 'values', name, about };
 }
 
-/** The forms of a generator with optional parameters at the end, shortest first. */
+/** Returns the parameter lists of a generator with optional trailing parameters, shortest first. */
 export function formsOf(
   required: readonly Parameter[],
   ...optional: readonly Parameter[]
@@ -188,7 +193,7 @@ export function takesSeveral({ kind }: Parameter): boolean {
   return kind === 'rest' || kind === 'several-keys' || kind === 'several-values';
 }
 
-/** Whether a value is right for a parameter that is no generator. */
+/** Validates the value of a parameter. Nested generators are validated elsewhere. */
 export function isRight(parameter: Parameter, value: unknown): boolean {
   switch (parameter.kind) {
     case 'whole':
@@ -214,7 +219,7 @@ function isBetween(value: number, { min, max }: { min: number; max: number }): b
   return value >= min && value <= max;
 }
 
-/** For messages: `a whole number of at least 1`. */
+/** Describes the valid values for an error message, for example `a whole number of at least 1`. */
 export function expectationOf(parameter: Parameter): string {
   switch (parameter.kind) {
     case 'whole': {
@@ -247,23 +252,22 @@ export function expectationOf(parameter: Parameter): string {
   }
 }
 
-/** A generator as a tuple, whatever way the user wrote it: `['uniform_int', 100000]`, `['base64', ['uuid_v4']]`. */
+/** The normalized form of a generator, such as `['uniform_int', 100000]` or `['base64', ['uuid_v4']]`. */
 export type GeneratorSpec = readonly [name: string, ...parameters: SpecParameter[]];
 
 export type SpecParameter = number | string | GeneratorSpec;
 
-/** An error in a specification. */
 export interface GeneratorProblem {
-  /** The wrong part, for example `2.1`; empty for the whole specification. */
+  /** The location of the error, such as `2.1`. Empty if it concerns the whole specification. */
   path: string;
   message: string;
   found: string;
   expected: string;
-  /** The right names, to suggest the nearest one. */
+  /** The valid names, used to suggest the closest one. */
   known?: readonly string[];
 }
 
-/** A specification with errors; the message has a line for each. */
+/** An invalid specification. The message has one line per problem. */
 export class GeneratorError extends RkvError {
   override readonly name = 'GeneratorError';
   readonly problems: readonly GeneratorProblem[];
@@ -281,7 +285,7 @@ export class GeneratorError extends RkvError {
   }
 }
 
-/** What `read` makes of the content of a file; if it is wrong, the GeneratorError names the file. */
+/** Runs `read`, and turns an encoding or CSV error into a GeneratorError that names the file. */
 export function readingFile<T>(path: string, read: () => T): T {
   try {
     return read();
@@ -292,7 +296,7 @@ export function readingFile<T>(path: string, read: () => T): T {
   }
 }
 
-/** As flags have it: `uniform_int:100000`, `int_to_bin_bigendian:64(uniform_int:10)`. */
+/** Formats a specification in flag syntax, such as `int_to_bin_bigendian:64(uniform_int:10)`. */
 export function describeSpec([name, ...parameters]: GeneratorSpec): string {
   const plain = parameters.filter((one): one is number | string => typeof one !== 'object');
   const nested = parameters.filter((one): one is GeneratorSpec => typeof one === 'object');

@@ -22,6 +22,7 @@ export {
   type ValueGenerator,
 } from './generator.js';
 export { decimalEncoding, keyBytesMax, writeDecimal } from './key-encoding.js';
+export { memtierKeyRange } from './memtier-sequence.js';
 export {
   OperationMix,
   type OperationOrder,

@@ -1,5 +1,5 @@
-// Generators that turn other generators' keys into another form: bytes, text, hashes. A converted integer key keeps its
-// integer (see key-encoding.ts).
+// Generators that convert the keys of another generator to bytes, text or hashes. A converted integer key
+// keeps its integer (see key-encoding.ts).
 import { createHash, getHashes } from 'node:crypto';
 import { fnvHalves, fnvHash } from './fnv-hash.js';
 import {
@@ -31,7 +31,7 @@ function intToBin(order: 'bigendian' | 'littleendian'): KeyGeneratorDefinition {
   const of = keys('of', 'integers');
   return {
     name: `int_to_bin_${order}`,
-    about: `the integers of another generator as bytes, ${order === 'bigendian' ? 'highest' : 'lowest'} first`,
+    about: `the integers of another generator as ${order === 'bigendian' ? 'big' : 'little'}-endian bytes`,
     example: [`int_to_bin_${order}`, 64, ['uniform_int', 100_000]],
     gives: 'converted',
     forms: [[of], [whole('bits', 'size in bits, a multiple of eight (default 32)', 8, 512), of]],
@@ -44,7 +44,7 @@ function intToBin(order: 'bigendian' | 'littleendian'): KeyGeneratorDefinition {
   };
 }
 
-/** Cuts off the bits that do not fit, as Erlang does. */
+/** Truncates the bits that do not fit, as Erlang does. */
 function binaryEncoding(sizeBytes: number, order: 'bigendian' | 'littleendian'): KeyEncoding {
   const step = order === 'bigendian' ? -1 : 1;
   return {
@@ -63,7 +63,7 @@ function binaryEncoding(sizeBytes: number, order: 'bigendian' | 'littleendian'):
   };
 }
 
-/** For basho_bench's configurations: integers are decimal digits anyway. */
+/** Exists for basho_bench configurations. rkv sends integers as decimal digits anyway. */
 export const intToStr: KeyGeneratorDefinition = {
   name: 'int_to_str',
   about: 'the integers of another generator as decimal digits',
@@ -103,8 +103,9 @@ function formatted(name: string): KeyGeneratorDefinition {
 }
 
 /**
- * The part of Erlang's io_lib:format that keys need: one directive, with a field width, a precision and a padding
- * character, between fixed texts. `~10..0b` is ten wide and padded with zeros; a negative width pads on the right.
+ * The subset of Erlang's io_lib:format that keys need: one directive between fixed text, with a width, a
+ * precision and a padding character. `~10..0b` is ten characters wide and padded with zeros. A negative width
+ * pads on the right.
  */
 interface ErlangFormat {
   before: Buffer;
@@ -118,7 +119,7 @@ interface ErlangFormat {
 
 const formatWidthMax = 1024;
 
-/** The format, or an error message. */
+/** Returns the parsed format, or an error message. */
 function readErlangFormat(format: string): ErlangFormat | string {
   const texts = [''];
   let directive: Omit<ErlangFormat, 'before' | 'after'> | undefined;
@@ -133,7 +134,7 @@ function readErlangFormat(format: string): ErlangFormat | string {
     else if (control === undefined || !'pwsbBxX'.includes(control)) {
       return `the format "${format}" has the unknown directive "${whole}"; write ~p ~w ~s ~b ~B ~x ~X ~n or ~~`;
     } else if (directive !== undefined) {
-      return `the format "${format}" has more than one place for the key; write one, as in "user~p"`;
+      return `the format "${format}" has more than one placeholder for the key; use one, as in "user~p"`;
     } else {
       const radix = 'bB'.includes(control) ? Number(precision ?? 10) : 'xX'.includes(control) ? 16 : 10;
       if (radix < 2 || radix > 36)
@@ -152,7 +153,7 @@ function readErlangFormat(format: string): ErlangFormat | string {
     }
   }
   if (directive === undefined)
-    return `the format "${format}" has no place for the key; write for example "user~p"`;
+    return `the format "${format}" has no placeholder for the key; for example, use "user~p"`;
   texts[texts.length - 1] += format.slice(at);
   return { before: Buffer.from(texts[0]!), after: Buffer.from(texts[1]!), ...directive };
 }
@@ -189,11 +190,11 @@ export const strToBin = unchanged('str_to_bin');
 
 export const binToStr = unchanged('bin_to_str');
 
-/** Erlang distinguishes binaries from strings; on the wire both are the same bytes. */
+/** Erlang distinguishes binaries from strings, but both are sent as the same bytes. */
 function unchanged(name: string): KeyGeneratorDefinition {
   return {
     name,
-    about: 'the keys of another generator unchanged; strings and binaries are bytes here',
+    about: 'the keys of another generator unchanged; for basho_bench configurations',
     example: [name, ['uuid_v4']],
     gives: 'converted',
     forms: [[keys('of', 'the keys')]],
@@ -230,7 +231,7 @@ const toBase64: KeyTransform = {
   },
 };
 
-/** Erlang's names of hash algorithms, and OpenSSL's. */
+/** Maps Erlang's hash algorithm names to OpenSSL's. */
 const hashAlgorithms: Readonly<Record<string, string>> = {
   md4: 'md4',
   md5: 'md5',
@@ -270,7 +271,7 @@ export const cryptoHash: KeyGeneratorDefinition = {
 export const concatBinary: KeyGeneratorDefinition = {
   name: 'concat_binary',
   aliases: ['concat_string'],
-  about: 'the bytes of two or more generators, one after the other',
+  about: 'the bytes of two or more generators, concatenated',
   example: ['concat_binary', ['constant', 'user'], ['int_to_str', ['uniform_int', 100_000]]],
   gives: 'bytes',
   forms: [[{ kind: 'several-keys', name: 'of', about: 'two or more generators', min: 2 }]],
@@ -292,10 +293,10 @@ export const concatBinary: KeyGeneratorDefinition = {
   },
 };
 
-/** With YCSB's own key names, rkv can read a store that YCSB has loaded, and the other way round. */
+/** Generates the same key names as YCSB, so both tools address the same records. */
 export const ycsbKey: KeyGeneratorDefinition = {
   name: 'ycsb_key',
-  about: 'YCSB’s names of records: "user" and the 63-bit FNV hash of the number',
+  about: 'YCSB key names: "user" and the 63-bit FNV hash of the number',
   example: ['ycsb_key', ['scrambled_zipfian_int', 100_000]],
   gives: 'converted',
   forms: [[keys('of', 'numbers of records, from 0')]],
@@ -304,7 +305,7 @@ export const ycsbKey: KeyGeneratorDefinition = {
 
 const ycsbPrefix = Buffer.from('user');
 
-/** The hash is written as two numbers of up to ten and of nine digits. */
+/** The hash is printed in two parts: up to ten high digits, then nine low digits. */
 const lowerDigits = 1_000_000_000;
 
 const ycsbEncoding: KeyEncoding = {
@@ -312,7 +313,7 @@ const ycsbEncoding: KeyEncoding = {
   write(integer, buffer, offset) {
     const start = offset + ycsbPrefix.copy(buffer, offset);
     fnvHash(integer);
-    // Divided by 10^9 in two steps of 16 bits, so that every product is exact.
+    // Divide by 10^9 in two 16-bit steps, so that every product is exact.
     const { high, low } = fnvHalves;
     const first = high % lowerDigits;
     const second = first * 0x1_0000 + (low >>> 16);

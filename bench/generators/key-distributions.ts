@@ -1,6 +1,5 @@
-// Integer keys by distribution, from uniform to Zipf. Each definition states the ranges and shares that it draws;
-// README.md lists them for users. Those named after YCSB's or basho_bench's generators draw as these do, so that
-// figures compare.
+// Random integer key distributions. Those named after a YCSB or basho_bench generator use the same algorithm,
+// so results are comparable.
 import type { Random } from '../random/index.js';
 import { fnvHashModulo, moduloMax } from './fnv-hash.js';
 import {
@@ -12,14 +11,14 @@ import {
   whole,
 } from './generator.js';
 import { integerKeys } from './key-encoding.js';
+import { type DrawInteger, powerLaw, scatter, zipfianRanks } from './zipf.js';
 
 /**
- * [uniform_int, Max] draws 1..Max: basho_bench's manual says 0..Max, but its code never drew 0. [uniform_int, Start,
- * Count] draws Start..Start+Count-1.
+ * `uniform_int:max` generates 1 to max. The basho_bench manual says 0 to max, but its code never returns 0.
  */
 export const uniformInt: KeyGeneratorDefinition = {
   name: 'uniform_int',
-  about: 'every integer from 1 to max, or count of them from start, equally often',
+  about: 'uniform integers from 1 to max, or count integers from start',
   example: ['uniform_int', 100_000],
   forms: [
     [whole('max', 'the largest key', 1)],
@@ -30,7 +29,7 @@ export const uniformInt: KeyGeneratorDefinition = {
     const { below, count } = rangeOf(given);
     return Number.isSafeInteger(below + count)
       ? undefined
-      : `it ends above ${largestInteger} (2^53 - 1), the largest exact integer`;
+      : `the range ends above ${largestInteger} (2^53 - 1), the largest exact integer`;
   },
   create: (given) => {
     const { below, count } = rangeOf(given);
@@ -45,20 +44,20 @@ function rangeOf(given: GeneratorArguments): { below: number; count: number } {
     : { below: given.number('start') - 1, count: given.number('count') };
 }
 
-/** basho_bench's skewed keys; they have no upper bound. */
+/** The skewed distribution of basho_bench. It has no upper bound. */
 export const paretoInt: KeyGeneratorDefinition = {
   name: 'pareto_int',
-  about: 'Pareto with shape 1.5 and mean max/5, from 0: 80.75 % below max/5, and 2.74 % beyond max',
+  about: 'Pareto with shape 1.5 and mean max/5, from 0: 80.75% below max/5, and 2.74% above max',
   example: ['pareto_int', 100_000],
   forms: [[whole('max', 'the size of the key space; not a bound', 5)]],
   isStateless: true,
   create: (given) => integerKeys(Number.POSITIVE_INFINITY, paretoDraw(given.number('max'))),
 };
 
-/** As in basho_bench. The last key gets all draws beyond the key space, so it is the hottest by far. */
+/** As in basho_bench, every sample above max becomes max, which makes that key by far the hottest. */
 export const truncatedParetoInt: KeyGeneratorDefinition = {
   name: 'truncated_pareto_int',
-  about: 'pareto_int clamped to max, which therefore gets 2.74 % of all draws',
+  about: 'pareto_int clamped to max, which therefore gets 2.74% of all requests',
   example: ['truncated_pareto_int', 100_000],
   forms: [[whole('max', 'the largest key', 5)]],
   isStateless: true,
@@ -69,10 +68,10 @@ export const truncatedParetoInt: KeyGeneratorDefinition = {
   },
 };
 
-/** Drawing again keeps the last key from standing out, as it does in truncated_pareto_int. */
+/** Resampling avoids the hot last key of truncated_pareto_int. */
 export const resampledParetoInt: KeyGeneratorDefinition = {
   name: 'resampled_pareto_int',
-  about: 'pareto_int from 0 to max, drawn again when beyond it',
+  about: 'pareto_int from 0 to max, resampled when above max',
   example: ['resampled_pareto_int', 100_000],
   forms: [[whole('max', 'the largest key', 5)]],
   isStateless: true,
@@ -91,26 +90,26 @@ export const resampledParetoInt: KeyGeneratorDefinition = {
 const paretoShape = 1.5;
 
 /**
- * The Pareto distribution of basho_bench: Lomax with a mean of a fifth of the key space, rounded down. 80.75 % of the
- * draws are in the first fifth, and 2.74 % beyond the key space.
+ * The Pareto distribution of basho_bench is a Lomax distribution whose mean is a fifth of the key space,
+ * rounded down. 80.75% of the samples fall in the first fifth, and 2.74% beyond the key space.
  */
 function paretoDraw(max: number): DrawInteger {
   const scale = Math.floor(max * 0.2) * (paretoShape - 1);
   return (random) => {
     const uniform = 1 - random.float();
-    // The tail has no end, but integers have.
+    // The tail is unbounded, so clamp it to the largest exact integer.
     return Math.min(largestInteger, Math.floor((uniform ** (-1 / paretoShape) - 1) * scale));
   };
 }
 
 /**
- * As in basho_bench's later versions. A fifth is a whole number of keys, so up to four keys at the end are never
- * drawn.
+ * Matches later versions of basho_bench. A fifth is rounded down, so up to four keys at the end are never
+ * used.
  */
 export const eightytwentyInt: KeyGeneratorDefinition = {
   name: 'eightytwenty_int',
   aliases: ['eighty_twenty', 'eighty_twenty_int'],
-  about: '80 % of the draws evenly from 1 to max/5, the others evenly from the rest',
+  about: '80% of requests uniform from 1 to max/5, the others uniform over the remaining keys',
   example: ['eightytwenty_int', 100_000],
   forms: [[whole('max', 'the largest key', 5)]],
   isStateless: true,
@@ -126,12 +125,12 @@ export const hotspotInt: KeyGeneratorDefinition = {
   name: 'hotspot_int',
   aliases: ['hotspot'],
   about:
-    'from 0: hotShare of the draws evenly from the first hotFraction of the keys, the others from the rest',
+    '0 to count-1; the first hotFraction of the keys gets hotShare of the requests',
   example: ['hotspot_int', 100_000, 0.2, 0.8],
   forms: formsOf(
     [whole('count', 'how many keys', 2)],
-    real('hotFraction', 'which part of the keys is hot (default 0.2)', 0, 1, true),
-    real('hotShare', 'which part of the draws they get (default 0.8)', 0, 1),
+    real('hotFraction', 'the fraction of keys that are hot (default 0.2)', 0, 1, true),
+    real('hotShare', 'the fraction of requests that they get (default 0.8)', 0, 1),
   ),
   isStateless: true,
   create: (given) => {
@@ -144,15 +143,20 @@ export const hotspotInt: KeyGeneratorDefinition = {
   },
 };
 
+const theta = real(
+  'theta',
+  'the exponent; higher is more skewed (default 0.99)',
+  0,
+  Number.POSITIVE_INFINITY,
+  true,
+);
+
 export const zipfianInt: KeyGeneratorDefinition = {
   name: 'zipfian_int',
   aliases: ['zipfian'],
-  about: 'from 0 to count-1 by Zipf’s law as in YCSB: key k has the share 1 / ((k+1)^theta zeta)',
+  about: '0 to count-1 by Zipf’s law; the probability of key k is proportional to (k+1)^-theta',
   example: ['zipfian_int', 100_000, 0.99],
-  forms: formsOf(
-    [whole('count', 'how many keys', 1)],
-    real('theta', 'how skewed, YCSB’s zipfian constant (default 0.99)', 0, 1, true),
-  ),
+  forms: formsOf([whole('count', 'how many keys', 1)], theta),
   isStateless: true,
   create: (given) => {
     const count = given.number('count');
@@ -160,7 +164,27 @@ export const zipfianInt: KeyGeneratorDefinition = {
   },
 };
 
-/** YCSB's scrambled distribution: ranks among this many items with this theta, and its constant for their sum. */
+export const powerLawInt: KeyGeneratorDefinition = {
+  name: 'power_law_int',
+  about:
+    'integers from min to max, key k with a probability proportional to k^-exponent, as in memtier_benchmark',
+  example: ['power_law_int', 1, 100_000, 1.2],
+  forms: [
+    [
+      whole('min', 'the first and most popular key', 1),
+      whole('max', 'the last key', 1),
+      real('exponent', 'higher is more skewed', 0, Number.POSITIVE_INFINITY, true),
+    ],
+  ],
+  isStateless: true,
+  check: (given) => (given.number('min') <= given.number('max') ? undefined : 'min must not be above max'),
+  create: (given) => {
+    const [min, max] = [given.number('min'), given.number('max')];
+    return integerKeys(max - min + 1, powerLaw(min, max, given.number('exponent')));
+  },
+};
+
+/** The item count, exponent and precomputed zeta value of YCSB's scrambled distribution. */
 const scrambledItems = 10_000_000_000;
 
 const scrambledTheta = 0.99;
@@ -168,32 +192,37 @@ const scrambledTheta = 0.99;
 export const scrambledZeta = 26.46902820178302;
 
 /**
- * Popular keys lie all over the key space. As in YCSB, ranks among ten thousand million items are hashed into it, so
- * that a growing key space keeps its popular keys. Some ranks share a key. With `inserts`, the key space has room for as many
- * keys of insert_sequence; a key that the worker has not inserted yet is drawn again.
+ * Spreads the popular keys over the key space. As in YCSB, ranks among ten billion items are hashed into it,
+ * so some ranks share a key. `inserts` reserves room for keys from insert_sequence. A key that the worker has
+ * not inserted yet is resampled.
  */
 export const scrambledZipfianInt: KeyGeneratorDefinition = {
   name: 'scrambled_zipfian_int',
   aliases: ['scrambled_zipfian'],
   about:
-    'from 0 to count-1 by Zipf’s law, popular keys scattered by a hash, as in YCSB; with inserts, the worker’s own inserts, too',
+    '0 to count-1 by Zipf’s law, with the popular keys scattered; inserts adds room for the worker’s new keys',
   example: ['scrambled_zipfian_int', 100_000],
   forms: formsOf(
     [whole('count', 'how many keys', 1, moduloMax)],
-    whole('inserts', 'how many inserts of all workers to expect', 0, moduloMax),
+    whole('inserts', 'the expected number of inserts by all workers', 0, moduloMax),
+    theta,
   ),
-  check: (given) =>
-    given.number('count') + given.number('inserts', 0) <= moduloMax
+  check: (given) => {
+    const inserts = given.number('inserts', 0);
+    // Keys that do not exist yet are resampled, which would never end if a steep distribution favored one of them.
+    if (inserts > 0 && given.number('theta', 0) > 2) return 'with inserts, theta must be at most 2';
+    return given.number('count') + inserts <= moduloMax
       ? undefined
-      : `count and inserts together are above ${moduloMax}`,
+      : `count plus inserts must be at most ${moduloMax}`;
+  },
   create: (given, { workerId, workers, inserted }) => {
     const count = given.number('count');
     const space = count + given.number('inserts', 0);
-    const drawRank = zipfianRanks(scrambledItems, scrambledTheta, scrambledZeta);
-    if (space === count) return integerKeys(count, (random) => fnvHashModulo(drawRank(random), count));
+    const draw = scrambledDraw(space, given.number('theta', 0));
+    if (space === count) return integerKeys(count, draw);
     return integerKeys(Number.POSITIVE_INFINITY, (random) => {
       for (;;) {
-        const key = fnvHashModulo(drawRank(random), space);
+        const key = draw(random);
         if (key < count) return key;
         const own = Math.floor((key - count) / workers);
         if (own < inserted.count) return insertedKey(count, own, { workerId, workers });
@@ -202,23 +231,33 @@ export const scrambledZipfianInt: KeyGeneratorDefinition = {
   },
 };
 
-/** latest_int computes its distribution again when the number of keys has grown by this share. */
+/**
+ * Without an exponent, this is YCSB's generator. Its hash maps many ranks to each key, which flattens the distribution, so an
+ * explicit exponent uses a permutation instead and holds exactly.
+ */
+function scrambledDraw(space: number, exponent: number): DrawInteger {
+  if (exponent === 0) {
+    const drawRank = zipfianRanks(scrambledItems, scrambledTheta, scrambledZeta);
+    return (random) => fnvHashModulo(drawRank(random), space);
+  }
+  const [draw, keyOf] = [powerLaw(1, space, exponent), scatter(space)];
+  return (random) => keyOf(draw(random) - 1);
+}
+
+/** latest_int recomputes its distribution when the number of keys has grown by this fraction. */
 const latestGrowth = 1 / 1000;
 
 /**
- * The newest key has rank 0 of Zipf's law. Keys are those loaded, 0 to count-1, and those that the same worker has
- * inserted with insert_sequence. YCSB counts the inserts of all threads, so there a thread's reads depend on the
- * others' speed.
+ * A Zipf distribution in which the newest key is the most popular. It covers the loaded keys and those that
+ * this worker inserted with insert_sequence. YCSB counts the inserts of all threads, which makes a thread's
+ * reads depend on the speed of the others.
  */
 export const latestInt: KeyGeneratorDefinition = {
   name: 'latest_int',
   aliases: ['latest'],
-  about: 'the keys loaded, 0 to count-1, and the worker’s own inserts, the newest most by Zipf’s law',
+  about: 'the loaded keys (0 to count-1) and the worker’s inserts by Zipf’s law, favoring the newest',
   example: ['latest_int', 100_000],
-  forms: formsOf(
-    [whole('count', 'how many keys were loaded', 1, 2 ** 48)],
-    real('theta', 'how skewed (default 0.99)', 0, 1, true),
-  ),
+  forms: formsOf([whole('count', 'how many keys were loaded', 1, 2 ** 48)], theta),
   create: (given, { workerId, workers, inserted }) => {
     const loaded = given.number('count');
     const theta = given.number('theta', 0.99);
@@ -235,7 +274,7 @@ export const latestInt: KeyGeneratorDefinition = {
   },
 };
 
-/** The key of insert_sequence that the worker has drawn as its `index`-th, from 0. */
+/** Returns the key that insert_sequence generated for this worker at `index`, counted from 0. */
 function insertedKey(
   loaded: number,
   index: number,
@@ -244,7 +283,7 @@ function insertedKey(
   return loaded + workerId - 1 + workers * index;
 }
 
-/** Rank 0 is the newest of the worker's own inserts; behind them come the loaded keys, the last one first. */
+/** Maps a rank to a key, from newest to oldest: first the worker's own inserts, then the loaded keys. */
 function newestKey(
   rank: number,
   { loaded, own, ...worker }: { loaded: number; own: number; workerId: number; workers: number },
@@ -253,13 +292,13 @@ function newestKey(
 }
 
 /**
- * YCSB's `exponential` distribution of requests: as far behind the newest key as exponential_int draws. A key below 0 is drawn
- * again.
+ * YCSB's `exponential` request distribution. The distance from the newest key is exponential, and a key below
+ * 0 is resampled.
  */
 export const latestExponentialInt: KeyGeneratorDefinition = {
   name: 'latest_exponential_int',
   about:
-    'the same keys as latest_int, the newest most, exponential: percentile % of the draws in the newest fraction of the keys',
+    'like latest_int, but exponential: the newest fraction of the keys gets percentile percent of the requests',
   example: ['latest_exponential_int', 100_000, 95, 0.8571428571],
   forms: exponentialForms('how many keys were loaded', 2 ** 48),
   create: (given, { workerId, workers, inserted }) => {
@@ -275,49 +314,11 @@ export const latestExponentialInt: KeyGeneratorDefinition = {
   },
 };
 
-type DrawInteger = (random: Random) => number;
-
-/**
- * Draws ranks by Zipf's law, 0 for the most popular item: rank k has the share 1 / ((k+1)^theta zeta). The method is
- * that of Gray et al., "Quickly Generating Billion-Record Synthetic Databases" (SIGMOD 1994), as in YCSB. It is exact
- * for the two most popular items; the third comes up to 20 % too often, and the first ten together 5 %.
- */
-function zipfianRanks(count: number, theta: number, zetaCount = zeta(count, theta)): DrawInteger {
-  const alpha = 1 / (1 - theta);
-  const secondUpTo = 1 + 0.5 ** theta;
-  const eta = (1 - (2 / count) ** (1 - theta)) / (1 - secondUpTo / zetaCount);
-  return (random) => {
-    const uniform = random.float();
-    const share = uniform * zetaCount;
-    if (share < 1) return 0;
-    if (share < secondUpTo) return Math.min(1, count - 1);
-    return Math.min(count - 1, Math.floor(count * (eta * uniform - eta + 1) ** alpha));
-  };
-}
-
-/** Terms that `zeta` adds one by one; the others follow from the Euler-Maclaurin formula. */
-const exactTerms = 1000;
-
-/**
- * The sum of k^-theta for k from 1 to count, for theta from 0 up to but not including 1. YCSB adds up every term,
- * which takes minutes for the ten thousand million of its scrambled form; the formula's error is below 1e-12.
- */
-export function zeta(count: number, theta: number): number {
-  let sum = 0;
-  const exact = Math.min(count, exactTerms);
-  for (let k = 1; k <= exact; k++) sum += k ** -theta;
-  if (count === exact) return sum;
-  const integral = (count ** (1 - theta) - exact ** (1 - theta)) / (1 - theta);
-  const ends = (count ** -theta - exact ** -theta) / 2;
-  const slopes = (theta * (exact ** (-theta - 1) - count ** (-theta - 1))) / 12;
-  return sum + integral + ends + slopes;
-}
-
-/** Key 0 is the most popular; latest_exponential_int has the newest there. A key out of range is drawn again. */
+/** Key 0 is the most popular. Keys outside the range are resampled. */
 export const exponentialInt: KeyGeneratorDefinition = {
   name: 'exponential_int',
   aliases: ['exponential'],
-  about: 'from 0 to count-1, exponential: percentile % of the draws in the first fraction of the keys',
+  about: '0 to count-1, exponential: the first fraction of the keys gets percentile percent of the requests',
   example: ['exponential_int', 100_000, 95, 0.8571428571],
   forms: exponentialForms('how many keys'),
   isStateless: true,
@@ -336,28 +337,28 @@ export const exponentialInt: KeyGeneratorDefinition = {
 function exponentialForms(count: string, max?: number): KeyGeneratorDefinition['forms'] {
   return formsOf(
     [whole('count', count, 1, max)],
-    real('percentile', 'how much of the draws, in percent (default 95)', 0, 100, true),
-    real('fraction', 'in which part of the keys (default 0.8571428571)', 0, 1000, true),
+    real('percentile', 'the percentage of requests (default 95)', 0, 100, true),
+    real('fraction', 'the fraction of keys that gets them (default 0.8571428571)', 0, 1000, true),
   );
 }
 
-/** From 0 up, without end. */
+/** Samples a non-negative integer with no upper bound. */
 function exponentialDraw(given: GeneratorArguments): DrawInteger {
   const range = given.number('count') * given.number('fraction', 0.8571428571);
   const rate = -Math.log(1 - given.number('percentile', 95) / 100) / range;
   return (random) => Math.floor(-Math.log(1 - random.float()) / rate);
 }
 
-/** A key out of range is drawn again. */
+/** Keys outside the range are resampled. */
 export const normalInt: KeyGeneratorDefinition = {
   name: 'normal_int',
   aliases: ['normal'],
-  about: 'count keys from start (default 0), normal around the mean',
+  about: 'count keys from start (default 0), normally distributed',
   example: ['normal_int', 100_000, 0.5, 0.125],
   forms: formsOf(
     [whole('count', 'how many keys', 1)],
-    real('mean', 'as a part of count (default 0.5)', 0, 1),
-    real('deviation', 'standard deviation as a part of count (default 0.125)', 0, 10, true),
+    real('mean', 'as a fraction of count (default 0.5)', 0, 1),
+    real('deviation', 'standard deviation as a fraction of count (default 0.125)', 0, 10, true),
     whole('start', 'the first key (default 0)', 0),
   ),
   isStateless: true,
@@ -375,7 +376,10 @@ export const normalInt: KeyGeneratorDefinition = {
   },
 };
 
-/** Mean 0 and standard deviation 1, by Marsaglia's polar form of Box and Muller. Takes two draws or more. */
+/**
+ * Samples the standard normal distribution with Marsaglia's polar method. It consumes at least two random
+ * numbers.
+ */
 export function standardNormal(random: Random): number {
   for (;;) {
     const x = 2 * random.float() - 1;

@@ -1,5 +1,5 @@
-// How keys become bytes. An integer key that a converter has encoded is still that integer: it can be remembered,
-// drawn again and compared as a number, and its bytes are written only when a driver needs them.
+// Converts keys to bytes. An encoded integer key stays an integer, so it can be stored and compared as a
+// number. Its bytes are written only when a driver needs them.
 import type { Random } from '../random/index.js';
 import {
   type ByteKeys,
@@ -13,27 +13,30 @@ import {
 
 /** Turns a key's bytes into other bytes. */
 export interface KeyTransform {
-  /** The largest result for an input of at most `bytes`. */
+  /** Returns the maximum output size for an input of at most `bytes`. */
   sizeBytesMax(bytes: number): number;
-  /** Writes the new form of `input` at `offset` and returns its end. `input` and `buffer` never overlap. */
+  /**
+   * Writes the converted `input` at `offset` and returns the end offset. `input` and `buffer` never overlap.
+   */
   write(input: Buffer, buffer: Buffer, offset: number): number;
 }
 
-/** A generator of plain integers; `next` may return `exhausted`. */
+/** Creates a generator of unencoded integers. `next` may return `exhausted`. */
 export function integerKeys(keySpace: number, next: (random: Random) => number): IntegerKeys {
-  // With `kind` first, V8 gives it the shape of Node's details of a garbage collection, which then discard compiled code.
+  // If `kind` came first, this object would share a V8 hidden class with Node's GC entries, and those would
+  // deoptimize the hot path.
   return { keySpace, kind: 'integer', next, encoding: undefined };
 }
 
 /**
- * The same integers under another encoding, for a converter of that name. Throws GeneratorError when they are bytes.
+ * Sets the encoding of integer keys. Throws a GeneratorError that names `converter` if the keys are already
+ * bytes.
  */
 export function integersOf(source: KeyGenerator, converter: string, encoding: KeyEncoding): IntegerKeys {
   if (source.kind === 'integer' && source.encoding === undefined) return { ...source, encoding };
   throw new GeneratorError(`${converter} converts integers, but the generator inside it makes bytes`);
 }
 
-/** The keys of `source` in another form. */
 export function transformKeys(source: KeyGenerator, transform: KeyTransform): KeyGenerator {
   if (source.kind === 'integer') {
     const inner = source.encoding ?? decimalEncoding;
@@ -59,7 +62,7 @@ export function transformKeys(source: KeyGenerator, transform: KeyTransform): Ke
   };
 }
 
-/** The same keys as bytes. */
+/** Wraps a generator so that it writes its keys as bytes. */
 export function bytesOf(keys: KeyGenerator): ByteKeys {
   if (keys.kind === 'bytes') return keys;
   const { sizeBytesMax, write } = keys.encoding ?? decimalEncoding;
@@ -74,7 +77,7 @@ export function bytesOf(keys: KeyGenerator): ByteKeys {
   };
 }
 
-/** Keys as values. After the last key, its value is repeated. */
+/** Uses keys as values. When the keys run out, the last value is repeated. */
 export function valuesOfKeys(keys: KeyGenerator): ValueGenerator {
   const source = bytesOf(keys);
   const pool = Buffer.alloc(Math.max(1, source.sizeBytesMax));
@@ -90,12 +93,11 @@ export function valuesOfKeys(keys: KeyGenerator): ValueGenerator {
   };
 }
 
-/** The largest size of a key. */
 export function keyBytesMax(keys: KeyGenerator): number {
   return keys.kind === 'bytes' ? keys.sizeBytesMax : (keys.encoding ?? decimalEncoding).sizeBytesMax;
 }
 
-/** Digits of the largest integer, 2^53. */
+/** The number of digits in 2^53. */
 const decimalBytesMax = 16;
 
 export const decimalEncoding: KeyEncoding = {
@@ -103,11 +105,11 @@ export const decimalEncoding: KeyEncoding = {
   write: (integer, buffer, offset) => writeDecimal(buffer, offset, integer),
 };
 
-/** Writes a whole number from 0 to 2^53 in ASCII digits at `offset`, and returns the end. */
+/** Writes an integer from 0 to 2^53 as ASCII digits at `offset`, and returns the end offset. */
 export function writeDecimal(buffer: Buffer, offset: number, value: number): number {
   const end = offset + digitsOf(value);
   let rest = value;
-  // Integer division is faster, but only right below 2^31.
+  // Integer division is faster, but only correct below 2^31.
   let at = end;
   while (rest >= 0x7fff_ffff) {
     const quotient = Math.floor(rest / 10);

@@ -1,4 +1,4 @@
-// Integer keys in order: each worker's sequence ends, or goes on for ever with new keys.
+// Sequential integer keys.
 import {
   exhausted,
   type GeneratorArguments,
@@ -9,10 +9,12 @@ import {
 } from './generator.js';
 import { integerKeys } from './key-encoding.js';
 
-/** Every worker draws the same keys; partitioned_sequential_int shares them out. */
+/**
+ * Every worker generates the same keys. partitioned_sequential_int divides them among the workers instead.
+ */
 export const sequentialInt: KeyGeneratorDefinition = {
   name: 'sequential_int',
-  about: '0, 1, ... max-1 in order, for every worker alike; then the worker stops',
+  about: '0, 1, ... max-1 in order, the same for every worker; then the worker stops',
   example: ['sequential_int', 100_000],
   forms: [[whole('max', 'how many keys', 1)]],
   create: (given, context) => sequence(0, given.number('max'), context),
@@ -31,14 +33,17 @@ const rangeForms: KeyGeneratorDefinition['forms'] = [
 function checkRange(given: GeneratorArguments): string | undefined {
   return Number.isSafeInteger(given.number('start', 0) + given.number('count'))
     ? undefined
-    : 'it ends above 2^53 - 1, the largest exact integer';
+    : 'the range ends above 2^53 - 1, the largest exact integer';
 }
 
-/** Worker i of W gets count div W keys, and the last one also the remainder, as in basho_bench. */
+/**
+ * As in basho_bench, each worker gets an equal share, rounded down, and the last worker also gets the
+ * remainder.
+ */
 function shareOf(given: GeneratorArguments, context: GeneratorContext): { first: number; size: number } {
   const count = given.number('count');
   const workers = given.number('workers', context.workers);
-  // With more workers than shares, several workers draw the same share.
+  // If there are more workers than shares, several workers use the same share.
   const share = (context.workerId - 1) % workers;
   const size = Math.floor(count / workers);
   return {
@@ -49,7 +54,7 @@ function shareOf(given: GeneratorArguments, context: GeneratorContext): { first:
 
 export const partitionedSequentialInt: KeyGeneratorDefinition = {
   name: 'partitioned_sequential_int',
-  about: 'count keys from start (default 0) in order, a share for each worker; then the worker stops',
+  about: 'count keys from start (default 0) in order, divided among the workers; then the worker stops',
   example: ['partitioned_sequential_int', 0, 100_000],
   forms: rangeForms,
   check: checkRange,
@@ -59,10 +64,10 @@ export const partitionedSequentialInt: KeyGeneratorDefinition = {
   },
 };
 
-/** memtier_benchmark's sequential patterns: with `workers` 1, each worker goes through all keys. */
+/** With `workers` set to 1, each worker cycles through all keys. */
 export const cyclicInt: KeyGeneratorDefinition = {
   name: 'cyclic_int',
-  about: 'count keys from start (default 0) in order, over and over, a share for each worker',
+  about: 'count keys from start (default 0) in order, divided among the workers, repeating',
   example: ['cyclic_int', 0, 100_000],
   forms: rangeForms,
   check: checkRange,
@@ -73,9 +78,12 @@ export const cyclicInt: KeyGeneratorDefinition = {
   },
 };
 
-/** `count` keys from `first` on. Goes on where the last run stopped, if the run keeps that. */
+/**
+ * Generates `count` keys starting at `first`. If the run saves its progress, it resumes where the last run
+ * stopped.
+ */
 function sequence(first: number, count: number, { progress }: GeneratorContext): IntegerKeys {
-  // A position beyond the end is from another configuration: start again, as basho_bench does.
+  // A position past the end comes from another configuration, so start over, as basho_bench does.
   const resumeAt = progress?.resumeAt ?? 0;
   let drawn = resumeAt < count ? resumeAt : 0;
   return integerKeys(count, () => {
@@ -89,7 +97,7 @@ function sequence(first: number, count: number, { progress }: GeneratorContext):
 /** Worker i of W inserts start+i-1, start+i-1+W, and so on. latest_int reads these keys. */
 export const insertSequence: KeyGeneratorDefinition = {
   name: 'insert_sequence',
-  about: 'new keys from start on, no two workers the same',
+  about: 'new keys from start upward, unique across workers',
   example: ['insert_sequence', 100_000],
   forms: [[whole('start', 'the first new key: how many there are already', 0, 2 ** 48)]],
   create: (given, { workerId, workers, inserted }) => {

@@ -1,4 +1,4 @@
-// Keys that are bytes from the start: UUIDs, constants, lines of a file, results of a user's function, and values.
+// Generators of byte keys: UUIDs, constants, lines of a file, results of a user function, and values.
 import { decodeMarked } from '../../platform/decode-text.js';
 import { indexLines, type LineIndex } from '../input/line-index.js';
 import type { Random } from '../random/index.js';
@@ -64,10 +64,10 @@ const hexDigits = Buffer.from('0123456789abcdef');
 
 const dash = 0x2d;
 
-/** The text has a dash before these bytes. */
+/** The text form of a UUID has a dash before these bytes. */
 const dashBefore = new Set([4, 6, 8, 10]);
 
-/** Version 4 of RFC 9562, with random bits from the worker's stream. */
+/** Writes a version 4 UUID (RFC 9562) with random bits from the worker's stream. */
 function writeUuid(random: Random, buffer: Buffer, offset: number): number {
   for (let at = offset; at < offset + uuidBytes; at += 4) {
     buffer.writeUInt32BE(random.uniform(2 ** 32) - 1, at);
@@ -78,13 +78,13 @@ function writeUuid(random: Random, buffer: Buffer, offset: number): number {
 }
 
 /**
- * Worker i of W draws the lines i, i+W, and so on, so that all lines are drawn once before any is repeated. In
- * basho_bench the order depended on the workers' speed, and a last line without a newline lost its last byte.
+ * Worker i of W gets lines i, i+W, and so on, so every line is used once before any is repeated. In
+ * basho_bench the order depends on the workers' speed, and a last line without a newline loses its last byte.
  */
 export const fileLineBin: KeyGeneratorDefinition = {
   name: 'file_line_bin',
   about:
-    'the lines of a file in order, shared out to the workers; "repeat" begins again at its end, "stop" does not',
+    'the lines of a file in order, divided among the workers; atEnd is "repeat" or "stop"',
   example: ['file_line_bin', './keys.txt', 'repeat'],
   gives: 'bytes',
   forms: formsOf(
@@ -113,10 +113,10 @@ export const fileLineBin: KeyGeneratorDefinition = {
   },
 };
 
-/** By content: the workers of a thread share the index of a file. */
+/** Caches the line index of each file, so the workers of a thread share it. */
 const indexedFiles = new WeakMap<Buffer, LineIndex>();
 
-/** Throws GeneratorError when the file has no line or one that is too long for a key. */
+/** Throws a GeneratorError if the file is empty or a line is too long for a key. */
 function fileLines(path: string, content: Buffer): LineIndex {
   let lines = indexedFiles.get(content);
   if (lines === undefined) {
@@ -135,7 +135,7 @@ function fileLines(path: string, content: Buffer): LineIndex {
 export const functionKeys: KeyGeneratorDefinition = {
   name: 'function',
   about:
-    'results of a module’s function: export(workerId, ...parameters) returns (random) => integer, text or bytes; undefined ends the worker',
+    'results of a module’s function: export(workerId, ...parameters) returns (random) => integer, text or bytes; undefined stops the worker',
   example: ['function', './keys.js', 'default', 100],
   gives: 'bytes',
   forms: [functionParameters],
@@ -157,7 +157,7 @@ export const functionKeys: KeyGeneratorDefinition = {
           return offset + bytes.length;
         }
         throw new TypeError(
-          `${describe} returned ${shown(given)}; a key must be a whole number from 0 up, a string or bytes, at most ${functionKeyBytesLimit} of them`,
+          `${describe} returned ${shown(given)}; a key must be a non-negative integer, or a string or Buffer of at most ${functionKeyBytesLimit} bytes`,
         );
       },
     };
@@ -168,7 +168,7 @@ function shown(given: unknown): string {
   return given instanceof Uint8Array ? `${given.length} bytes` : String(given);
 }
 
-/** In basho_bench, a binary or a string in place of a generator. */
+/** In a basho_bench configuration, a bare binary or string means this generator. */
 export const constant: KeyGeneratorDefinition = {
   name: 'constant',
   about: 'the same key every time: a text, or bytes in hexadecimal',
@@ -181,7 +181,7 @@ export const constant: KeyGeneratorDefinition = {
   check: (given) =>
     given.text('encoding', 'utf8') === 'utf8' || /^([0-9a-f]{2})*$/i.test(given.text('text'))
       ? undefined
-      : `"${given.text('text')}" is not hexadecimal, two digits a byte`,
+      : `"${given.text('text')}" is not hexadecimal with two digits per byte`,
   create: (given) => {
     const bytes = Buffer.from(given.text('text'), given.text('encoding', 'utf8') as 'utf8' | 'hex');
     return {

@@ -251,7 +251,7 @@ describe('function', () => {
 
   test.each([[1.5], [-1], [{}], ['x'.repeat(2000)]])('refuses %j as a key', (key) => {
     const next = keyBytesFrom('function:f:make', { functions: { make: () => () => key } });
-    expect(next).toThrow(/a key must be a whole number from 0 up/);
+    expect(next).toThrow(/a key must be a non-negative integer/);
   });
 
   test('refuses what gives no function', () => {

@@ -1,46 +1,48 @@
-// Which operation a worker does next: by weight, in turn, or by the weights of what may follow the last one (a Markov
-// chain). Chance comes from the worker's operation stream.
+// Chooses a worker's next operation: randomly by weight, in a fixed cycle, or with a Markov chain. Randomness
+// comes from the worker's operation stream.
 import type { Random } from '../random/index.js';
 import { GeneratorError } from './generator.js';
+import { greatestCommonDivisor } from './zipf.js';
 
 /**
- * - random: by weight.
- * - even: by weight without chance, spread evenly: put 2 and get 1 make put, get, put.
- * - sequence: in the order of the list, each as often in a row as its weight.
- * - transitions: for each operation, the weights of those that may follow it. An operation without an entry ends a
- *   session; the next session starts by the operations' own weights.
+ * The order of a worker's operations.
+ * - random: chosen at random by weight.
+ * - even: a fixed cycle that spreads operations evenly, so put 2 and get 1 give put, get, put.
+ * - sequence: in list order, each repeated as often as its weight.
+ * - transitions: each operation lists the weights of its successors. One without an entry ends the session,
+ * and the next session starts with the normal weights.
  */
 export type OperationOrder = 'random' | 'even' | 'sequence' | { transitions: Transitions };
 
 export type Transitions = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
-/** The choice of the next operation where it depends on the worker's earlier ones. */
+/** Chooses the next operation when the choice depends on the worker's previous ones. */
 export interface OrderedChoice {
-  /** The next operation of the worker at this index, by its number. */
+  /** Returns the index of the worker's next operation. */
   next(worker: number, random: Random): number;
 }
 
-/** Weights with a larger sum are drawn by running sums in place of a list. */
+/** Above this total weight, cumulative sums replace the lookup table. */
 const listMax = 65_536;
 
-/** Fractional weights are rounded to this part of their sum. */
+/** Fractional weights are scaled so that they add up to about this number. */
 const fractionSteps = 2 ** 28;
 
 /**
- * Chooses operations by weight. Whole weights are drawn as in the tutorial's tool: a list has each operation as often
- * as its weight, and a uniform draw picks an entry.
+ * Chooses operations by weight. For integer weights it matches rcl_bench: a table lists each operation as
+ * often as its weight, and one entry is picked uniformly.
  */
 export class OperationMix {
-  /** The list, unless it would be too long. */
+  /** The lookup table. Undefined if it would be too long. */
   readonly #list: Uint16Array | undefined;
-  /** The last position of each operation in the list. */
+  /** The cumulative weights. */
   readonly #ends: Float64Array;
   readonly #places: number;
 
-  /** Throws GeneratorError unless every weight is a number from 0 up and one of them is above it. */
+  /** Throws a GeneratorError if a weight is negative or all weights are zero. */
   constructor(weights: readonly number[]) {
     const odd = weights.findIndex((weight) => !(weight >= 0 && Number.isFinite(weight)));
-    if (odd >= 0) throw new GeneratorError(`a weight must be a number from 0 up, not ${weights[odd]}`);
+    if (odd >= 0) throw new GeneratorError(`a weight must be a number of at least 0, not ${weights[odd]}`);
     const sum = weights.reduce((total, weight) => total + weight, 0);
     if (sum === 0)
       throw new GeneratorError('all weights are zero; give at least one operation a weight above zero');
@@ -60,7 +62,7 @@ export class OperationMix {
     }
   }
 
-  /** The next operation, by its number; one draw. */
+  /** Returns the index of the next operation. It consumes one random number. */
   next(random: Random): number {
     const place = random.uniform(this.#places);
     if (this.#list !== undefined) return this.#list[place - 1]!;
@@ -70,7 +72,7 @@ export class OperationMix {
   }
 }
 
-/** The weights as whole numbers of places; a weight above zero keeps at least one. */
+/** Scales the weights to integers. A positive weight stays at least 1. */
 function scaled(weights: readonly number[], sum: number): number[] {
   return weights.map((weight) =>
     weight === 0 ? 0 : Math.max(1, Math.round((weight / sum) * fractionSteps)),
@@ -80,12 +82,13 @@ function scaled(weights: readonly number[], sum: number): number[] {
 interface OrderedOperations {
   order: OperationOrder;
   operations: readonly { name: string; weight: number }[];
-  /** Numbers of the workers, from 1. */
+  /** Worker IDs start at 1. */
   workerIds: readonly number[];
 }
 
 /**
- * Undefined for the order `random`, where `OperationMix` is enough. Throws GeneratorError when the weights are wrong.
+ * Returns undefined for the `random` order, which needs only `OperationMix`. Throws a GeneratorError for
+ * invalid weights.
  */
 export function orderedChoice({
   order,
@@ -113,7 +116,6 @@ export function orderedChoice({
   return new Chain(new OperationMix(weights), rows, workerIds.length);
 }
 
-/** Operations in a cycle, at most. */
 const cycleMax = 65_536;
 
 function wholeWeights(weights: readonly number[]): readonly number[] {
@@ -124,9 +126,9 @@ function wholeWeights(weights: readonly number[]): readonly number[] {
   );
 }
 
-/** Each as often as its weight, as far apart as that allows: nginx's smooth weighted round-robin. */
+/** Spreads the operations evenly with nginx's smooth weighted round-robin. */
 function evenCycle(weights: readonly number[]): number[] {
-  const divisor = weights.reduce(greatestDivisor, 0);
+  const divisor = weights.reduce(greatestCommonDivisor, 0);
   const sum = weights.reduce((total, weight) => total + weight, 0) / divisor;
   const due = weights.map(() => 0);
   return Array.from({ length: sum }, () => {
@@ -137,10 +139,6 @@ function evenCycle(weights: readonly number[]): number[] {
     due[next]! -= sum;
     return next;
   });
-}
-
-function greatestDivisor(a: number, b: number): number {
-  return b === 0 ? a : greatestDivisor(b, a % b);
 }
 
 /** Each worker goes through the same cycle of operations. */
@@ -164,7 +162,7 @@ class Cycle implements OrderedChoice {
 class Chain implements OrderedChoice {
   readonly #first: OperationMix;
   readonly #rows: readonly (OperationMix | undefined)[];
-  /** The last operation of each worker; -1 before its first. */
+  /** The last operation of each worker, or -1 before its first. */
   readonly #last: Int32Array;
 
   constructor(first: OperationMix, rows: readonly (OperationMix | undefined)[], workers: number) {

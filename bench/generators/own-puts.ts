@@ -1,27 +1,27 @@
-// The keys that a worker has put itself, so that it can read its own puts. Adding and picking take constant time, and
-// memory grows with the number of keys, not of operations: a hash table with open addressing beside a dense list,
-// both in typed arrays that double. When full, it is a uniform sample of the keys: the n-th new key replaces one of
-// them with probability max / n (Vitter's algorithm R). A key that was replaced counts as new when it is put again.
+// The set of keys that a worker has written, so it can read them back. Adding and picking take constant time,
+// using an open-addressing hash table and a dense list. Memory grows with the number of distinct keys. Once
+// full, the set is a uniform reservoir sample (Vitter's algorithm R), and an evicted key counts as new if it
+// is written again.
 import assert from 'node:assert/strict';
 import { type Random, spreadInteger, Xoshiro128 } from '../random/index.js';
 
 const capacityMin = 64;
-/** Marks a free place; keys are integers from 0 up. */
+/** Marks a free slot. Keys are never negative. */
 const empty = -1;
 
 export class OwnPuts {
   readonly #keysMax: number;
-  /** Distinct keys, in the order of their first put until it is full. */
+  /** The distinct keys, in insertion order until the set is full. */
   #keys = new Float64Array(capacityMin / 2);
   #count = 0;
-  /** The same keys, placed by their hash; at most half full. */
+  /** A hash table of the same keys, at most half full. */
   #table = new Float64Array(capacityMin).fill(empty);
-  /** New keys so far, whether they were kept or not. */
+  /** The number of new keys seen, including those that were not kept. */
   #offered = 0;
-  /** Chooses the key to replace. Its seed is fixed, so that the sample depends only on the keys put. */
-  #chance: Xoshiro128 | undefined;
+  /** Chooses the key to evict. Its seed is fixed, so the sample depends only on the keys. */
+  #evictions: Xoshiro128 | undefined;
 
-  /** Keeps at most `keysMax` keys, in 24 to 48 bytes each. */
+  /** Keeps at most `keysMax` keys, which take 24 to 48 bytes each. */
   constructor(keysMax: number) {
     assert(keysMax >= 1, 'keysMax is at least 1');
     this.#keysMax = keysMax;
@@ -31,7 +31,7 @@ export class OwnPuts {
     return this.#count;
   }
 
-  /** Adds a key from 0 to 2^53 - 1; adding one again changes nothing. */
+  /** Adds a key from 0 to 2^53 - 1. Duplicates are ignored. */
   add(key: number): void {
     assert(key >= 0, 'a key is a number from 0 up');
     const place = this.#placeOf(key);
@@ -46,12 +46,12 @@ export class OwnPuts {
     this.#keys[this.#count++] = key;
   }
 
-  /** One of the keys, each equally likely; undefined, without a draw, when there are none. */
+  /** Picks a key uniformly. If the set is empty, returns undefined without consuming a random number. */
   pick(random: Random): number | undefined {
     return this.#count === 0 ? undefined : this.#keys[random.uniform(this.#count) - 1];
   }
 
-  /** The key's place in the table, or the free place where it belongs. */
+  /** Returns the key's slot in the table, or the free slot where it belongs. */
   #placeOf(key: number): number {
     const table = this.#table;
     const mask = table.length - 1;
@@ -63,15 +63,15 @@ export class OwnPuts {
   }
 
   #replace(key: number): void {
-    this.#chance ??= new Xoshiro128([this.#keysMax, 0, 0]);
-    const index = Math.floor((this.#chance.next() / 2 ** 32) * this.#offered);
+    this.#evictions ??= new Xoshiro128([this.#keysMax, 0, 0]);
+    const index = Math.floor((this.#evictions.next() / 2 ** 32) * this.#offered);
     if (index >= this.#count) return;
     this.#remove(this.#keys[index]!);
     this.#keys[index] = key;
     this.#table[this.#placeOf(key)] = key;
   }
 
-  /** Removes a key from the table, and moves up later keys that the gap would hide. */
+  /** Removes a key, and shifts back any later keys that the gap would make unreachable. */
   #remove(key: number): void {
     const table = this.#table;
     const mask = table.length - 1;

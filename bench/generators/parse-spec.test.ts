@@ -56,7 +56,7 @@ describe('a wrong specification', () => {
     [['fixed_bin', 5], /unknown key generator "fixed_bin" \(there is a value generator of that name\)/, '0'],
     [['base64', ['uniform_int', 0]], /at least 1/, '1.1'],
     [[['crypto_hash', 'sha3'], 'uuid_v4'], /one of md4, md5/, '0'],
-    [['zipfian_int', 10, 1], /above 0 and below 1/, '2'],
+    [['zipfian_int', 10, 0], /above 0/, '2'],
     [{ type: 'zipfian_int', count: 5, thetta: 1 }, /there is no parameter "thetta"/, 'thetta'],
     [['concat_binary', 'uuid_v4'], /two or more key generators/, ''],
     [['to_binstr', 'x~q', 'uuid_v4'], /the format "x~q" has the unknown directive "~q"/, ''],
@@ -123,8 +123,8 @@ describe('every generator', () => {
     ]);
   });
 
-  test('stands in the README as it is', () => {
-    const readme = readFileSync(new URL('README.md', import.meta.url), 'utf8');
+  test('has a current row in the reference page', () => {
+    const readme = readFileSync(new URL('../../docs/reference/generators.md', import.meta.url), 'utf8');
     for (const [role, definition] of all) expect(readme).toContain(tableRow(role, definition));
     expect(readme.match(/^\| `[a-z]/gm)).toHaveLength(all.length);
   });

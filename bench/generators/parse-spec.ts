@@ -1,8 +1,8 @@
-// Reads a generator's specification in the ways that people write it, reports all errors in it at once, and makes the
-// generator. Three ways are accepted, and all become a tuple (GeneratorSpec):
-// - tuples as in basho_bench, also with a tuple for a name: `[['crypto_hash', 'sha'], ['uuid_v4']]`
+// Parses a generator specification, reports all its errors at once, and creates the generator. Three
+// notations are normalized to a tuple (GeneratorSpec):
+// - basho_bench tuples, whose name may itself be a tuple: `[['crypto_hash', 'sha'], ['uuid_v4']]`
 // - objects with named parameters: `{ type: 'zipfian_int', count: 1000 }`
-// - texts, as flags have them: `uniform_int:1000`, `base64(uuid_v4)`, `concat_binary(constant:key-, uuid_v4)`
+// - flag syntax: `uniform_int:1000`, `base64(uuid_v4)`
 import assert from 'node:assert/strict';
 import { readNumber } from '../../platform/numbers.js';
 import { findDefinition, type GeneratorRole, generatorNames } from './definitions.js';
@@ -25,30 +25,31 @@ import {
   type ValueGeneratorDefinition,
 } from './generator.js';
 
-/** Maximum depth of generators inside generators. */
+/** The maximum nesting depth. */
 const depthMax = 16;
 
-/** The steps from the whole specification to one part of it. */
+/** The location of a part within a specification. */
 type SpecPath = readonly (string | number)[];
 
 interface ParsedSpec {
   spec: GeneratorSpec;
-  /** Empty when the generator can be made. */
+  /** Empty if the specification is valid. */
   problems: GeneratorProblem[];
 }
 
-/** Throws GeneratorError when there is no such generator or its parameters are wrong. */
+/** Throws a GeneratorError if the generator is unknown or its parameters are invalid. */
 export function createKeyGenerator(input: unknown, context: GeneratorContext): KeyGenerator {
   return makeGenerator('key', validSpec('key', input), context) as KeyGenerator;
 }
 
-/** A generator for each worker; the same one for all if it is stateless. Throws GeneratorError as above. */
+/** Creates a key generator for each worker, or one shared instance if it is stateless. */
 export function createKeyGenerators(input: unknown, contexts: readonly GeneratorContext[]): KeyGenerator[] {
   return makeGenerators('key', validSpec('key', input), contexts) as KeyGenerator[];
 }
 
 /**
- * The same for values. A seed gives the same bytes on every machine. Read `start` and `end` before any worker draws again.
+ * Creates the value generators of the workers. A seed gives the same bytes on every machine. An instance may
+ * be shared, so read `start` and `end` before any worker calls `draw` again.
  */
 export function createValueGenerators(
   input: unknown,
@@ -81,7 +82,7 @@ export function parseSpec(role: GeneratorRole, input: unknown): ParsedSpec {
   return { spec: readSpec(role, input, [], problems), problems };
 }
 
-/** Adds what is wrong to `problems`; the result is complete only when nothing was added. */
+/** Appends errors to `problems`. The result is complete only if there were none. */
 function readSpec(
   role: GeneratorRole,
   input: unknown,
@@ -90,7 +91,7 @@ function readSpec(
 ): GeneratorSpec {
   const found = (typeof input === 'string' ? input : JSON.stringify(input)) ?? String(input);
   const report = (at: SpecPath, message: string, expected: string, known?: readonly string[]): void => {
-    // A text has no parts that a path could name.
+    // A specification in flag syntax has no parts that a path could point to.
     const place = (typeof input === 'string' ? path : at).join('.');
     problems.push({ path: place, message, found, expected, ...(known && { known }) });
   };
@@ -140,7 +141,7 @@ function readSpec(
   return spec;
 }
 
-/** `10k` and `1KB` where the generator takes a number. */
+/** Parses values such as `10k` and `1KB` for a numeric parameter. */
 function withNumberRead(parameter: Parameter, value: unknown): unknown {
   const isNumber =
     parameter.kind === 'whole' ||
@@ -167,14 +168,14 @@ const nestedRole: Readonly<Partial<Record<Parameter['kind'], GeneratorRole>>> = 
   'several-values': 'value',
 };
 
-/** A specification in any of the three ways, taken apart. */
+/** A specification in any notation, split into its name and parameters. */
 interface Parts {
   name: string;
-  /** The path of the name: 0 in a tuple, `type` in an object. */
+  /** Where the name is: 0 in a tuple, `type` in an object. */
   namedBy: number | string;
   /** Parameters by position or by name. */
   given: readonly unknown[] | Readonly<Record<string, unknown>>;
-  /** Number of parameters inside the name, where the name is a tuple. */
+  /** The number of parameters inside the name, if the name is a tuple. */
   shift: number;
 }
 
@@ -215,7 +216,7 @@ function parameterNames({ forms }: AnyDefinition): string[] {
   return forms.flat().map(({ name }) => name);
 }
 
-/** The first named parameter that the generator does not have. */
+/** Returns the first named parameter that the generator does not accept. */
 function unknownParameter(definition: AnyDefinition, given: Parts['given']): string | undefined {
   if (Array.isArray(given)) return undefined;
   const names = parameterNames(definition);
@@ -225,11 +226,11 @@ function unknownParameter(definition: AnyDefinition, given: Parts['given']): str
 interface ParameterValue {
   readonly parameter: Parameter;
   readonly value: unknown;
-  /** The last step of its path. */
+  /** The index or name of the parameter, for error paths. */
   readonly at: number | string;
 }
 
-/** Each value with its parameter; a parameter that takes several has as many entries. */
+/** Pairs each value with its parameter. A variadic parameter appears once per value. */
 function valuesOf(form: readonly Parameter[], { given, shift }: Parts): ParameterValue[] {
   return form.flatMap((parameter, index): ParameterValue[] => {
     const several = takesSeveral(parameter);
@@ -259,8 +260,8 @@ function shown(input: unknown): string {
 }
 
 /**
- * `int_to_bin_bigendian:64(uniform_int:1000)` as nested tuples; undefined when the parentheses do not match or a name
- * is missing.
+ * Parses flag syntax such as `int_to_bin_bigendian:64(uniform_int:1000)` into nested tuples. Returns
+ * undefined if the parentheses are unbalanced or a name is missing.
  */
 function splitSpecText(text: string): unknown[] | undefined {
   const trimmed = text.trim();
@@ -268,7 +269,9 @@ function splitSpecText(text: string): unknown[] | undefined {
   const head = open < 0 ? trimmed : trimmed.slice(0, open);
   const [name = '', ...parameters] = head.split(':');
   if (name === '' || head.includes(')')) return undefined;
-  const plain = parameters.map((part) => (/^-?\d+(\.\d+)?(e-?\d+)?$/i.test(part) ? Number(part) : part));
+  // The text of a constant stays text even if it looks like a number, as in `constant:hex:80`.
+  const isNumber = (part: string): boolean => name !== 'constant' && /^-?\d+(\.\d+)?(e-?\d+)?$/i.test(part);
+  const plain = parameters.map((part) => (isNumber(part) ? Number(part) : part));
   if (open < 0) return [name, ...plain];
   if (!trimmed.endsWith(')')) return undefined;
   const inner = splitAtCommas(trimmed.slice(open + 1, -1));
@@ -291,13 +294,12 @@ function splitAtCommas(text: string): string[] | undefined {
   return depth === 0 ? parts : undefined;
 }
 
-/** The parameters of a specification by name. */
 class BoundArguments implements GeneratorArguments {
   readonly #form: readonly Parameter[];
   readonly #spec: GeneratorSpec;
   readonly #context: GeneratorContext | undefined;
 
-  /** Nested generators can only be made with a context. */
+  /** The context is needed only to create nested generators. */
   constructor(form: readonly Parameter[], spec: GeneratorSpec, context?: GeneratorContext) {
     this.#form = form;
     this.#spec = spec;
@@ -336,7 +338,7 @@ class BoundArguments implements GeneratorArguments {
     return this.#make('value', this.#valueOf(name), changed) as ValueGenerator;
   }
 
-  /** All values from the parameter of that name on; none when the form has no such parameter. */
+  /** Returns the values from the named parameter onward, or an empty list if this form does not have it. */
   #from(name: string): readonly SpecParameter[] {
     const from = this.#form.findIndex((parameter) => parameter.name === name);
     return from < 0 ? [] : (this.#spec.slice(1 + from) as SpecParameter[]);
@@ -353,7 +355,7 @@ class BoundArguments implements GeneratorArguments {
   }
 }
 
-/** Makes the generator of a valid specification. */
+/** The specification must already be validated. */
 function makeGenerator(
   role: GeneratorRole,
   spec: GeneratorSpec,
@@ -363,7 +365,7 @@ function makeGenerator(
   return definition.create(new BoundArguments(formOf(role, spec), spec, context), context);
 }
 
-/** The form of a valid specification. */
+/** Returns the parameter list that a valid specification uses. */
 function formOf(role: GeneratorRole, spec: GeneratorSpec): readonly Parameter[] {
   const forms = findDefinition(role, spec[0])?.forms;
   const form =
@@ -373,8 +375,8 @@ function formOf(role: GeneratorRole, spec: GeneratorSpec): readonly Parameter[] 
 }
 
 /**
- * The kind of keys that a valid specification makes: plain integers, integers under an encoding, or bytes. Only
- * integers can be kept as own puts.
+ * Returns the kind of keys that a valid specification generates. `get_own_puts` can remember only integers,
+ * encoded or not.
  */
 export function keysAre(spec: GeneratorSpec): 'integers' | 'encoded' | 'bytes' {
   const { gives } = findDefinition('key', spec[0]) as KeyGeneratorDefinition;
@@ -383,13 +385,13 @@ export function keysAre(spec: GeneratorSpec): 'integers' | 'encoded' | 'bytes' {
   return gives === 'bytes' || inner === undefined || keysAre(inner) === 'bytes' ? 'bytes' : 'encoded';
 }
 
-/** Files to read and functions to load before a generator is made. */
+/** The files and functions that must be loaded before a generator is created. */
 export interface GeneratorResources {
   files: string[];
   functions: { path: string; name: string }[];
 }
 
-/** The resources of a valid specification, nested generators included. */
+/** Lists the resources of a valid specification, including those of nested generators. */
 export function resourcesOf(role: GeneratorRole, spec: GeneratorSpec): GeneratorResources {
   const found: GeneratorResources = { files: [], functions: [] };
   const parts: Parts = { name: spec[0], namedBy: 0, given: spec.slice(1), shift: 0 };

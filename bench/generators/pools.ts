@@ -1,24 +1,27 @@
-// Pools: the bytes that values are slices of. A pool is filled once from the seed, so that a run's values are the
-// same on every machine, and the workers of a thread share it, so that drawing a value copies nothing.
+// Most values are slices of a pool of random bytes. A pool is filled once from the seed, so values are the
+// same on every machine. The workers of a thread share it, and generating a value copies nothing.
 import { type Random, Xoshiro128 } from '../random/index.js';
 import type { ValueGenerator } from './generator.js';
 
-/** Size of a pool, as in the tutorial's tool. For values above half of it, a pool has this much beyond the value. */
+/**
+ * The default pool size, as in rcl_bench. For values larger than half of it, the pool is this much larger
+ * than the value.
+ */
 const poolBytesDefault = 1024 * 1024;
 
-/** Pools of random bytes, each made once. */
+/** Creates pools of random bytes and caches them by size. */
 export class RandomPools {
   readonly #seed: readonly [number, number, number];
   readonly #sourceBytes: number;
   readonly #made = new Map<number, Buffer>();
 
-  /** `sourceBytes`: minimum size of a pool. A larger pool repeats less and takes more memory. */
+  /** `sourceBytes` is the minimum pool size. A larger pool repeats less and uses more memory. */
   constructor(seed: readonly [number, number, number], sourceBytes = poolBytesDefault) {
     this.#seed = seed;
     this.#sourceBytes = sourceBytes;
   }
 
-  /** A pool for values of at most `valueBytes`. */
+  /** Returns a pool for values of at most `valueBytes`. */
   pool(valueBytes: number): Buffer {
     const source = this.#sourceBytes;
     const bytes = valueBytes <= source / 2 ? source : valueBytes + source;
@@ -38,7 +41,7 @@ function randomBytes(bytes: number, seed: readonly [number, number, number]): Bu
   return Buffer.from(words.buffer, 0, bytes);
 }
 
-/** Values as slices of a pool: first a size is drawn, then a position. */
+/** Generates each value by sampling a size and then a position in the pool. */
 export class SlicedValues implements ValueGenerator {
   readonly pool: Buffer;
   readonly sizeBytesMax: number;
@@ -46,7 +49,7 @@ export class SlicedValues implements ValueGenerator {
   end = 0;
   readonly #drawSize: (random: Random) => number;
 
-  /** `drawSize` returns at most `sizeBytesMax`, which must be less than the pool's size. */
+  /** `drawSize` must return at most `sizeBytesMax`, which must be less than the pool size. */
   constructor(pool: Buffer, sizeBytesMax: number, drawSize: (random: Random) => number) {
     this.pool = pool;
     this.sizeBytesMax = sizeBytesMax;
@@ -60,7 +63,7 @@ export class SlicedValues implements ValueGenerator {
   }
 }
 
-/** A copy of `pool` in printable characters, each of the 95 about equally often. */
+/** Returns a copy of `pool` mapped almost uniformly to the 95 printable ASCII characters. */
 export function printablePool(pool: Buffer): Buffer {
   return derive(pool, 'printable', (copy) => {
     for (let at = 0; at < copy.length; at++) copy[at] = 32 + ((copy[at]! * 95) >>> 8);
@@ -68,12 +71,12 @@ export function printablePool(pool: Buffer): Buffer {
   });
 }
 
-/** In a semi-compressible pool, blocks of this size are random bytes and repeated text in turn. */
+/** A semi-compressible pool alternates between random bytes and repeated text in blocks of this size. */
 const semiBlockBytes = 4096;
 
 const repeatedText = Buffer.from('the quick brown fox jumps over the lazy dog; ');
 
-/** A copy of `pool` with text in place of half of its bytes, in blocks of 4 KiB. */
+/** Returns a copy of `pool` in which every second block is repeated text. */
 export function semiCompressiblePool(pool: Buffer): Buffer {
   return derive(pool, 'semi', (copy) => {
     for (let at = semiBlockBytes; at < copy.length; at += 2 * semiBlockBytes) {
@@ -83,27 +86,27 @@ export function semiCompressiblePool(pool: Buffer): Buffer {
   });
 }
 
-/** Block size of a pool with a given compression ratio: well within the window of every compressor. */
+/** The block size of a compressible pool. It fits well within the window of every compressor. */
 const ratioBlockBytes = 256;
 
-/** A copy of `pool` that a compressor can bring down to about `ratio` of its size. */
+/** Returns a copy of `pool` that compresses to about `ratio` of its size. */
 export function compressiblePool(pool: Buffer, ratio: number): Buffer {
   return derive(pool, `ratio ${ratio}`, (copy) => {
     const randomPart = Math.round(ratioBlockBytes * ratio);
-    // The last block is shorter where the size is no multiple of it.
+    // The last block may be shorter.
     for (let at = 0; at + randomPart < copy.length; at += ratioBlockBytes)
       copy.fill(0, at + randomPart, Math.min(at + ratioBlockBytes, copy.length));
     return copy;
   });
 }
 
-/** The content of a file, over and over, at least `bytes` of it. */
+/** Repeats `content` until it has at least `bytes`. */
 export function repeatedPool(content: Buffer, bytes: number): Buffer {
   if (content.length >= bytes) return content;
   return derive(content, `repeated ${bytes}`, () => Buffer.alloc(bytes, content));
 }
 
-/** Pools made of other pools, by those; the workers of a thread share them, too. */
+/** Caches derived pools by their source, so the workers of a thread share them. */
 const derived = new WeakMap<Buffer, Map<string, Buffer>>();
 
 function derive(pool: Buffer, how: string, change: (copy: Buffer) => Buffer): Buffer {

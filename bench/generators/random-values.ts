@@ -1,4 +1,4 @@
-// Values of random bytes: a size by distribution, and a slice of a pool of that size (pools.ts).
+// Value generators that sample a size and return a slice of a random pool (see pools.ts).
 import type { Random } from '../random/index.js';
 import {
   formsOf,
@@ -11,10 +11,11 @@ import {
 } from './generator.js';
 import { standardNormal } from './key-distributions.js';
 import { compressiblePool, printablePool, SlicedValues, semiCompressiblePool } from './pools.js';
+import { checkSlicesPool } from './random-bin.js';
 
 export const fixedBin: ValueGeneratorDefinition = {
   name: 'fixed_bin',
-  about: 'size random bytes; with a byte, that byte size times',
+  about: 'a slice of size bytes from the random pool, or byte repeated size times',
   example: ['fixed_bin', 100],
   forms: formsOf(
     [whole('size', 'in bytes', 0, valueBytesLimit)],
@@ -24,7 +25,7 @@ export const fixedBin: ValueGeneratorDefinition = {
   create: (given, context) => {
     const size = given.number('size');
     const byte = given.number('byte', -1);
-    // A position is drawn even for a repeated byte, so that this setting does not change the run's other values.
+    // A position is sampled even for a repeated byte, so this setting does not change the run's other values.
     const pool = byte < 0 ? context.pool(size) : Buffer.alloc(size + 1, byte);
     return new SlicedValues(pool, size, () => size);
   },
@@ -42,10 +43,10 @@ export const fixedChar: ValueGeneratorDefinition = {
   },
 };
 
-/** As in basho_bench, min itself is never drawn; range_bin draws both ends. */
+/** As in basho_bench, `min` itself is excluded. range_bin includes both bounds. */
 export const uniformBin: ValueGeneratorDefinition = {
   name: 'uniform_bin',
-  about: 'random bytes, every size from min+1 to max equally often',
+  about: 'random bytes, with uniform sizes from min+1 to max',
   example: ['uniform_bin', 100, 1000],
   forms: [
     [
@@ -63,7 +64,7 @@ export const uniformBin: ValueGeneratorDefinition = {
 
 export const rangeBin: ValueGeneratorDefinition = {
   name: 'range_bin',
-  about: 'random bytes, every size from min to max equally often',
+  about: 'random bytes, with uniform sizes from min to max',
   example: ['range_bin', 100, 1000],
   forms: [[whole('min', 'in bytes', 0, valueBytesLimit), whole('max', 'in bytes', 0, valueBytesLimit)]],
   isStateless: true,
@@ -74,10 +75,10 @@ export const rangeBin: ValueGeneratorDefinition = {
   },
 };
 
-/** A size out of range is drawn again. */
+/** Sizes outside the range are resampled. */
 export const normalBin: ValueGeneratorDefinition = {
   name: 'normal_bin',
-  about: 'random bytes, sizes normal around mean, from 0 to max',
+  about: 'random bytes, with normally distributed sizes from 0 to max',
   example: ['normal_bin', 1000, 200, 4000],
   forms: [
     [
@@ -99,10 +100,10 @@ export const normalBin: ValueGeneratorDefinition = {
   },
 };
 
-/** The average size is min + mean, less half a byte for rounding down. */
+/** The average size is min + mean, minus half a byte for rounding down. */
 export const exponentialBin: ValueGeneratorDefinition = {
   name: 'exponential_bin',
-  about: 'random bytes, min and an exponential number with that mean on top',
+  about: 'random bytes, with a size of min plus an exponential sample with that mean',
   example: ['exponential_bin', 100, 1000],
   forms: [
     [whole('min', 'the smallest size in bytes'), whole('mean', 'what is added on average, in bytes', 1)],
@@ -121,12 +122,15 @@ export const exponentialBin: ValueGeneratorDefinition = {
   },
 };
 
-/** As basho_bench draws sizes. */
+/** Samples sizes the same way as basho_bench. */
 function exponentialSize(min: number, mean: number): (random: Random) => number {
   return (random) => min + Math.floor(-Math.log(1 - random.float()) * mean);
 }
 
-/** The largest exponential draw in multiples of its mean: draws have 53 bits, and this is the logarithm of 2^53. */
+/**
+ * The largest exponential sample as a multiple of the mean. Random numbers have 53 bits, and this is
+ * ln(2^53).
+ */
 const exponentialDrawMax = 36.8;
 
 function exponentialSizeMax(min: number, mean: number): number {
@@ -134,13 +138,13 @@ function exponentialSizeMax(min: number, mean: number): number {
 }
 
 /**
- * basho_bench's mix of small and very large values, which compress in part: blocks of 4 KiB are random bytes and text
- * in turn.
+ * The basho_bench mix of small and very large values. They alternate 4 KiB of random bytes with 4 KiB of
+ * text, so they compress partly.
  */
 export const semiCompressible: ValueGeneratorDefinition = {
   name: 'semi_compressible',
   about:
-    'exponential sizes of bytes that compress in part; with probability xlProbability, xlFactor times as large',
+    'partly compressible bytes with exponential sizes; xlFactor times larger with probability xlProbability',
   example: ['semi_compressible', 2000, 4000, 10, 0.1],
   forms: [
     [
@@ -174,9 +178,10 @@ function semiCompressibleSizeMax(given: GeneratorArguments): number {
 
 export const compressible: ValueGeneratorDefinition = {
   name: 'compressible',
-  about: 'the sizes of another generator, bytes that compress to about ratio of their size',
+  about: 'bytes that compress to about ratio of their size, with the sizes of another generator',
   example: ['compressible', 0.5, ['fixed_bin', 1000]],
-  forms: [[real('ratio', 'compressed size / size, 0 to 1', 0, 1), values('of', 'whose sizes')]],
+  forms: [[real('ratio', 'compressed size / size, 0 to 1', 0, 1), values('of', 'the generator that sets the sizes')]],
+  check: checkSlicesPool,
   create: (given, context) => {
     const ratio = given.number('ratio');
     return given.values('of', { pool: (bytes) => compressiblePool(context.pool(bytes), ratio) });

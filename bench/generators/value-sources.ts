@@ -1,4 +1,4 @@
-// Values from elsewhere: files, a user's function, a size histogram, keys, and JSON documents made of other values.
+// Value generators that use files, user functions, size histograms, keys or JSON templates.
 
 import { CsvError, type CsvFormat, numberIn, readCsv } from '../../platform/csv.js';
 import { decodeText } from '../../platform/decode-text.js';
@@ -20,11 +20,12 @@ import { uniformInt } from './key-distributions.js';
 import { bytesOf, valuesOfKeys } from './key-encoding.js';
 import { constant, fileLineBin } from './key-sources.js';
 import { repeatedPool, SlicedValues } from './pools.js';
+import { checkSlicesPool } from './random-bin.js';
 
 export const histogramBin: ValueGeneratorDefinition = {
   name: 'histogram_bin',
   about:
-    'random bytes, sizes by weight: pairs of size and weight, or a file with a pair a line (YCSB’s, too)',
+    'random bytes, with weighted sizes: size and weight pairs, or a file with one pair per line (also YCSB’s format)',
   example: ['histogram_bin', 100, 9, 10_000, 1],
   forms: [
     [file('path', 'a file with a size and a weight on each line')],
@@ -64,7 +65,6 @@ export const histogramBin: ValueGeneratorDefinition = {
   },
 };
 
-/** Sizes in bytes, and how often each is drawn. */
 interface SizeHistogram {
   sizes: number[];
   weights: number[];
@@ -80,9 +80,9 @@ function histogramOf(pairs: readonly number[]): SizeHistogram {
 const histogramSizesMax = 65_536;
 
 /**
- * Reads lines of a size and a weight, with white space, a comma, a semicolon or a tab between them. `#` starts a comment,
- * and a first line of words is a heading, which may name the columns in another order. In YCSB's files, which start with
- * `BlockSize` and a number, a size counts blocks, and 0 is one block.
+ * Reads one size and weight per line, separated by white space, a comma or a semicolon. `#` starts a comment.
+ * An optional header may name the columns in another order. YCSB's files start with `BlockSize` and a number;
+ * their sizes count blocks, with 0 meaning one block.
  */
 function readSizeHistogram(content: Buffer): SizeHistogram {
   const rows = sizeRows(decodeText(content));
@@ -98,7 +98,7 @@ function readSizeHistogram(content: Buffer): SizeHistogram {
       const columns = heading?.length ?? 2;
       if (cells.length > columns)
         throw new CsvError(
-          `there are ${cells.length} cells in place of ${columns}; write a decimal point, or a semicolon between the cells`,
+          `expected ${columns} columns, found ${cells.length}; use a decimal point, or separate the cells with semicolons`,
         );
       const [size, weight] = [sizeAt, weightAt].map((at) => {
         if (!cells[at]) throw new CsvError('a size or its weight is missing');
@@ -113,7 +113,7 @@ function readSizeHistogram(content: Buffer): SizeHistogram {
   return histogram;
 }
 
-/** By the names in the heading, if it has both; otherwise the size is first. */
+/** Finds the columns by name if the header has both. Otherwise the size comes first. */
 function sizeColumns(heading: readonly string[] = []): { sizeAt: number; weightAt: number } {
   const sizeAt = heading.findIndex((name) => /size|bytes|length/i.test(name));
   const weightAt = heading.findIndex((name) => /weight|count|frequency|share/i.test(name));
@@ -122,7 +122,7 @@ function sizeColumns(heading: readonly string[] = []): { sizeAt: number; weightA
     : { sizeAt: 0, weightAt: 1 };
 }
 
-/** Each line by itself, since files have been written with several separators. */
+/** Parses each line separately, because some files mix separators. */
 function sizeRows(text: string): { cells: readonly string[]; line: number; format: CsvFormat }[] {
   return text.split(/\r\n?|\n/).flatMap((written, index) => {
     const row = written.replace(/#.*/, '').trim();
@@ -135,7 +135,7 @@ function sizeRows(text: string): { cells: readonly string[]; line: number; forma
   });
 }
 
-/** An error message, or undefined when sizes can be drawn. */
+/** Returns an error message, or undefined if the histogram is valid. */
 function sizeHistogramProblem({ sizes, weights }: SizeHistogram): string | undefined {
   if (sizes.length === 0) return 'it has no sizes; write a size and a weight on each line';
   if (sizes.length > histogramSizesMax) return `it has ${sizes.length} sizes; at most ${histogramSizesMax}`;
@@ -143,16 +143,20 @@ function sizeHistogramProblem({ sizes, weights }: SizeHistogram): string | undef
   const wrong = sizes.findIndex((size) => !Number.isInteger(size) || size < 0 || size > valueBytesLimit);
   if (wrong >= 0) return `pair ${wrong + 1}: a size must be a whole number of bytes up to ${valueBytesLimit}`;
   const negative = weights.findIndex((weight) => !(weight >= 0 && Number.isFinite(weight)));
-  if (negative >= 0) return `pair ${negative + 1}: a weight must be a number from 0 up`;
+  if (negative >= 0) return `pair ${negative + 1}: a weight must be a number of at least 0`;
   return weights.some((weight) => weight > 0) ? undefined : 'all weights are zero';
 }
 
-/** basho_bench's setting value_generator_blob_file as a generator. A file that is shorter than a value is repeated. */
+/**
+ * Implements basho_bench's value_generator_blob_file setting. A file that is shorter than a value is
+ * repeated.
+ */
 export const blobFile: ValueGeneratorDefinition = {
   name: 'blob_file',
-  about: 'the sizes of another generator, slices of a file’s content',
+  about: 'slices of a file, with the sizes of another generator',
   example: ['blob_file', './sample.json', ['fixed_bin', 1000]],
-  forms: [[file('path', 'the file'), values('of', 'whose sizes')]],
+  forms: [[file('path', 'the file'), values('of', 'the generator that sets the sizes')]],
+  check: checkSlicesPool,
   create: (given, context) => {
     const path = given.text('path');
     const content = context.file(path);
@@ -162,12 +166,12 @@ export const blobFile: ValueGeneratorDefinition = {
 };
 
 /**
- * Documents as applications store them. In quotes a value is text: bytes that JSON would have to escape become
- * letters, so that the size stays the same.
+ * Generates JSON documents. In a quoted value, bytes that JSON would escape are replaced with letters, so the
+ * size stays the same.
  */
 export const jsonTemplate: ValueGeneratorDefinition = {
   name: 'json',
-  about: 'a JSON document: the template with a value in place of each %, as text where it stands in quotes',
+  about: 'a JSON document: each % in the template is replaced with a value, as text if it is inside quotes',
   example: ['json', '["user",%,"%"]', ['uniform_int', 100_000], ['fixed_char', 12]],
   forms: [
     [
@@ -208,7 +212,7 @@ export const jsonTemplate: ValueGeneratorDefinition = {
 
 const placeholder = '%';
 
-/** The texts between the placeholders, and for each placeholder whether it is in quotes. */
+/** Returns the text between the placeholders, and whether each placeholder is inside quotes. */
 function splitTemplate(template: string): { texts: string[]; isQuoted: boolean[] } {
   const texts = template.split(placeholder);
   let quotes = 0;
@@ -268,15 +272,15 @@ export const functionValues: ValueGeneratorDefinition = {
 
 export const uniformIntValues: ValueGeneratorDefinition = {
   ...uniformInt,
-  about: 'every integer from 1 to max, or count of them from start, as decimal digits',
-  // Each draw overwrites the digits of the last one.
+  about: 'uniform integers from 1 to max, or count integers from start, as decimal digits',
+  // Each value overwrites the digits of the previous one.
   isStateless: false,
   create: (given, context) => valuesOfKeys(uniformInt.create(given, context)),
 };
 
 export const fileLineValues: ValueGeneratorDefinition = {
   ...fileLineBin,
-  about: 'the lines of a file in order, shared out to the workers, over and over',
+  about: 'the lines of a file in order, divided among the workers, repeating',
   example: ['file_line_bin', './values.txt'],
   forms: [[file('path', 'the file')]],
   create: (given, context) => valuesOfKeys(fileLineBin.create(given, context)),

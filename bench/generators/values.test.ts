@@ -1,4 +1,4 @@
-import { deflateSync } from 'node:zlib';
+import { brotliCompressSync, constants, deflateSync } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -156,7 +156,7 @@ describe('sizes', () => {
     ['size,weight\n\n5,1\n7\n', /the file h, line 4: a size or its weight is missing/],
     ['5,1,5\n', /line 1: there are 3 cells/],
     ['size;weight\n5;1.000\n6;0,5\n', /line 2: "1.000" may be 1000 or 1,000/],
-    ['5 -1', /a weight must be a number from 0 up/],
+    ['5 -1', /a weight must be a number of at least 0/],
     ['1.5 1', /a size must be a whole number/],
     ['5 0', /all weights are zero/],
   ])('are not read from the file %j', (content, message) => {
@@ -263,3 +263,26 @@ function expectShares(counts: number[], shares: number[]): void {
   const { value, cells } = chiSquare(counts, shares);
   expect(value).toBeLessThan(chiSquareMax(cells));
 }
+
+describe('random_bin', () => {
+  const ratio = (spec: string, count: number): number => {
+    const all = Buffer.concat(Array.from({ length: count }, valuesFrom(spec)));
+    return brotliCompressSync(all, { params: { [constants.BROTLI_PARAM_QUALITY]: 4 } }).length / all.length;
+  };
+
+  test('does not compress across values, unlike fixed_bin', () => {
+    expect(ratio('random_bin:4096', 1000)).toBeGreaterThan(0.999);
+    expect(ratio('random_bin:100', 40_000)).toBeGreaterThan(0.999);
+    expect(ratio('fixed_bin:4096', 1000)).toBeLessThan(0.5);
+  });
+
+  test('has every size of its range', () => {
+    const sizes = Array.from({ length: 200 }, valuesFrom('random_bin:0:5')).map(({ length }) => length);
+    expect([...new Set(sizes)].sort()).toEqual([0, 1, 2, 3, 4, 5]);
+    expect(valuesFrom('random_bin:100001')()).toHaveLength(100_001);
+  });
+
+  test('is rejected inside a generator that would have no effect on it', () => {
+    expect(() => valuesOf('compressible:0.5(random_bin:100)')).toThrow('generates its own bytes');
+  });
+});

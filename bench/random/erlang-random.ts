@@ -1,10 +1,9 @@
-// The generators of Erlang/OTP's `rand` module, bit for bit: exsss and exsp (Xorshift116), exrop (Xoroshiro116) and
-// exro928ss (Xoroshiro928), which are Sebastiano Vigna's generators on words of 58 bits. JavaScript's integer
-// operations have 32 bits, so a word is kept as two limbs of 29 bits (`high` and `low`, or h and l): no BigInt and no
-// garbage, except for seeding and jumps.
+// Bit-exact implementations of the generators in Erlang/OTP's `rand` module: exsss, exsp, exrop and
+// exro928ss, which are 58-bit variants of Sebastiano Vigna's generators. JavaScript's integer operations have
+// 32 bits, so a word is stored as two 29-bit limbs (`high` and `low`, or h and l). Only seeding and jumps use
+// BigInt or allocate.
 import { SplitMix64 } from './xoshiro128.js';
 
-/** All bits of a limb. */
 export const limbMask = 0x1fff_ffff;
 
 /** A generator of words of 58 bits. */
@@ -12,11 +11,10 @@ export interface Generator58 {
   /** The word that `advance` produced. */
   readonly high: number;
   readonly low: number;
-  /** Produces the next word. */
   advance(): void;
   /** Skips as many words as Erlang's `rand:jump`, so that streams after different jumps never overlap. */
   jump(): void;
-  /** A copy in the same state. */
+  /** Returns a copy with the same state. */
   clone(): Generator58;
 }
 
@@ -26,8 +24,8 @@ const mask58 = (1n << 58n) - 1n;
 const xorshift116Jump = [0x02f8ea6bc32c797n, 0x345d2a0f85f788cn];
 
 /**
- * exsss (Xorshift116**) and exsp (Xorshift116+), from Xorshift128+. They step alike, and scramble the state
- * differently.
+ * Implements exsss (Xorshift116**) and exsp (Xorshift116+). They share the state transition and differ in the
+ * output function.
  */
 class Xorshift116 implements Generator58 {
   high = 0;
@@ -110,7 +108,7 @@ class Xorshift116 implements Generator58 {
 
 /** `rand:seed(exsss, {A, B, C})`. */
 export function seedExsss([a, b, c]: readonly [bigint, bigint, bigint]): Xorshift116 {
-  // Each number is mixed into what the one before has left, and gives a word; the first word is not used.
+  // Each seed number is mixed into the state and yields one word. The first word is discarded.
   const seeder = new SplitMix64(a);
   seeder.next58();
   seeder.mix(b);
@@ -126,12 +124,12 @@ export function seedExsp([a, b, c]: readonly [bigint, bigint, bigint]): Xorshift
   return new Xorshift116(older, newer, '+');
 }
 
-/** The older way of seeding, for exsp and exrop: multiplication by a prime, followed by two steps. */
+/** exsp and exrop use an older seeding method: multiply by a prime, then step twice. */
 function spread(seed: bigint, prime: bigint): bigint {
   return BigInt.asUintN(58, seed * prime + 1n);
 }
 
-/** The same step as above on whole words; only seeding uses it. */
+/** The state transition on BigInt words, used only for seeding. */
 function xorshift116Step(older: bigint, newer: bigint): [older: bigint, newer: bigint] {
   const shifted = older ^ ((older << 24n) & mask58);
   return [newer, shifted ^ newer ^ (shifted >> 11n) ^ (newer >> 41n)];
@@ -200,7 +198,7 @@ class Xoroshiro116 implements Generator58 {
     const l = this.#l1 ^ l0;
     this.#h0 = (((h0 << 24) | (l0 >>> 5)) & limbMask) ^ h ^ (((h << 2) | (l >>> 27)) & limbMask);
     this.#l0 = (((l0 << 24) | (h0 >>> 5)) & limbMask) ^ l ^ ((l << 2) & limbMask);
-    // A rotation by 35 exchanges the limbs and rotates by the 6 that are left.
+    // Rotating by 35 swaps the limbs and rotates by the remaining 6 bits.
     this.#h1 = ((l << 6) | (h >>> 23)) & limbMask;
     this.#l1 = ((h << 6) | (l >>> 23)) & limbMask;
   }
@@ -212,7 +210,7 @@ export function seedExrop([a, b, c]: readonly [bigint, bigint, bigint]): Xoroshi
   return new Xoroshiro116(...xoroshiro116Step(spread(c, 4294967279n), second));
 }
 
-/** The same step as above on whole words; only seeding uses it. */
+/** The state transition on BigInt words, used only for seeding. */
 function xoroshiro116Step(s0: bigint, s1: bigint): [s0: bigint, s1: bigint] {
   const mixed = s1 ^ s0;
   return [rotate(s0, 24n) ^ mixed ^ BigInt.asUintN(58, mixed << 2n), rotate(mixed, 35n)];
@@ -251,10 +249,10 @@ class Xoroshiro928 implements Generator58 {
   low = 0;
   readonly #high = new Int32Array(words);
   readonly #low = new Int32Array(words);
-  /** The place of s15; s0 stands at the next one. */
+  /** The index of s15. s0 is at the next index. */
   #at = 0;
 
-  /** s15 first, then s0 to s14. */
+  /** `state` lists s15 first, then s0 to s14. */
   constructor(state: readonly bigint[]) {
     state.forEach((word, index) => {
       [this.#high[index], this.#low[index]] = limbsOf(word) as [number, number];
@@ -281,7 +279,7 @@ class Xoroshiro928 implements Generator58 {
     const high = new Int32Array(words);
     const low = new Int32Array(words);
     for (const word of xoroshiro928Jump) {
-      // A word of the polynomial has its highest set bit as an end mark: 58 bits count.
+      // The highest set bit of each polynomial word is an end marker, so only 58 bits count.
       for (let bit = 0n; bit < 58n; bit++) {
         if (((word >> bit) & 1n) === 1n) {
           for (let i = 0; i < words; i++) {

@@ -1,21 +1,21 @@
-// The random streams of a worker, one per purpose, so that a larger value never changes a key, and another operation
-// never changes a value. Worker i is seeded {A+i, B+i, C+i}, as in the tutorial's tool, and draws its operations from
-// that generator; each further stream is the same generator after one more jump.
+// Each worker has one random stream per purpose, so changing the values never changes the keys or the
+// operations. As in rcl_bench, worker i is seeded with {A+i, B+i, C+i} and uses that generator for its
+// operations. Each further stream is the same generator after one more jump.
 import { type Generator58, seedExro928ss, seedExrop, seedExsp, seedExsss } from './erlang-random.js';
 import { Random } from './random.js';
 
-/** In the order of their jumps: none for `operation`, four for `own`. */
+/** The streams are listed in jump order: none for `operation`, four for `own`. */
 export interface WorkerStreams {
   readonly operation: Random;
   readonly key: Random;
   readonly value: Random;
-  /** Arrival times in an open loop, and think times. */
+  /** Used for open-loop arrival times and think times. */
   readonly arrival: Random;
-  /** Choice among the worker's own puts. */
+  /** Used to pick one of the worker's own puts. */
   readonly own: Random;
 }
 
-/** The streams of worker `workerId`, counted from 1. Fails as `createRandom` does. */
+/** Creates the streams of a worker. IDs start at 1. Throws for an unknown algorithm. */
 export function workerStreams(algorithm: string, [a, b, c]: Seed, workerId: number): WorkerStreams {
   const operation = createRandom(algorithm, [a + workerId, b + workerId, c + workerId]);
   const key = jumped(operation);
@@ -32,7 +32,7 @@ function jumped(random: Random): Random {
 
 export type Seed = readonly [number, number, number];
 
-/** By the names that Erlang gives the generators. */
+/** The keys are Erlang's algorithm names. */
 const seeders: Readonly<Record<string, (seed: readonly [bigint, bigint, bigint]) => Generator58>> = {
   exsss: seedExsss,
   exsp: seedExsp,
@@ -42,7 +42,7 @@ const seeders: Readonly<Record<string, (seed: readonly [bigint, bigint, bigint])
 
 export const randomAlgorithms: readonly string[] = Object.keys(seeders);
 
-/** `rand:seed(Algorithm, {A, B, C})`; fails for an algorithm that is not in `randomAlgorithms`. */
+/** Matches `rand:seed(Algorithm, {A, B, C})`. Throws if the algorithm is not in `randomAlgorithms`. */
 export function createRandom(algorithm: string, [a, b, c]: Seed): Random {
   const seed = Object.hasOwn(seeders, algorithm) ? seeders[algorithm] : undefined;
   if (seed === undefined)
@@ -51,8 +51,8 @@ export function createRandom(algorithm: string, [a, b, c]: Seed): Random {
 }
 
 /**
- * A hash of a whole number from 0 to 2^53 - 1, 32 bits signed: neighbouring numbers end up far apart. The finalizer
- * of MurmurHash3 (Austin Appleby) over both halves of the number.
+ * Hashes an integer from 0 to 2^53 - 1 to a signed 32-bit value. It applies the finalizer of Austin Appleby's
+ * MurmurHash3 to both halves of the number.
  */
 export function spreadInteger(number: number): number {
   let hash = (number | 0) ^ Math.imul((number / 0x1_0000_0000) | 0, 0x9e37_79b1);

@@ -1,6 +1,6 @@
-// Generators that need no compatibility with Erlang's draws: xoshiro128**, and SplitMix64, which seeds the others.
+// xoshiro128** is used where results need not match Erlang's. SplitMix64 seeds the other generators.
 
-/** xoshiro128** by David Blackman and Sebastiano Vigna: 32 bits at a time, fast enough to fill pools of bytes. */
+/** xoshiro128** by David Blackman and Sebastiano Vigna. It is fast enough to fill byte pools. */
 export class Xoshiro128 {
   #a: number;
   #b: number;
@@ -16,11 +16,11 @@ export class Xoshiro128 {
     this.#a = Number(first & 0xffff_ffffn) | 0;
     this.#b = Number(second & 0xffff_ffffn) | 0;
     this.#c = Number(third & 0xffff_ffffn) | 0;
-    // Not all zeros: the generator never leaves that state.
+    // The state must not be all zeros, because the generator would never leave it.
     this.#d = Number(fourth & 0xffff_ffffn) | 1;
   }
 
-  /** The next 32 bits, from 0 up. */
+  /** Returns the next unsigned 32-bit integer. */
   next(): number {
     const result = Math.imul(rotate(Math.imul(this.#b, 5), 7), 9);
     const shifted = this.#b << 9;
@@ -41,7 +41,7 @@ function rotate(word: number, by: number): number {
 const mask64 = (1n << 64n) - 1n;
 const mask58 = (1n << 58n) - 1n;
 
-/** Spreads a seed of three numbers over a generator's state, as in Erlang's `rand` since OTP 22. */
+/** Expands a seed of three numbers to a generator's state, as Erlang's `rand` does since OTP 22. */
 export class SplitMix64 {
   #state: bigint;
 
@@ -49,7 +49,7 @@ export class SplitMix64 {
     this.#state = state & mask64;
   }
 
-  /** The next 58 bits that are not all zero. */
+  /** Returns the next nonzero 58-bit word. */
   next58(): bigint {
     for (;;) {
       const word = this.#next64() & mask58;
@@ -57,7 +57,7 @@ export class SplitMix64 {
     }
   }
 
-  /** Adds another number of the seed. */
+  /** Mixes in another number of the seed. */
   mix(seed: bigint): void {
     this.#state = (this.#state ^ seed) & mask64;
   }
