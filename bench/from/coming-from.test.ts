@@ -1,4 +1,4 @@
-// The tables of COMING-FROM.md are what the command lines in them become, and COMMANDS.md has placeholders that are read.
+// Checks the examples in the porting guide against the translators.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseCommand } from '../commands/command-template.js';
@@ -6,7 +6,7 @@ import { configurationText } from './configuration-text.js';
 import { findTool } from './from-command.js';
 import { toolNames } from './tool-words.js';
 
-const page = readFileSync(new URL('../COMING-FROM.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/guides/port-from-another-tool.md', import.meta.url), 'utf8');
 
 async function written(line: string): Promise<string> {
   const [tool = '', ...words] = line.split(' ');
@@ -27,8 +27,8 @@ test.each([...Object.keys(toolNames)])('the table of %s', async (tool) => {
   for (const [, flags, here] of rows) expect(await written(`${tool} ${flags}`)).toContain(here);
 });
 
-test('the placeholders in COMMANDS.md are read', () => {
-  const commands = readFileSync(new URL('../COMMANDS.md', import.meta.url), 'utf8');
+test('the documented placeholders are valid', () => {
+  const commands = readFileSync(new URL('../../docs/guides/custom-commands.md', import.meta.url), 'utf8');
   const placeholders = [...commands.matchAll(/^\| (`\{.+?) \|/gm)].map(([, written = '']) =>
     [...written.matchAll(/`([^`]+)`/g)].map(([, one]) => one).join(' '),
   );

@@ -1,8 +1,8 @@
-// Writes a configuration as YAML, for people to keep. It is loaded only then, since the package is large.
+// Formats a configuration as YAML. This module is imported lazily, because the yaml package is large.
 import { Document, isCollection, isSeq, visit } from 'yaml';
 import type { BenchConfigInput } from '../schema.js';
 
-/** A key a line, and an operation a line. Each text in it goes through `shown`. */
+/** Prints one key or operation per line. Every string is passed through `shown`, for example to redact it. */
 export function configurationText(config: BenchConfigInput, shown = (text: string) => text): string {
   const document = new Document(config);
   visit(document, {

@@ -52,7 +52,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
         'XADD',
       ]);
       expect(stdout).not.toMatch(/found nothing|failed/);
-      expect(stderr).toContain('--csv is left out');
+      expect(stderr).toContain('--csv is ignored');
       expect(stderr).toContain('workload: redis-benchmark:set,lpop');
       const key = cli('keys', 'key:*').split('\n');
       expect(key).toHaveLength(50);
@@ -134,7 +134,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
         ['bench', 'from', '--dry-run', 'memtier_benchmark', ...words, '--ratio=1:3', '--hide-histogram'],
         folder,
       );
-      expect(made.stderr).toContain('--hide-histogram is left out');
+      expect(made.stderr).toContain('--hide-histogram is ignored');
       const file = join(folder, 'memtier.yaml');
       await writeFile(file, made.stdout);
       const flags = ['--no-charts', '--quiet', '--json'];
@@ -232,7 +232,7 @@ test('an rkv cluster runs the tests whose commands it has, and finds what it rea
 test('an unknown tool and a flag that would change the load are refused before anything runs', async () => {
   await withFolder(async (folder) => {
     const ab = await runRkv(['bench', 'from', 'ab', '-n', '5', 'http://127.0.0.1/'], folder);
-    expect([ab.code, ab.stderr]).toEqual([3, expect.stringContaining('does not know the flags of "ab"')]);
+    expect([ab.code, ab.stderr]).toEqual([3, expect.stringContaining('unknown tool "ab"')]);
     const loop = await runRkv(['bench', 'from', 'redis-benchmark', '-l'], folder);
     expect([loop.code, loop.stderr]).toEqual([3, expect.stringContaining('-l: rkv runs each test once')]);
     const help = await runRkv(['bench', 'from', '--help'], folder);

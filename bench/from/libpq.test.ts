@@ -23,7 +23,7 @@ test.each(["password='s3cret", 'password=s3cret x', 'postgres://a:s3cret@@db/', 
   '%s is refused without its password',
   (text) => {
     const message = connectionParameters(text);
-    expect(message).toMatch(/cannot be read/);
+    expect(message).toMatch(/is invalid/);
     expect(message).not.toContain('s3cret');
   },
 );

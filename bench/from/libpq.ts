@@ -1,10 +1,13 @@
-// Where pgbench connects, as libpq reads it: the database's place on the command line may hold a name, a URL, or
-// `host=db port=5433 dbname=shop`. What it says there wins over the flags.
+// Parses pgbench's database argument as libpq does. It may be a name, a URL, or a string such as `host=db
+// port=5433 dbname=shop`, and it overrides the connection flags.
 
-/** By libpq's keywords: `host`, `port`, `dbname`, `user`, `password`, `sslmode` and others. */
+/** The keys are libpq keywords such as `host`, `port`, `dbname` and `sslmode`. */
 export type ConnectionParameters = Readonly<Record<string, string>>;
 
-/** The parameters, or a message that says what is wrong. It never shows the text, which may have a password. */
+/**
+ * Returns the parameters, or an error message. The message never quotes the input, which may contain a
+ * password.
+ */
 export function connectionParameters(text: string): ConnectionParameters | string {
   if (/^postgres(?:ql)?:\/\//.test(text)) return parametersOfUrl(text);
   return text.includes('=') ? parametersOfPairs(text) : { dbname: text };
@@ -19,14 +22,14 @@ function parametersOfPairs(text: string): ConnectionParameters | string {
     end = pair.lastIndex;
   }
   if (text.slice(end).trim() === '') return Object.fromEntries(pairs);
-  return `the connection string cannot be read behind character ${end}; write for example "host=db dbname=shop"`;
+  return `the connection string is invalid after character ${end}; for example, use "host=db dbname=shop"`;
 }
 
 const url =
   /^\w+:\/\/(?:([^:@/]*)(?::([^@/]*))?@)?(?:\[([^\]]*)\]|([^:/?@]*))(?::([^/?@]*))?(?:\/([^?@]*))?(?:\?(.*))?$/s;
 
 function parametersOfUrl(text: string): ConnectionParameters | string {
-  const wrong = 'the URL cannot be read; in a password, @ : / % are written as %40 %3A %2F %25';
+  const wrong = 'the URL is invalid; in a password, write @ : / % as %40 %3A %2F %25';
   const found = url.exec(text);
   if (found === null) return wrong;
   const [, user, password, address, name, port, dbname, query = ''] = found;

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { commandOfScript } from './pgbench-script.js';
 
@@ -8,10 +9,10 @@ describe('a script of pgbench', () => {
       '\\set id \\',
       '  random(1, 10 * :scale)',
       'SELECT :n, :id;',
-      "SELECT ':id', :id::text;",
+      "SELECT ':n', ':other', :id::text;",
     ].join('\n');
     expect(commandOfScript(script, { scale: 2 })).toBe(
-      "SELECT 11, {id=int:1:20};\nSELECT ':id', {id}::text;",
+      "SELECT 11, {id=int:1:20};\nSELECT '11', ':other', {id}::text;",
     );
   });
 
@@ -23,9 +24,30 @@ describe('a script of pgbench', () => {
 
   test.each([
     ['SELECT :x;', 'the script uses :x, which nothing sets'],
-    ['\\sleep 10 ms', 'rkv has no \\sleep'],
+    ['\\sleep 10 ms', 'rkv does not support \\sleep'],
+    ['SELECT 7 AS n \\gset\nSELECT :n;', 'rkv does not support \\gset'],
+    ['SELECT 1 \\; SELECT 2;', 'replace \\; with a semicolon'],
+    ["\\set x random(1, 5)\nSELECT 'a:x';", ':x is inside quotes or a name'],
+    ['\\set x random(1, 5)\nSELECT * FROM t_:x;', ':x is inside quotes or a name'],
+    ['\\set count :count + 1', ':count keeps its value from the previous transaction'],
     ['\\set x random_gaussian(1, 10, 2.5)', 'rkv cannot compute "\\set x random_gaussian(1, 10, 2.5)"'],
   ])('%j is refused', (script, message) => {
-    expect(() => commandOfScript(script, {})).toThrow(message);
+    expect(() => commandOfScript(script, { count: 0 })).toThrow(message);
   });
+});
+
+test('every use of a variable gets the range that was assigned last', () => {
+  const steps = fc.array(fc.record({ name: fc.constantFrom('a', 'key', 'a_2'), to: fc.nat(99), uses: fc.nat(2) }));
+  const property = fc.property(steps, fc.constantFrom('\n', '\r\n', ';\n'), (script, end) => {
+    const text = script.map(({ name, to, uses }) => `\\set ${name} random(0, ${to})\nSELECT 1${`, :${name}`.repeat(uses)}${end}`);
+    const ranges = new Map<string, string>();
+    const used = [...commandOfScript(text.join(''), {}).matchAll(/\{(\w*?)=?(?:int:0:(\d+))?\}/g)].map(([, name, to]) => {
+      if (to === undefined) return Number(ranges.get(name!));
+      expect(name === '' || !ranges.has(name!)).toBe(true);
+      ranges.set(name!, to);
+      return Number(to);
+    });
+    expect(used).toEqual(script.flatMap(({ to, uses }) => Array(uses).fill(to)));
+  });
+  fc.assert(property, { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 200) });
 });

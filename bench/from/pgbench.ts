@@ -1,14 +1,15 @@
-// pgbench: its built-in scripts, or those of the user, on PostgreSQL. A transaction is one operation.
+// Translates the command line of pgbench. Each transaction is one operation.
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, extname } from 'node:path';
 import { decodeText } from '../../platform/decode-text.js';
+import { reasonOf } from '../../platform/rkv-error.js';
 import { resolveBenchPlan } from '../config/bench-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
-import { builtInScripts, type Constants, commandOfScript } from './pgbench-script.js';
+import { assignedVariables, builtInScripts, type Constants, commandOfScript } from './pgbench-script.js';
 import { postgresAccess, postgresAccessFlags } from './postgres-access.js';
 import { bare, type FlagTable, GivenFlags, valued } from './tool-flags.js';
-import { settings, type Tool, type Translate } from './translation.js';
+import { seedAdvice, settings, type Tool, type Translation } from './translation.js';
 
 const flags = {
   clients: valued('-c', '--client'),
@@ -26,43 +27,55 @@ const flags = {
   variables: valued('-D', '--define'),
   protocol: valued('-M', '--protocol'),
   exitOnAbort: bare('--exit-on-abort'),
-  // It takes the database from version 17 on, and means --debug before. Either way, the next word is the database.
+  // `-d` takes the database since version 17 and meant --debug before. Either way, the next word is the
+  // database.
   beforeDatabase: bare('-d'),
   ...postgresAccessFlags,
   initialize: { names: ['-i', '--initialize'], refused: 'run pgbench -i itself first; rkv uses its tables' },
-  reconnect: { names: ['-C', '--connect'], refused: 'rkv keeps its connections; leave it out' },
-  noVacuum: { names: ['-n', '--no-vacuum'], leftOut: 'rkv runs no VACUUM.' },
+  reconnect: { names: ['-C', '--connect'], refused: 'rkv keeps its connections open; remove the flag' },
+  noVacuum: bare('-n', '--no-vacuum'),
   vacuum: {
     names: ['-v', '--vacuum-all'],
-    leftOut: 'rkv runs no VACUUM; write -- --setup "VACUUM ANALYZE pgbench_accounts".',
+    ignored: 'rkv does not vacuum; add -- --setup "VACUUM ANALYZE pgbench_accounts".',
   },
   output: {
     names: [
       ...['-l', '--log', '-r', '--report-per-command', '--report-latencies', '--debug'],
       ...['--failures-detailed', '--verbose-errors', '--progress-timestamp'],
     ],
-    leftOut: 'the report and the folder of the run have more than that.',
+    ignored: 'the report and the results folder contain this.',
   },
   outputs: {
     names: ['-P', '--progress', '--aggregate-interval', '--log-prefix', '--sampling-rate'],
     takes: 'value',
-    leftOut: 'the report and the folder of the run have more than that.',
+    ignored: 'the report and the results folder contain this.',
   },
   seed: {
     names: ['--random-seed'],
     takes: 'value',
-    leftOut: 'for other draws, write -- --random-seed 1,2,3.',
+    ignored: seedAdvice,
   },
 } as const satisfies FlagTable;
 
 type Given = GivenFlags<typeof flags>;
 
-const translate: Translate = (words) => {
+/** `tableScale` is the scale that the tables have, once it is known. */
+function translate(words: readonly string[], tableScale?: number): Translation {
   const given = new GivenFlags(flags, words, { tool: 'pgbench', style: 'getopt' });
   const clients = given.number('clients', 1);
   const threads = Math.min(given.number('threads', 1), clients);
   if (given.text('protocol') !== 'prepared')
     given.notes.push('rkv prepares each statement once, as pgbench -M prepared does.');
+  if (given.has('seconds') && given.has('transactions'))
+    given.refuse('transactions', 'cannot be combined with -T; remove one of them');
+  if (!given.has('noVacuum'))
+    given.notes.push(
+      'Unlike pgbench without -n, rkv does not vacuum the tables or truncate pgbench_history first.',
+    );
+  if (given.number('tries', 1) > 1)
+    given.notes.push(
+      'rkv retries every error that had no effect; pgbench retries only serialization failures and deadlocks.',
+    );
   const { secrets, ...access } = postgresAccess(given);
   const config = settings({
     driver: 'postgres',
@@ -76,18 +89,30 @@ const translate: Translate = (words) => {
     ...rateOf(given),
     retries: given.number('tries', 1) > 1 ? given.number('tries', 1) - 1 : undefined,
     shutdownOnError: given.has('exitOnAbort') || undefined,
-    operations: operationsOf(given),
+    operations: operationsOf(given, scaleOf(given, tableScale)),
   });
   given.check();
-  return { config, notes: given.notes, secrets, ...(needsScale(given) && { askStore: askScale }) };
-};
-
-/** As for pgbench, the built-in scripts take their scale from the tables, and those of the user do not. */
-function needsScale(given: Given): boolean {
-  return !given.has('scale') && (!given.has('files') || builtInsOf(given).length > 0);
+  const askStore = async (final: BenchConfigInput) => translate(words, await askScale(final));
+  return { config, notes: given.notes, secrets, ...(usesBuiltIns(given) && { askStore }) };
 }
 
-async function askScale(config: BenchConfigInput): Promise<readonly string[]> {
+function usesBuiltIns(given: Given): boolean {
+  return !given.has('files') || builtInsOf(given).length > 0;
+}
+
+/** As in pgbench, the tables override `-s` whenever a built-in script runs. */
+function scaleOf(given: Given, tableScale: number | undefined): number {
+  const scale = given.number('scale', 1);
+  if (tableScale === undefined && usesBuiltIns(given))
+    given.notes.push(
+      `This configuration assumes tables of scale ${scale}. A run reads the scale from the tables.`,
+    );
+  if (tableScale !== undefined && given.has('scale') && tableScale !== scale)
+    given.notes.push(`-s ${scale} is ignored, as in pgbench: the tables have scale ${tableScale}.`);
+  return tableScale ?? scale;
+}
+
+async function askScale(config: BenchConfigInput): Promise<number> {
   const { askPostgres, postgresDriver } = await import('../../drivers/postgres.js');
   const { endpoints, timeoutMs, driverOptions: settings } = resolveBenchPlan(postgresDriver, config);
   const options = { endpoints, timeoutMs, settings, concurrentWorkers: 1, connections: 'shared' } as const;
@@ -97,22 +122,22 @@ async function askScale(config: BenchConfigInput): Promise<readonly string[]> {
       throw new ConfigurationError(error.message);
     },
   );
-  if (Number(count) > 0) return ['-s', String(count)];
+  if (Number(count) > 0) return Number(count);
   throw new ConfigurationError(
-    'the database has no tables of pgbench; create them with pgbench -i, or name another database',
+    'the database has no pgbench tables; create them with pgbench -i, or choose another database',
   );
 }
 
 /** PostgreSQL's code for a table that does not exist. */
 const undefinedTable = '42P01';
 
-export const pgbenchTool: Tool = { flags, example: '-S -c 8 -T 30', translate };
+export const pgbenchTool: Tool = { flags, example: '-S -c 8 -T 30', translate: (words) => translate(words) };
 
 function rateOf(given: Given): BenchConfigInput {
   if (!given.has('rate')) {
     if (given.has('late'))
       given.notes.push(
-        `-L is left out: without a rate it only counts; write -- --threshold "p99 < ${given.text('late')}ms".`,
+        `-L is ignored: without a rate it only counts late transactions; add -- --threshold "p99 < ${given.text('late')}ms".`,
       );
     return {};
   }
@@ -128,7 +153,7 @@ function builtInsOf(given: Given): string[] {
   ];
 }
 
-function operationsOf(given: Given): BenchConfigInput['operations'] {
+function operationsOf(given: Given, scale: number): BenchConfigInput['operations'] {
   const chosen = builtInsOf(given);
   const files = given.all('files');
   const names = chosen.length + files.length === 0 ? ['tpcb-like'] : chosen;
@@ -150,15 +175,16 @@ function operationsOf(given: Given): BenchConfigInput['operations'] {
       return { name: basename(file, extname(file)), weight, text: textOf(given, file) };
     }),
   ];
-  const constants = constantsOf(given);
+  const constants = constantsOf(given, scale);
+  const assigned = new Set(scripts.flatMap(({ text }) => assignedVariables(text)));
   return scripts.map(({ name, weight, text }) => ({
     name,
     weight,
-    command: commandOf(given, text, constants),
+    command: commandOf(given, () => commandOfScript(text, constants, assigned)),
   }));
 }
 
-/** `select-only@3` */
+/** Splits a script name from its weight, as in `select-only@3`. */
 function weightOf(written: string): [string, number] {
   const [, name = written, weight = '1'] = /^(.+)@(\d+)$/.exec(written) ?? [];
   return [name, Number(weight)];
@@ -170,24 +196,20 @@ function textOf(given: Given, file: string): string {
   return 'SELECT 1';
 }
 
-function constantsOf(given: Given): Constants {
+function constantsOf(given: Given, scale: number): Constants {
   const defined = given.all('variables').map((written) => {
     const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(written) ?? [];
     if (name === undefined) given.refuse('variables', `"${written}" is not NAME=VALUE`);
     return [name ?? '', value];
   });
-  if (needsScale(given))
-    given.notes.push(
-      'This configuration is for tables of scale 1. A run asks them for theirs; or give it with -s.',
-    );
-  return { scale: given.number('scale', 1), client_id: '({worker} - 1)', ...Object.fromEntries(defined) };
+  return { scale, client_id: '({worker} - 1)', ...Object.fromEntries(defined) };
 }
 
-function commandOf(given: Given, text: string, constants: Constants): string {
+function commandOf(given: Given, translateScript: () => string): string {
   try {
-    return commandOfScript(text, constants);
+    return translateScript();
   } catch (error) {
-    given.refuse('files', (error as Error).message);
+    given.refuse('files', reasonOf(error));
     return 'SELECT 1';
   }
 }

@@ -1,4 +1,4 @@
-// Where pgbench connects, and how it logs in. Passwords stay out of the configuration.
+// Translates the connection settings of pgbench. Passwords are kept out of the configuration.
 import { formatEndpoint } from '../formats.js';
 import type { BenchConfigInput } from '../schema.js';
 import { type ConnectionParameters, connectionParameters } from './libpq.js';
@@ -24,8 +24,8 @@ export function postgresAccess(given: Given): PostgresAccess {
     hostaddr,
     host = given.text('host') ?? PGHOST,
     port = String(given.number('port', Number(PGPORT) || 5432)),
-    dbname = PGDATABASE,
     user = given.text('user'),
+    dbname = PGDATABASE,
     password,
     sslmode,
     options,
@@ -35,14 +35,13 @@ export function postgresAccess(given: Given): PostgresAccess {
     ...others
   } = parametersOf(given);
   if (host.includes(',') || !/^\d+$/.test(port))
-    given.refuse(
-      'database',
-      'rkv takes one host and the number of its port; name the server that takes writes',
-    );
+    given.refuse('database', 'rkv needs one host and a numeric port; give the primary server');
   if (others.service !== undefined)
-    given.refuse('database', 'rkv reads no file of services; write host, port and dbname');
+    given.refuse('database', 'rkv does not read service files; give host, port and dbname');
   for (const name of Object.keys(others))
-    given.notes.push(`${name} is left out: rkv does not know this parameter of a connection.`);
+    given.notes.push(`${name} is ignored: rkv does not support this connection parameter.`);
+  if (dbname === '')
+    given.notes.push('No database is given, so rkv uses "postgres"; pgbench would use the one named after your user.');
   if (password !== undefined) given.notes.push(passwordNote('PGPASSWORD'));
   const files = Object.entries({ ca, cert, key }).filter(([, file]) => file !== undefined);
   return {
@@ -66,7 +65,7 @@ function parametersOf(given: Given): Partial<ConnectionParameters> {
   return {};
 }
 
-/** `host` may be a folder of sockets. */
+/** `host` may be a Unix socket directory. */
 function addressOf(
   { host, port, dbname }: Record<'host' | 'port' | 'dbname', string>,
   more: Partial<ConnectionParameters>,

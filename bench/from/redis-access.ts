@@ -1,9 +1,9 @@
-// Where redis-benchmark and memtier_benchmark connect, and how they log in: both have most of these flags. Passwords stay out of
+// Translates the connection flags that redis-benchmark and memtier_benchmark share. Passwords are kept out of
 // the configuration.
 import { parseStoreUrl } from '../config/store-url.js';
 import type { BenchConfigInput } from '../schema.js';
 import { bare, type FlagTable, type GivenFlags, valued } from './tool-flags.js';
-import { passwordNote, withoutLogin } from './translation.js';
+import { passwordNote, withoutCredentials } from './translation.js';
 
 export const redisAccessFlags = {
   port: valued('-p', '--port'),
@@ -17,16 +17,16 @@ export const redisAccessFlags = {
   authorities: {
     names: ['--cacertdir'],
     takes: 'value',
-    refused: 'rkv takes one file; write --cacert FILE',
+    refused: 'rkv needs a single CA file; use --cacert FILE',
   },
   insecure: {
     names: ['--insecure', '--tls-skip-verify'],
-    refused: 'rkv always checks the certificate of the server; name its authority with --cacert FILE',
+    refused: 'rkv always verifies the server certificate; pass its CA with --cacert FILE',
   },
   ciphers: {
     names: ['--tls-ciphers', '--tls-ciphersuites', '--tls-protocols'],
     takes: 'value',
-    refused: 'rkv lets Node.js and the server choose; set it at the server',
+    refused: 'rkv negotiates this with the server; configure it there',
   },
 } as const satisfies FlagTable;
 
@@ -59,7 +59,11 @@ export function redisAccess(
         ? address
         : `redis://${address}/${number}`
       : `unix:${socket}${number && `?db=${number}`}`;
-  const [user, password] = loginOf(given, tool);
+  if (tool === 'memtier_benchmark' && uri !== undefined && (given.has('password') || database !== undefined))
+    given.notes.push(
+      '-a and --select-db override the URI here; memtier_benchmark lets the URI override them.',
+    );
+  const [user, password] = credentialsOf(given, tool);
   const files = {
     ca: given.text('authority'),
     cert: given.text('cert'),
@@ -77,7 +81,7 @@ export function redisAccess(
   };
 }
 
-function loginOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPlace['tool']) {
+function credentialsOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPlace['tool']) {
   const [uri, written] = [given.text('uri'), given.text('password')];
   const [, inUser, behind] = /^([^:]+):(.+)$/s.exec(written ?? '') ?? [];
   // Only memtier_benchmark reads `-a user:password`.
@@ -85,7 +89,7 @@ function loginOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPlace['t
     return [inUser, behind] as const;
   const address = uri === undefined ? '' : parseStoreUrl(uri);
   const inUri: { user?: string; password?: string } = typeof address === 'string' ? {} : address.settings;
-  // As for redis-cli, one word before the @ is the password.
+  // As in redis-cli, a single word before the @ is the password.
   const [user, password] =
     /:\/\/[^/:]+@/.test(uri ?? '') && inUri.password === undefined
       ? [undefined, inUri.user]
@@ -93,7 +97,7 @@ function loginOf(given: GivenFlags<typeof redisAccessFlags>, tool: RedisPlace['t
   return [given.text('user') ?? user, written ?? password] as const;
 }
 
-/** The database of the URI, unless a flag names one. */
+/** A database flag overrides the database in the URI. */
 function endpointOf(
   given: GivenFlags<typeof redisAccessFlags>,
   uri: string,
@@ -101,7 +105,7 @@ function endpointOf(
 ): string {
   const address = parseStoreUrl(uri);
   if (typeof address === 'string') given.refuse('uri', address);
-  const plain = withoutLogin(uri);
+  const plain = withoutCredentials(uri);
   return database === undefined
     ? plain
     : plain.replace(/(:\/\/[^/?]*)[^?]*/, (_, server) => `${server}/${database}`);

@@ -1,19 +1,20 @@
-// The command that a user gives to redis-benchmark, as an operation. valkey-benchmark also takes a sequence of commands:
-// `MULTI ; 2 INCR n:__rand_1st__ ; EXEC`, where a number repeats a command. Pure.
+// Translates a custom redis-benchmark command. valkey-benchmark also accepts a sequence such as `MULTI ; 2
+// INCR n:__rand_1st__ ; EXEC`, where a leading number repeats a command.
 import { splitCommands } from '../commands/command-template.js';
 import { workerTag } from '../config/workloads-redis-benchmark.js';
+import { literalText } from './command-text.js';
 
 interface CommandOptions {
-  /** How many different numbers a placeholder has, as `-r` says. */
+  /** The value of `-r`, or 0 without it. */
   readonly keys: number;
   readonly isCluster: boolean;
 }
 
 const commandsMax = 1000;
-/** Each is drawn once for a whole sequence; `__rand_int__` is drawn at every place. */
-const sameNumber = /__rand_(1st|2nd|3rd|[4-9]th)__/g;
+/** `__rand_int__` gets a new number at each occurrence. `__rand_1st__` to `__rand_9th__` get one per sequence. */
+const placeholder = /(__rand_(?:int|1st|2nd|3rd|[4-9]th)__|__data__|\{tag\})/;
 
-/** The commands with rkv's placeholders, or a sentence that says what is wrong. */
+/** Returns the commands with rkv's placeholders, or an error message. */
 export function commandsOf(
   words: readonly string[],
   { keys, isCluster }: CommandOptions,
@@ -21,19 +22,24 @@ export function commandsOf(
   const sequence = sequenceOf(words);
   if (typeof sequence === 'string') return sequence;
   const digits = `to_binstr:~12..0b(uniform_int:0:${keys})`;
-  const drawn = new Set<string>();
-  const named = (_: string, place: string): string => {
-    const field = drawn.has(place) ? `{rand_${place}}` : `{rand_${place}=${digits}}`;
-    drawn.add(place);
-    return field;
+  const named = new Set<string>();
+  const placeholderOf = (written: string): string => {
+    if (written === '__data__') return '{value}';
+    if (written === '{tag}') return isCluster ? workerTag : literalText(written);
+    // Without -r, the tool sends the placeholder itself.
+    if (keys === 0) return literalText(written);
+    if (written === '__rand_int__') return `{${digits}}`;
+    const name = written.slice(2, -2);
+    if (named.has(name)) return `{${name}}`;
+    named.add(name);
+    return `{${name}=${digits}}`;
   };
   return sequence.map((command) =>
     command.map((word) =>
       word
-        .replaceAll('{', '{{')
-        .replaceAll('{{tag}', () => (isCluster ? workerTag : '{{tag}'))
-        .replaceAll('__rand_int__', () => `{${digits}}`)
-        .replace(sameNumber, named),
+        .split(placeholder)
+        .map((part, index) => (index % 2 === 0 ? literalText(part) : placeholderOf(part)))
+        .join(''),
     ),
   );
 }
@@ -44,7 +50,7 @@ function sequenceOf(words: readonly string[]): string[][] | string {
     const isRepeated = /^[1-9]\d*$/.test(one[0] ?? '');
     const [times, command] = isRepeated ? [Number(one[0]), one.slice(1)] : [1, one];
     if (command.length === 0)
-      return "a command of the sequence is empty; write for example SET a 1 ';' 3 GET a";
+      return "the sequence has an empty command; for example, use SET a 1 ';' 3 GET a";
     if (sequence.length + times > commandsMax)
       return `a sequence has at most ${commandsMax} commands; use fewer`;
     for (let i = 0; i < times; i++) sequence.push(command);

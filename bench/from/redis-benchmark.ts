@@ -1,15 +1,16 @@
-// redis-benchmark and valkey-benchmark: their tests are a workload, and a command of the user becomes one here.
+// Translates the command line of redis-benchmark and valkey-benchmark. Built-in tests become a named
+// workload, and a custom command becomes an operation.
 import { redisTestsOf } from '../config/workloads-redis-benchmark.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';
 import { commandsOf } from './redis-benchmark-command.js';
 import { bare, GivenFlags, valued } from './tool-flags.js';
-import { pipelined, settings, type Tool, type Translate } from './translation.js';
+import { pipelined, seedAdvice, settings, type Tool, type Translate } from './translation.js';
 
 const ofFunctions = ['function_load', 'fcall'];
 const noFunctions =
-  "rkv has no tests of functions; load yours with -- --setup 'FUNCTION LOAD ...', and give FCALL as the command";
+  "rkv has no function tests; load your function with -- --setup 'FUNCTION LOAD ...', and give FCALL as the command";
 const noFuzzing = 'rkv sends no random commands; use valkey-benchmark for that';
 
 const flags = {
@@ -31,36 +32,39 @@ const flags = {
   cluster: bare('--cluster'),
   replicas: valued('--rfr'),
   rate: valued('--rps'),
-  seed: { names: ['--seed'], takes: 'value', leftOut: 'for other draws, write -- --random-seed 1,2,3.' },
-  resp3: { names: ['-3'], leftOut: 'rkv speaks RESP2, whose replies to these commands are the same.' },
-  errors: { names: ['-e'], leftOut: 'the report has every error, with its count.' },
-  quiet: { names: ['-q'], leftOut: 'for less text, write -- --quiet.' },
-  csv: { names: ['--csv'], leftOut: 'each run has CSV files in its folder.' },
+  seed: { names: ['--seed'], takes: 'value', ignored: seedAdvice },
+  resp3: { names: ['-3'], ignored: 'rkv uses RESP2.' },
+  errors: { names: ['-e'], ignored: 'the report counts every error.' },
+  quiet: { names: ['-q'], ignored: 'for less output, add -- --quiet.' },
+  csv: { names: ['--csv'], ignored: 'each run has CSV files in its folder.' },
   precision: {
     names: ['--precision'],
     takes: 'value',
-    leftOut: 'latencies are measured in microseconds.',
+    ignored: 'latencies are measured in microseconds.',
   },
-  loop: { names: ['-l'], refused: 'rkv runs each test once; repeat the command in a loop of your shell' },
+  loop: { names: ['-l'], refused: 'rkv runs each test once; repeat the command in a shell loop' },
   idle: {
     names: ['-I'],
-    refused: 'rkv opens no connections without a load; use a long --think-time with rkv bench run',
+    refused: 'rkv does not open idle connections; use a long --think-time with rkv bench run',
   },
-  standardInput: { names: ['-x'], refused: 'write the last argument into the command' },
+  standardInput: {
+    names: ['-x'],
+    refused: 'rkv does not read standard input; put the last argument in the command',
+  },
   tracking: {
     names: ['--enable-tracking'],
     refused:
-      'rkv does not track keys, which costs the server time; leave it out in both tools to compare them',
+      'rkv does not enable client tracking, which adds server load; remove the flag from both tools to compare them',
   },
   sequential: {
     names: ['--sequential'],
     refused:
-      'the workers of rkv share no counter; to write each key once, leave it out and write -- --preload, or use rkv bench run --key-generator partitioned_sequential_int:N',
+      'rkv workers do not share a counter; to write each key once, replace the flag with -- --preload, or use rkv bench run --key-generator partitioned_sequential_int:N',
   },
   functions: { names: ['--num-functions', '--num-keys-in-fcall'], takes: 'value', refused: noFunctions },
   multipath: {
     names: ['--mptcp'],
-    refused: 'rkv connects with plain TCP; leave it out in both tools to compare them',
+    refused: 'rkv connects with plain TCP; remove the flag from both tools to compare them',
   },
   fuzz: { names: ['--fuzz'], refused: noFuzzing },
   fuzzing: { names: ['--fuzz-mode', '--fuzz-loglevel'], takes: 'value', refused: noFuzzing },
@@ -80,17 +84,17 @@ const translate: Translate = (words) => {
   const threads = Math.max(1, given.number('threads', 1, 0));
   const rate = given.number('rate', 0, 0);
   const depth = given.number('pipeline', 1);
-  const keys = given.number('keyspace', 1, 0) || 1;
+  const keys = given.number('keyspace', 0, 0);
   if (given.text('keepAlive') === '0')
-    given.refuse('keepAlive', 'rkv keeps its connections; leave out -k 0, which measures how fast they open');
+    given.refuse('keepAlive', 'rkv keeps its connections open; remove -k 0');
   const commands = given.words.length > 0 ? ownCommands(given, keys) : undefined;
   const load =
     commands === undefined
       ? { workload: workloadOf(given, keys), valueGenerator: `fixed_char:${given.number('size', 3)}` }
       : loadOf(given, commands);
-  if (keys === 1 && given.words.length === 0)
+  if (keys === 0 && given.words.length === 0)
     given.notes.push(
-      'Without -r, all requests go to one key, as in redis-benchmark; -r 100000 is closer to a real load.',
+      'Without -r, all requests go to one key, as in redis-benchmark, but its name has 000000000000 instead of __rand_int__. -r 100000 is closer to a real load.',
     );
   if (given.has('cluster') && (given.words.length === 0 || given.words.join().includes('{tag}')))
     given.notes.push(
@@ -98,9 +102,14 @@ const translate: Translate = (words) => {
         ? '{tag} is a hash tag for each worker; redis-benchmark has one for each master.'
         : 'A test of a list, set or hash has one key, which one master serves; redis-benchmark has one on each master.',
     );
+  const connections = given.number('clients', 50);
+  if (depth > 1 && connections % threads !== 0)
+    given.notes.push(
+      `With -P, every thread has the same number of connections, so rkv opens ${Math.max(1, Math.round(connections / threads)) * threads} instead of ${connections}.`,
+    );
   const config = settings({
     driver: 'redis',
-    ...pipelined(endpoint, { connections: given.number('clients', 50), threads, depth }),
+    ...pipelined(endpoint, { connections, threads, depth }),
     ...access,
     threads: threads === 1 ? undefined : threads,
     mode: rate > 0 ? { rate } : undefined,
@@ -119,24 +128,18 @@ function lengthOf(given: Given, commands: number): BenchConfigInput {
   const warmUp = given.number('warmUp', 0, 0);
   if (given.has('duration')) {
     if (given.has('requests'))
-      given.refuse('requests', 'a run ends with -n or with --duration; leave out one');
+      given.refuse('requests', 'cannot be combined with --duration; remove one of them');
     return { duration: `${given.number('duration', 10)}s`, ...(warmUp > 0 && { warmUp: `${warmUp}s` }) };
   }
   if (warmUp > 0)
-    given.refuse(
-      'warmUp',
-      'a warm-up would use up the requests of -n; write --duration SECONDS in place of -n',
-    );
+    given.refuse('warmUp', 'a warm-up would use up the requests of -n; use --duration SECONDS instead of -n');
   return { maxOperations: Math.ceil(given.number('requests', 100_000) / commands) };
 }
 
 function readsFromReplicas(given: Given): boolean {
   const mode = given.text('replicas') ?? 'no';
   if (mode !== 'no' && mode !== 'yes')
-    given.refuse(
-      'replicas',
-      `rkv reads from the masters or from their replicas; write no or yes, not "${mode}"`,
-    );
+    given.refuse('replicas', `rkv reads either from masters or from replicas; use no or yes, not "${mode}"`);
   return mode === 'yes';
 }
 
@@ -144,9 +147,9 @@ function workloadOf(given: Given, keys: number): string {
   const names = (given.text('tests') ?? '').toLowerCase().split(',').filter(Boolean);
   const inline = names.includes('ping_inline');
   if (inline || names.includes('ping') || names.length === 0)
-    given.notes.push('PING_INLINE is left out: rkv sends every command as an array, as PING_MBULK does.');
+    given.notes.push('PING_INLINE is skipped: rkv sends every command as an array, as PING_MBULK does.');
   if (names.length === 0)
-    given.notes.push('The tests FUNCTION LOAD and FCALL of valkey-benchmark are left out.');
+    given.notes.push('The FUNCTION LOAD and FCALL tests of valkey-benchmark are skipped.');
   if (names.some((name) => ofFunctions.includes(name))) given.refuse('tests', noFunctions);
   const tests = names.filter((name) => name !== 'ping_inline' && !ofFunctions.includes(name));
   if (inline && tests.length === 0) given.refuse('tests', 'rkv sends no inline commands; use -t ping');
@@ -155,19 +158,23 @@ function workloadOf(given: Given, keys: number): string {
     ...(tests.length > 0 ? [tests.join(',')] : []),
     ...(keys > 1 ? [keys] : []),
   ];
-  redisTestsOf(text.join(':'));
+  const filled = redisTestsOf(text.join(':'))!.filter(({ test }) => /pop/.test(test.name));
+  if (filled.length > 0)
+    given.notes.push(
+      `rkv first adds an element for every request of ${filled.map(({ test }) => test.name).join(', ')}; redis-benchmark pops from whatever earlier tests left, often nothing.`,
+    );
   return text.join(':');
 }
 
 function ownCommands(given: Given, keys: number): string[][] {
   const commands = commandsOf(given.words, { keys, isCluster: given.has('cluster') });
   if (typeof commands === 'string') {
-    // The value of an unknown flag looks like a command, so the flag is named first.
+    // The value of an unknown flag looks like a command, so report the flag first.
     given.check();
     throw new ConfigurationError([{ path: 'command', message: commands }]);
   }
   if (given.has('tests'))
-    given.notes.push('-t is left out: a command takes the place of the tests, as in the tool.');
+    given.notes.push('-t is ignored: a custom command replaces the tests, as in redis-benchmark.');
   if (commands.length > 1)
     given.notes.push(
       `The ${commands.length} commands are one operation here, and ${commands.length} requests in valkey-benchmark: multiply ops/s by ${commands.length} to compare.`,

@@ -1,38 +1,38 @@
-// Reads the command line of another tool by the table of its flags. Each flag that has no like in rkv has its sentence there:
-// a harmless one is left out, and one that would change what is measured is refused.
+// Parses another tool's command line with a table of its flags. A flag without an rkv equivalent is ignored
+// with a warning if it is harmless, and rejected if it would change what is measured.
 import { nearestName } from '../../platform/nearest-name.js';
 import { readNumber } from '../../platform/numbers.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 
 export interface ToolFlag {
-  /** `-c`, `--clients`. */
+  /** The spellings of the flag, such as `-c` and `--clients`. */
   readonly names: readonly string[];
-  /** Whether a value follows; `attached` only without a space between them. */
+  /** Set if the flag takes a value. An `attached` value must follow without a space. */
   readonly takes?: 'value' | 'attached';
-  /** Why the load is the same without it: a sentence. */
-  readonly leftOut?: string;
-  /** What to do in place of it, since the load would be another one without it: a sentence. */
+  /** Explains why the flag can be ignored. */
+  readonly ignored?: string;
+  /** Explains why the flag is rejected and what to do instead. */
   readonly refused?: string;
 }
 
 export type FlagTable = Readonly<Record<string, ToolFlag>>;
 
-/** A flag that takes a value. */
+/** Declares a flag that takes a value. */
 export function valued(...names: string[]): ToolFlag {
   return { names, takes: 'value' };
 }
 
-/** A flag without one. */
+/** Declares a flag that takes no value. */
 export function bare(...names: string[]): ToolFlag {
   return { names };
 }
 
 interface ReadOptions {
-  /** The name of the tool, for messages. */
+  /** The tool's name in error messages. */
   tool: string;
   /**
-   * `getopt`: also `-c50`, `-Sn`, `--clients=50` and `--cli 50`, and words may stand among the flags. `exact`: each flag is a word
-   * of its own, and the first other word begins the rest.
+   * `getopt` also accepts `-c50`, `-Sn`, `--clients=50`, `--cli 50`, and positional arguments between flags.
+   * With `exact`, each flag is a separate word, and the first positional argument ends the flags.
    */
   style: 'getopt' | 'exact';
 }
@@ -40,14 +40,14 @@ interface ReadOptions {
 interface Occurrence {
   readonly written: string;
   readonly value: string;
-  /** Its place among all flags. */
+  /** The position among all flags. */
   readonly at: number;
 }
 
 export class GivenFlags<Table extends FlagTable> {
-  /** Words that are no flags. */
+  /** The positional arguments. */
   readonly words: string[] = [];
-  /** Sentences about what is different, for people. */
+  /** Warnings about differences from the original tool. */
   readonly notes: string[] = [];
   readonly #problems: ConfigurationProblem[] = [];
   readonly #table: Table;
@@ -68,8 +68,8 @@ export class GivenFlags<Table extends FlagTable> {
       else this.#readShort(word, reader);
     }
     for (const [name, [first]] of this.#given) {
-      const { leftOut, refused } = table[name]!;
-      if (leftOut !== undefined) this.notes.push(`${first!.written} is left out: ${leftOut}`);
+      const { ignored, refused } = table[name]!;
+      if (ignored !== undefined) this.notes.push(`${first!.written} is ignored: ${ignored}`);
       if (refused !== undefined) this.#problems.push({ path: first!.written, message: refused });
     }
   }
@@ -78,7 +78,7 @@ export class GivenFlags<Table extends FlagTable> {
     return this.#given.has(name);
   }
 
-  /** As the tools do, the last one counts. */
+  /** If a flag is repeated, the last value wins, as in the original tools. */
   text(name: keyof Table & string): string | undefined {
     return this.#given.get(name)?.at(-1)?.value;
   }
@@ -87,8 +87,8 @@ export class GivenFlags<Table extends FlagTable> {
     return (this.#given.get(name) ?? []).map(({ value }) => value);
   }
 
-  /** For each `leader`, the last value of `name` between it and the next one. */
-  behindEach(leader: keyof Table & string, name: keyof Table & string): (string | undefined)[] {
+  /** For each `leader` flag, returns the last value of `name` before the next `leader`. */
+  afterEach(leader: keyof Table & string, name: keyof Table & string): (string | undefined)[] {
     const leaders = this.#given.get(leader) ?? [];
     return leaders.map(({ at: from }, index) => {
       const to = leaders[index + 1]?.at ?? Number.POSITIVE_INFINITY;
@@ -96,14 +96,21 @@ export class GivenFlags<Table extends FlagTable> {
     });
   }
 
-  /** A whole number; `fallback` where the flag is not given, or has none, which is a problem. */
+  /** Returns an integer, or `fallback` if the flag is absent. An invalid value is recorded as a problem. */
   number(name: keyof Table & string, fallback: number, min = 1): number {
     const text = this.text(name);
     if (text === undefined) return fallback;
     const value = readNumber(text);
     if (value !== undefined && Number.isSafeInteger(value) && value >= min) return value;
-    this.refuse(name, `"${text}" is not a whole number from ${min} on; for example ${fallback}`);
+    this.refuse(name, `"${text}" is not a whole number of at least ${min}; for example ${fallback}`);
     return fallback;
+  }
+
+  /** Returns a number of at least 0 that may have a fraction. */
+  decimal(name: keyof Table & string, fallback: number): number {
+    const value = readNumber(this.text(name) ?? String(fallback)) ?? -1;
+    if (value < 0) this.refuse(name, `"${this.text(name)}" is not a number of at least 0`);
+    return value < 0 ? fallback : value;
   }
 
   refuse(name: keyof Table & string, message: string): void {
@@ -112,7 +119,7 @@ export class GivenFlags<Table extends FlagTable> {
       this.#problems.push({ path, message });
   }
 
-  /** Throws all problems together. */
+  /** Throws a ConfigurationError with all recorded problems, if there are any. */
   check(): void {
     if (this.#problems.length > 0) throw new ConfigurationError(this.#problems);
   }
@@ -126,7 +133,7 @@ export class GivenFlags<Table extends FlagTable> {
     const takesValue = this.#add(name, name, reader);
     if (value === undefined || takesValue) return;
     reader.left.shift();
-    this.#problems.push({ path: name, message: `takes no value, and has "${value}"` });
+    this.#problems.push({ path: name, message: `takes no value, found "${value}"` });
   }
 
   #readShort(word: string, reader: { left: string[]; tool: string }): void {
@@ -145,7 +152,7 @@ export class GivenFlags<Table extends FlagTable> {
     }
   }
 
-  /** Whether it has taken a value from the words that are left. */
+  /** Records a flag. Returns true if it consumed the next word as its value. */
   #add(name: string, written: string, { left, tool }: { left: string[]; tool: string }): boolean {
     const [key, flag] = this.#flagOf(name) ?? [];
     if (key === undefined || flag === undefined) {
@@ -153,9 +160,9 @@ export class GivenFlags<Table extends FlagTable> {
         name,
         Object.values(this.#table).flatMap((one) => one.names),
       );
-      const own = name.startsWith('--') ? '; put flags of rkv at the end, after --' : '';
+      const own = name.startsWith('--') ? '; put rkv flags at the end, after --' : '';
       const hint = nearest === undefined ? own : `; did you mean ${nearest}?`;
-      this.#problems.push({ path: name, message: `${tool} has no such flag that rkv knows${hint}` });
+      this.#problems.push({ path: name, message: `unknown ${tool} flag${hint}` });
       return false;
     }
     if (flag.takes !== undefined && left.length === 0)

@@ -1,8 +1,8 @@
-// `rkv bench from [flags] redis-benchmark -c 50 -n 100000 [-- flags]`: which words are rkv's, and which the other tool's, whose flags
-// have other meanings.
+// Separates rkv's arguments from the other tool's in `rkv bench from [flags] TOOL ... [-- flags]`, because
+// the same flag can mean different things to each.
 import { basename } from 'node:path';
 
-/** Also under the names of forks that kept the flags. */
+/** The names of each tool, including forks with the same flags. */
 export const toolNames = {
   'redis-benchmark': ['redis-benchmark', 'valkey-benchmark', 'keydb-benchmark'],
   memtier_benchmark: ['memtier_benchmark', 'memtier-benchmark'],
@@ -14,13 +14,16 @@ export const toolNames = {
 export type ToolName = keyof typeof toolNames;
 
 interface SplitWords {
-  /** The name of the tool stands before all flags, where `--verify` and the like cannot take it for their value. */
+  /**
+   * rkv's arguments. The tool name comes before all flags, so a flag such as `--verify` cannot take it as its
+   * value.
+   */
   own: string[];
-  /** Behind its name. */
+  /** The arguments after the tool name. */
   ofTool: string[];
 }
 
-/** The words of a command line, as `process.argv` has them behind the script. Others than `bench from` stay as they are. */
+/** Splits the CLI arguments. Commands other than `bench from` are returned unchanged. */
 export function splitToolWords(words: readonly string[]): SplitWords {
   const [room, verb, ...rest] = words;
   if (room !== 'bench' || verb !== 'from') return { own: [...words], ofTool: [] };
@@ -28,13 +31,14 @@ export function splitToolWords(words: readonly string[]): SplitWords {
   const at = named < 0 ? rest.findIndex((word) => !word.startsWith('-')) : named;
   if (at < 0) return { own: [...words], ofTool: [] };
   const behind = rest.slice(at + 1);
-  // Flags of rkv follow a `--`. One before a command, as in `valkey-benchmark -- GET a`, belongs to the tool.
+  // rkv's flags follow a `--`. A `--` before a command, as in `valkey-benchmark -- GET a`, belongs to the
+  // tool.
   const end = behind.findIndex((word, index) => word === '--' && (behind[index + 1] ?? '-').startsWith('-'));
   const flags = [...rest.slice(0, at), ...(end < 0 ? [] : behind.slice(end + 1))];
   return { own: [room, verb, rest[at]!, ...flags], ofTool: end < 0 ? behind : behind.slice(0, end) };
 }
 
-/** Its name may have a path before it. */
+/** Identifies a tool by its name or path. */
 export function toolOf(word: string): ToolName | undefined {
   const name = basename(word);
   return (Object.keys(toolNames) as ToolName[]).find((tool) =>

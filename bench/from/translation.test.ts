@@ -89,10 +89,10 @@ test.each([
     {
       maxOperations: 2000,
       operations: [
-        { name: 'hset', command: 'HSET __key__ f __data__', weight: 3 },
-        { name: 'hget', command: 'HGET __key__ f', weight: 1 },
+        { name: 'hset', command: ['HSET', '{key}', 'f', '{value}'], weight: 3 },
+        { name: 'hget', command: ['HGET', '{key}', 'f'], weight: 1 },
       ],
-      valueGenerator: 'fixed_bin:32',
+      valueGenerator: 'random_bin:32',
     },
   ],
   [
@@ -100,9 +100,9 @@ test.each([
     {
       driver: 'memcached',
       endpoints: ['localhost:11211'],
-      maxOperations: 100,
+      duration: 'infinity',
       ratePerWorker: 100,
-      operations: [{ name: 'set', keyGenerator: ['to_binstr', 'memtier-~b', ['cyclic_int', 0, 100]] }],
+      operations: [{ name: 'set', keyGenerator: ['to_binstr', 'memtier-~b', ['memtier_int', 'P', 0, 99, 200, 1]] }],
     },
   ],
   [
@@ -111,7 +111,7 @@ test.each([
       driver: 'redis',
       endpoints: ['127.0.0.2:6379'],
       concurrentWorkers: 8,
-      valueGenerator: 'fixed_bin:1000',
+      valueGenerator: 'random_bin:1000',
       operations: [
         { name: 'read', operation: 'get', weight: 0.5 },
         { name: 'update', operation: 'put', weight: 0.5 },
@@ -201,7 +201,7 @@ test.each([
   ],
   [
     'redis-benchmark --cluster -d 9 set k:{tag} __data__',
-    { operations: [{ command: ['set', 'k:{{{worker}}', '__data__'] }], valueGenerator: 'fixed_char:9' },
+    { operations: [{ command: ['set', 'k:{{{worker}}', '{value}'] }], valueGenerator: 'fixed_char:9' },
   ],
   [
     'pgbench -S options=-csearch_path=a',
@@ -229,6 +229,7 @@ test.each([
     'valkey-benchmark --cluster --rfr yes --duration 30 --warmup 5 get a',
     { duration: '30s', warmUp: '5s', driverOptions: { readFrom: 'replicas' } },
   ],
+  ['ycsb run redis -P workloadc -p insertcount=50', { keyGenerator: ['ycsb_key', ['scrambled_zipfian_int', 50]] }],
   ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
   [
     'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',
@@ -248,16 +249,19 @@ test.each([
 test.each([
   [
     'redis-benchmark --csv -q -t get -r 5',
-    ['--csv is left out: each run has', '-q is left out: for less text'],
+    ['--csv is ignored: each run has', '-q is ignored: for less output'],
   ],
   ['redis-benchmark -t get', ['Without -r, all requests go to one key']],
-  ['redis-benchmark -t set get a', ['-t is left out']],
+  ['redis-benchmark -t set get a', ['-t is ignored']],
   ['valkey-benchmark set a 1 ; 3 get a', ['multiply ops/s by 4']],
-  ['redis-benchmark -r 9 -t ping_inline,set', ['PING_INLINE is left out']],
+  ['redis-benchmark -r 9 -t ping_inline,set', ['PING_INLINE is skipped']],
   [
     'memtier_benchmark -o out.txt --run-count=3',
-    ['-o is left out', '--run-count is left out: rkv runs the load once'],
+    ['-o is ignored', '--run-count is ignored: rkv runs the load once'],
   ],
+  ['memtier_benchmark', ['as with --distinct-client-seed']],
+  ['pgbench', ['does not vacuum', 'No database is given']],
+  ['ycsb run basic -p workload=core', ['recordcount is not set']],
   ['ycsb run basic -P workloadc -p readpropotion=1', ['did you mean readproportion?']],
 ])('%s says what is different', async (line, sentences) => {
   const { notes } = await translated(line);
@@ -265,32 +269,36 @@ test.each([
 });
 
 test.each([
-  ['redis-benchmark -k 0', '-k: rkv keeps its connections; leave out -k 0'],
+  ['redis-benchmark -k 0', '-k: rkv keeps its connections open; remove -k 0'],
   ['redis-benchmark -l -I', '-l: rkv runs each test once; repeat the command'],
   ['redis-benchmark -t sett', 'has no test "sett"; did you mean "set"?'],
-  ['redis-benchmark -c many', '-c: "many" is not a whole number from 1 on; for example 50'],
-  ['redis-benchmark --dry-run', 'put flags of rkv at the end, after --'],
-  ['redis-benchmark -z 5', '-z: redis-benchmark has no such flag that rkv knows'],
-  ['redis-benchmark --tls --insecure', '--insecure: rkv always checks the certificate'],
-  ['valkey-benchmark -n 5 --duration 5', '-n: a run ends with -n or with --duration'],
+  ['redis-benchmark -c many', '-c: "many" is not a whole number of at least 1; for example 50'],
+  ['redis-benchmark --dry-run', 'put rkv flags at the end, after --'],
+  ['redis-benchmark -z 5', '-z: unknown redis-benchmark flag'],
+  ['redis-benchmark --tls --insecure', '--insecure: rkv always verifies the server certificate'],
+  ['valkey-benchmark -n 5 --duration 5', '-n: cannot be combined with --duration'],
   ['valkey-benchmark --warmup 5', '--warmup: a warm-up would use up the requests'],
-  ['valkey-benchmark --rfr all', 'write no or yes, not "all"'],
-  ['valkey-benchmark -r 9 --sequential', '--sequential: the workers of rkv share no counter'],
-  ['valkey-benchmark -t set,fcall', '-t: rkv has no tests of functions'],
-  ['valkey-benchmark get a ;', 'a command of the sequence is empty'],
+  ['valkey-benchmark --rfr all', 'use no or yes, not "all"'],
+  ['valkey-benchmark -r 9 --sequential', '--sequential: rkv workers do not share a counter'],
+  ['valkey-benchmark -t set,fcall', '-t: rkv has no function tests'],
+  ['valkey-benchmark get a ;', 'the sequence has an empty command'],
   ['valkey-benchmark 99999999999 get a', 'at most 1000 commands'],
   ['memtier_benchmark --ratio 1', '--ratio: "1" is not SETS:GETS'],
-  ['memtier_benchmark --key-pattern=Z:Z --key-minimum=5', '--key-pattern: rkv draws these keys from 0 on'],
-  ['memtier_benchmark --wait-ratio=1:1', '--wait-ratio: write the command'],
-  ['memtier_benchmark --tls=yes', '--tls: takes no value, and has "yes"'],
+  ['memtier_benchmark --key-pattern=X:R', '"X" is not a key pattern'],
+  ['memtier_benchmark --command PING --ratio 1:1', '--ratio: does not apply to --command'],
+  ['memtier_benchmark -n 5 --test-time 5', 'cannot be combined with --test-time'],
+  ['ycsb run redis -P workloada -p recordcount=0', 'recordcount: 0 means an unlimited number'],
+  ['ycsb run redis -P workloada recordcount=5 -threads 8', 'unexpected argument "recordcount=5"'],
+  ['memtier_benchmark --wait-ratio=1:1', '--wait-ratio: not supported; use a command'],
+  ['memtier_benchmark --tls=yes', '--tls: takes no value, found "yes"'],
   ['memtier_benchmark --clents=5', 'did you mean --clients?'],
   ['memtier_benchmark --command PING --command-ratio=x', '--command-ratio: "x" is not a whole number'],
-  ['wrk -c 5', 'wrk needs one URL'],
-  ['wrk -s post.lua http://127.0.0.1/', '-s: rkv runs no Lua; write the request'],
+  ['wrk -c 5', 'wrk needs exactly one URL'],
+  ['wrk -s post.lua http://127.0.0.1/', '-s: rkv does not run Lua; give the request'],
   ['pgbench -i', '-i: run pgbench -i itself first'],
   ['pgbench -f none.sql', 'there is no file "none.sql"'],
   ['pgbench -b tpc-b', 'pgbench has no script "tpc-b"; it has tpcb-like'],
-  ['ycsb run cassandra-cql -P workloada', 'and not of cassandra-cql'],
+  ['ycsb run cassandra-cql -P workloada', 'not cassandra-cql'],
   ['ycsb run redis -P workloadz', 'there is no file "workloadz"'],
   ['ycsb run redis -P workloada -p requestdistribution=sequential', 'use uniform, zipfian, latest'],
 ])('%s is refused with what to do', async (line, message) => {

@@ -1,29 +1,44 @@
-// What a command line of another tool becomes here.
+// Types and helpers shared by the command-line translators.
 import type { BenchConfigInput } from '../schema.js';
 import type { FlagTable } from './tool-flags.js';
 
 export interface Translation {
-  /** The same load; its keys are in the order in which people should read them. */
+  /** The equivalent configuration. Its keys are in the order in which they are printed. */
   readonly config: BenchConfigInput;
-  /** What is different, a sentence each. */
+  /** Warnings about differences from the original tool. */
   readonly notes: readonly string[];
-  /** Passwords, by the variables from which drivers take them: they do not belong into a file. */
+  /**
+   * Passwords, keyed by the environment variable that the driver reads. They must not be written to a file.
+   */
   readonly secrets?: Readonly<Record<string, string>>;
-  /** Asks the store what the tool would ask it before a run. Gives the answer as further flags of the tool. */
-  askStore?(config: BenchConfigInput): Promise<readonly string[]>;
+  /** Asks the store what the tool would ask before a run, and returns the translation that uses the answer. */
+  askStore?(config: BenchConfigInput): Promise<Translation>;
 }
 
-/** Reads the words behind the tool's name. Throws a ConfigurationError that has every problem. */
-export type Translate = (words: readonly string[]) => Translation | Promise<Translation>;
+/**
+ * Translates the arguments after the tool's name. `overrides` are the settings from rkv's own flags, which the caller applies
+ * to the result. Throws a ConfigurationError that lists every problem.
+ */
+export type Translate = (
+  words: readonly string[],
+  overrides?: BenchConfigInput,
+) => Translation | Promise<Translation>;
+
+/** Whether rkv's own flags replace the tool's duration or request count. */
+export function overridesLength({ duration, maxOperations }: BenchConfigInput): boolean {
+  return duration !== undefined || maxOperations !== undefined;
+}
+
+export const seedAdvice = 'for different random keys and values, add -- --random-seed 1,2,3.';
 
 export interface Tool {
   readonly flags: FlagTable;
-  /** Words for its help text. */
+  /** Example arguments for the help text. */
   readonly example: string;
   readonly translate: Translate;
 }
 
-/** The settings that are set. */
+/** Drops the settings that are undefined. */
 export function settings(
   given: {
     [Key in keyof BenchConfigInput]: BenchConfigInput[Key] | undefined;
@@ -32,9 +47,7 @@ export function settings(
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
-/**
- * Connections with several requests on the way each, which other tools call a pipeline: as many workers share each connection.
- */
+/** Models a pipeline as `depth` workers that share one connection. */
 export function pipelined(
   endpoint: string,
   { connections, threads, depth }: { connections: number; threads: number; depth: number },
@@ -50,11 +63,11 @@ export function pipelined(
 }
 
 export function passwordNote(variable: string): string {
-  return `The password is not written into the configuration; to run that later, set ${variable} to it.`;
+  return `The configuration omits the password; set ${variable} to run it later.`;
 }
 
-/** A URL without the user and password before its host, and without a password among its parameters. */
-export function withoutLogin(url: string): string {
+/** Removes the user info and any `password` parameter from a URL. */
+export function withoutCredentials(url: string): string {
   return url
     .replace(/(:\/\/)[^/]*@/, '$1')
     .replace(/(?<=[?&])password=[^&]*&?/g, '')

@@ -1,5 +1,6 @@
-// YCSB: `ycsb run redis -P workloads/workloada -p recordcount=1000000 -threads 8`. The properties of its core workload become
-// operations and generators; the six files that come with it need not be there.
+// Translates a YCSB command line such as `ycsb run redis -P workloads/workloada -threads 8`. The properties
+// of the core workload become operations and generators. The six standard workload files do not need to
+// exist.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -12,29 +13,29 @@ import { ConfigurationError, type ConfigurationProblem } from '../configuration-
 import { formatEndpoint } from '../formats.js';
 import type { BenchConfigInput } from '../schema.js';
 import { GivenFlags, valued } from './tool-flags.js';
-import { settings, type Tool, type Translate, withoutLogin } from './translation.js';
+import { settings, type Tool, type Translate, withoutCredentials } from './translation.js';
 
 const flags = {
   files: valued('-P', '--property_file'),
   properties: valued('-p', '--prop'),
   threads: valued('-threads', '--threads'),
   target: valued('-target', '--target'),
-  status: { names: ['-s'], leftOut: 'the progress is shown anyway.' },
+  status: { names: ['-s'], ignored: 'rkv always shows progress.' },
   interval: {
     names: ['--interval'],
     takes: 'value',
-    leftOut: 'for its like, write -- --report-interval 10s.',
+    ignored: 'use -- --report-interval 10s instead.',
   },
   java: {
     names: ['-cp', '-jvm-args'],
     takes: 'value',
-    leftOut: 'rkv has no Java.',
+    ignored: 'rkv does not use Java.',
   },
 } as const;
 
 type Properties = ReadonlyMap<string, string>;
 
-/** The files in YCSB's folder `workloads`, as far as they differ from its defaults. */
+/** The standard YCSB workload files, reduced to what differs from the defaults. */
 const workloadFiles: Readonly<Record<string, string>> = {
   workloada: 'readproportion=0.5 updateproportion=0.5 requestdistribution=zipfian',
   workloadb: 'readproportion=0.95 updateproportion=0.05 requestdistribution=zipfian',
@@ -51,9 +52,11 @@ const translate: Translate = async (words) => {
   const [phase = '', binding = '', ...rest] = words;
   if (!['run', 'load'].includes(phase) || binding === '')
     throw new ConfigurationError(
-      `"ycsb ${phase}" has no load; write for example ycsb run redis -P workloada`,
+      'ycsb needs a phase (run or load) and a binding; for example ycsb run redis -P workloada',
     );
   const given = new GivenFlags(flags, rest, { tool: 'ycsb', style: 'exact' });
+  for (const word of given.words.slice(0, 1))
+    given.refuse('properties', `unexpected argument "${word}"; use -p NAME=VALUE`);
   given.check();
   const written = new Map<string, string>();
   for (const file of given.all('files'))
@@ -78,18 +81,20 @@ async function textOf(file: string): Promise<string> {
   throw new ConfigurationError([
     {
       path: '-P',
-      message: `there is no file "${file}", and YCSB has none of that name: ${Object.keys(workloadFiles).join(', ')}`,
+      message: `there is no file "${file}", and it is not a standard YCSB workload: ${Object.keys(workloadFiles).join(', ')}`,
     },
   ]);
 }
 
-/** Java's properties: `name=value`, `name: value`, and comments. */
-export function propertiesOf(text: string): [string, string][] {
+/** Parses a Java properties file: `name=value` or `name: value`, comments, and continued lines. */
+function propertiesOf(text: string): [string, string][] {
   return text
-    .replace(/\\\r?\n\s*/g, '')
-    .split(/\r?\n/)
+    .replace(/\r\n?/g, '\n')
+    .replace(/^[ \t]*[#!].*/gm, '')
+    .replace(/\\\n[ \t]*/g, '')
+    .split('\n')
     .map((line) => line.trim())
-    .filter((line) => line !== '' && !/^[#!]/.test(line))
+    .filter((line) => line !== '')
     .map((line) => {
       const [, name = '', value = ''] = /^([^=:\s]+)\s*[=:\s]?\s*(.*)$/.exec(line) ?? [];
       return [name, value.trim()];
@@ -106,7 +111,7 @@ class CoreWorkload {
   readonly notes: string[];
   readonly #written: Properties;
   readonly #problems: ConfigurationProblem[] = [];
-  /** Those that were asked for. */
+  /** The properties that have been read, used to find unknown ones. */
   readonly #read = new Set<string>();
 
   constructor(written: Properties, notes: string[]) {
@@ -131,21 +136,21 @@ class CoreWorkload {
     this.#problems.push({ path: name, message });
   }
 
-  /** Throws all problems, after notes on the properties that nothing here depends on. */
+  /** Warns about unknown properties, then throws if any problem was recorded. */
   check(): void {
     for (const name of this.#written.keys()) {
       if (this.#read.has(name) || withoutEffect.test(name) || ofOtherSettings.test(name)) continue;
       const nearest = nearestName(name, [...this.#read]);
       this.notes.push(
-        `${name} is left out: rkv does not know this property${nearest === undefined ? '.' : `; did you mean ${nearest}?`}`,
+        `${name} is ignored: rkv does not know this property${nearest === undefined ? '.' : `; did you mean ${nearest}?`}`,
       );
     }
     if (this.#problems.length > 0) throw new ConfigurationError(this.#problems);
   }
 
-  /** The phase that puts all records, measured. */
+  /** Translates the load phase, which inserts all records and is measured. */
   load(): BenchConfigInput {
-    const records = this.number('insertcount', this.#records());
+    const records = this.#loadedRecords();
     const seconds = this.number('maxexecutiontime', 0);
     return settings({
       ...this.#common(),
@@ -159,13 +164,18 @@ class CoreWorkload {
     const records = this.#records();
     const operations = this.number('operationcount', 0);
     const seconds = this.number('maxexecutiontime', 0);
+    const loaded = Math.min(records, this.number('insertcount', records));
     this.notes.push(
-      'The records are loaded first: rkv keeps a record as one value, and does not read those that YCSB has loaded.',
+      'rkv stores a record as one value, so it loads the records first, and reads and updates whole records. YCSB stores separate fields and updates one of them by default.',
     );
+    if (operations === 0 && seconds === 0)
+      this.notes.push(
+        'Without operationcount or maxexecutiontime, YCSB runs until it is stopped; rkv uses its default duration.',
+      );
     return settings({
       ...this.#common(),
       operations: this.#operations(records),
-      keyGenerator: this.#named(this.#requested(records, operations)),
+      keyGenerator: this.#named(this.#requested(records, loaded, operations)),
       preload: { keyGenerator: this.#named(['partitioned_sequential_int', 0, records]) },
       maxOperations: operations === 0 ? undefined : operations,
       duration: seconds === 0 ? undefined : `${seconds}s`,
@@ -173,27 +183,39 @@ class CoreWorkload {
   }
 
   #records(): number {
-    if (this.number('insertstart', 0) > 0)
-      this.refuse('insertstart', 'rkv begins with record 0; leave it out, and set recordcount');
-    return this.number('recordcount', 1000) || 1000;
+    if (!this.#written.has('recordcount'))
+      this.notes.push('recordcount is not set, so rkv uses 1,000 records; YCSB would assume 2,147,483,647.');
+    const records = this.number('recordcount', 1000);
+    if (records === 0)
+      this.refuse('recordcount', '0 means an unlimited number of records in YCSB; set a number');
+    return records;
+  }
+
+  #loadedRecords(): number {
+    if (!this.#written.has('insertcount')) return this.#records();
+    this.text('recordcount', '');
+    return this.number('insertcount', 0);
   }
 
   #common(): BenchConfigInput {
+    if (this.number('insertstart', 0) > 0)
+      this.refuse('insertstart', 'rkv starts at record 0; remove the property and set recordcount');
     const target = this.number('target', 0);
     if (target > 0)
       this.notes.push(
-        'In an open loop, latencies count from when an operation was due; YCSB has those as "Intended" latencies.',
+        'With a target, rkv measures latency from the scheduled start of each operation, like the "Intended" latencies of YCSB.',
       );
     const workload = this.text('workload', 'CoreWorkload');
-    if (!workload.endsWith('CoreWorkload'))
-      this.refuse('workload', `rkv knows the core workload, and not ${workload}`);
+    // go-ycsb calls the core workload "core".
+    if (workload !== 'core' && !workload.endsWith('CoreWorkload'))
+      this.refuse('workload', `rkv supports only the core workload, not ${workload}`);
     if (this.text('fieldlengthdistribution', 'constant') !== 'constant')
-      this.refuse('fieldlengthdistribution', 'rkv keeps a record as one value; use constant');
+      this.refuse('fieldlengthdistribution', 'rkv stores a record as one value; use constant');
     return settings({
       concurrentWorkers: this.number('threadcount', 1),
       connections: 'per-worker',
       mode: target > 0 ? { rate: target } : undefined,
-      valueGenerator: `fixed_bin:${this.number('fieldcount', 10) * this.number('fieldlength', 100)}`,
+      valueGenerator: `random_bin:${this.number('fieldcount', 10) * this.number('fieldlength', 100)}`,
     });
   }
 
@@ -221,18 +243,20 @@ class CoreWorkload {
 
   #scanLengths(): number {
     if (this.text('scanlengthdistribution', 'uniform') !== 'uniform')
-      this.refuse('scanlengthdistribution', 'rkv draws each length equally often; use uniform');
+      this.refuse('scanlengthdistribution', 'rkv supports only uniform scan lengths; use uniform');
     return this.number('maxscanlength', 1000) - this.number('minscanlength', 1) + 1;
   }
 
-  #requested(records: number, operations: number): Numbers {
+  #requested(records: number, loaded: number, operations: number): Numbers {
     const distribution = this.text('requestdistribution', 'uniform');
     switch (distribution) {
       case 'uniform':
-        return ['uniform_int', 0, records];
+        return ['uniform_int', 0, loaded];
       case 'zipfian': {
         const inserts = Math.ceil(operations * this.number('insertproportion', 0) * 2);
-        return ['scrambled_zipfian_int', records, ...(inserts > 0 ? [inserts] : [])];
+        return inserts > 0 && loaded === records
+          ? ['scrambled_zipfian_int', records, inserts]
+          : ['scrambled_zipfian_int', loaded];
       }
       case 'latest':
         return ['latest_int', records];
@@ -246,32 +270,37 @@ class CoreWorkload {
       case 'hotspot':
         return [
           'hotspot_int',
-          records,
+          loaded,
           this.number('hotspotdatafraction', 0.2),
           this.number('hotspotopnfraction', 0.8),
         ];
       default:
         this.refuse(
           'requestdistribution',
-          `rkv has no "${distribution}" of YCSB; use uniform, zipfian, latest, exponential or hotspot`,
+          `rkv does not support "${distribution}"; use uniform, zipfian, latest, exponential or hotspot`,
         );
         return ['uniform_int', 0, records];
     }
   }
 
-  /** As YCSB names its records: by a hash, or by the number itself. */
+  /** Names records as YCSB does, by the hash of their number or by the number itself. */
   #named(numbers: Numbers): Numbers {
-    if (this.text('insertorder', 'hashed') === 'hashed') return ['ycsb_key', numbers];
     const digits = this.number('zeropadding', 1);
+    if (this.text('insertorder', 'hashed') === 'hashed') {
+      const note = 'zeropadding is ignored: rkv does not pad hashed keys, so some are shorter than in YCSB.';
+      // Nearly all hashes have more than 12 digits, so less padding changes nothing.
+      if (digits > 12 && !this.notes.includes(note)) this.notes.push(note);
+      return ['ycsb_key', numbers];
+    }
     return ['to_binstr', digits > 1 ? `user~${digits}..0b` : 'user~b', numbers];
   }
 }
 
-/** Properties of its report, of Java, and of how it writes fields, which are one value here. */
+/** These properties concern YCSB's report, its client, or separate fields, which rkv stores as one value. */
 const withoutEffect =
   /^(?:measurement|histogram|hdrhistogram|status|exporter|exportfile|db$|table$|readallfields|writeallfields|fieldnameprefix|dotransactions|dropdata|silence|verbose|outputstyle|mysql\.|redis\.timeout)/;
 
-/** Properties of the core workload that count only in the phase `run`, or with a certain distribution or order. */
+/** These core properties apply only to the run phase or to certain distributions. */
 const ofOtherSettings =
   /^(?:operationcount|(?:read|update|insert|scan|readmodifywrite)proportion|(?:request|scanlength)distribution|(?:min|max)scanlength|hotspot(?:data|opn)fraction|exponential\.(?:percentile|frac)|zeropadding)$/;
 
@@ -311,7 +340,7 @@ const bindings: Readonly<Record<string, (workload: CoreWorkload) => Store>> = {
     const password = workload.text('db.passwd', inUrl.password ?? '');
     workload.text('db.driver', '');
     return {
-      config: { endpoints: [withoutLogin(url)], ...(user === '' ? {} : { user }) },
+      config: { endpoints: [withoutCredentials(url)], ...(user === '' ? {} : { user }) },
       secrets: password === '' ? {} : { PGPASSWORD: password, MYSQL_PWD: password },
     };
   },
@@ -322,6 +351,6 @@ function storeOf(binding: string, workload: CoreWorkload): Store {
   const of = Object.hasOwn(bindings, binding) ? bindings[binding] : undefined;
   if (of !== undefined) return of(workload);
   throw new ConfigurationError(
-    `rkv reads the properties of YCSB’s ${Object.keys(bindings).join(', ')}, and not of ${binding}; write ycsb run redis, and -- --driver NAME --endpoint HOST:PORT`,
+    `rkv supports the YCSB bindings ${Object.keys(bindings).join(', ')}, not ${binding}; use ycsb run basic, and add -- --driver NAME --endpoint HOST:PORT`,
   );
 }
