@@ -57,7 +57,7 @@ describe('a table', () => {
   });
 
   test('with a quote that does not end is refused with its line', () => {
-    expect(() => rowsOf('a,b\n1,2\n"3,4\n5,6\n')).toThrow(/^line 3: a quote does not end/);
+    expect(() => rowsOf('a,b\n1,2\n"3,4\n5,6\n')).toThrow(/^line 3: a quote is not closed/);
   });
 });
 

@@ -1,32 +1,31 @@
-// Tables as spreadsheets and other tools save them: cells in quotes, commas, semicolons or tabs between them, decimal
-// commas, empty rows, and the line `sep=;` of Excel. What the columns mean is left to the callers.
+// Reads tables as spreadsheets and other tools save them: any line ending, quoted cells, common separators,
+// decimal commas, empty rows, and Excel's `sep=;` line. Callers interpret the columns.
 import papa from 'papaparse';
 import { readNumber } from './numbers.js';
 
-/** A table that cannot be read; the message says where and why. */
+/** A malformed table. The message says where and why. */
 export class CsvError extends Error {
   override readonly name = 'CsvError';
 }
 
 export interface CsvRow {
-  /** Without the blanks around them. */
+  /** The cells, with surrounding white space trimmed. */
   readonly cells: readonly string[];
-  /** A cell with the blanks that stand within its quotes. */
+  /** Returns a cell without trimming the white space inside its quotes. */
   exact(column: number): string;
-  /** The number of its first line in the text, from 1; it takes time, and is meant for messages. */
+  /** Returns the row's line number, from 1. This is slow, so use it only for error messages. */
   line(): number;
 }
 
-/** What separates cells, and whether numbers have decimal commas. */
 export interface CsvFormat {
   readonly delimiter: string;
   readonly hasDecimalCommas: boolean;
 }
 
-/** A comma may stand within numbers, so the others come first. */
+/** Earlier separators win a tie. The comma comes late because numbers may contain one. */
 const delimiters = ['\t', ';', ',', '|'];
 
-/** Calls `onRow` for each row that is not empty. Throws CsvError where a quote does not end. */
+/** Calls `onRow` for each non-empty row. Throws a CsvError for an unclosed quote. */
 export function readCsv(text: string, onRow: (row: CsvRow, format: CsvFormat) => void): void {
   const lines = text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text;
   const format = formatOf(lines);
@@ -38,13 +37,13 @@ export function readCsv(text: string, onRow: (row: CsvRow, format: CsvFormat) =>
     step({ data, errors, meta }) {
       if (errors.length > 0)
         throw new CsvError(
-          `line ${line()}: a quote does not end, or text follows it; write a quote within quotes twice`,
+          `line ${line()}: a quote is not closed, or text follows it; inside quotes, write a quote as ""`,
         );
       const cells = data.map((cell) => cell.trim());
       const exact = (column: number): string => {
         const [cell, trimmed] = [data[column]!, cells[column]!];
         if (cell === trimmed) return cell;
-        // The parser does not say which cells had quotes.
+        // The parser does not report which cells were quoted.
         return lines.slice(start, meta.cursor).includes(`"${cell.replaceAll('"', '""')}"`) ? cell : trimmed;
       };
       const isNamingDelimiter = start === 0 && /^sep=/i.test(cells[0]!);
@@ -54,7 +53,7 @@ export function readCsv(text: string, onRow: (row: CsvRow, format: CsvFormat) =>
   });
 }
 
-/** The delimiter is the one that the first line has most of; Excel may name it there. */
+/** Uses the separator from Excel's `sep=` line, or else the most frequent one in the first line. */
 function formatOf(text: string): CsvFormat {
   const [first = ''] = /^\s*(.*)/.exec(text)!.slice(1);
   const named = /^sep=(.)/i.exec(first)?.[1];
@@ -64,7 +63,10 @@ function formatOf(text: string): CsvFormat {
   return { delimiter, hasDecimalCommas: delimiter !== ',' && /\d,\d/.test(text) };
 }
 
-/** The number in a cell, which should be `what`; throws CsvError where it is none, or could be one of two. */
+/**
+ * Parses a numeric cell. Throws a CsvError if it is invalid or ambiguous. `what` describes the expected
+ * value.
+ */
 export function numberIn(cell: string, { hasDecimalCommas }: CsvFormat, what = 'a number'): number {
   if (hasDecimalCommas && /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(cell))
     throw new CsvError(
@@ -76,7 +78,7 @@ export function numberIn(cell: string, { hasDecimalCommas }: CsvFormat, what = '
   throw new CsvError(`"${cell}" is not ${what}${hint}`);
 }
 
-/** `1.234,5` as `1234.5`. */
+/** Converts `1.234,5` to `1234.5`. */
 function withPoint(cell: string): string {
   const [whole = '', ...fraction] = cell.split(',');
   return fraction.length === 0 ? cell : [whole.replace(/\.(?=\d{3}(?!\d))/g, ''), ...fraction].join('.');

@@ -41,7 +41,7 @@ describe('a number', () => {
   });
 });
 
-describe('a span of time', () => {
+describe('a duration', () => {
   test.each([
     ['500ms', 500],
     ['5s', 5000],
@@ -61,12 +61,12 @@ describe('a span of time', () => {
 
   test.each([
     ['60', '"60" has no unit; write 60s for seconds or 60m for minutes'],
-    ['1m30', '"1m30" has no unit behind 30; write for example 1m30s'],
+    ['1m30', '"1m30" has no unit after 30; write for example 1m30s'],
     ['5x', '"5x" has the unknown unit "x"; use ms, s, m or h'],
-    ['1:30', '"1:30" has no unit behind 1; write for example 1m30s'],
-    ['', '"" is not a span of time; write for example 500ms, 5s, 1m30s or 1h'],
-    ['1,5s', '"1,5s" has no unit behind 1; write for example 1m30s'],
-    ['-5s', '"-5s" is not a span of time; write for example 500ms, 5s, 1m30s or 1h'],
+    ['1:30', '"1:30" has no unit after 1; write for example 1m30s'],
+    ['', '"" is not a duration; use for example 500ms, 5s, 1m30s or 1h'],
+    ['1,5s', '"1,5s" has no unit after 1; write for example 1m30s'],
+    ['-5s', '"-5s" is not a duration; use for example 500ms, 5s, 1m30s or 1h'],
   ])('%j is refused with what is right', (text, message) => {
     expect(parseDurationMs(text)).toBe(message);
   });

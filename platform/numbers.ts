@@ -1,6 +1,9 @@
-// Numbers and spans of time as people write them, and as rkv prints them: `10k`, `1KB`, `3,511`, `1m30s`, `12.3 ms`.
+// Parses numbers and durations as people write them and as rkv prints them: `10k`, `1KB`, `3,511`, `1m30s`,
+// `12.3 ms`.
 
-/** Factors of counts and sizes, in lower case. As in SI and IEC, k and KB are 1000, and KiB is 1024. */
+/**
+ * The suffixes of counts and sizes, in lower case. As in SI and IEC, k and KB mean 1000, and KiB means 1024.
+ */
 const factors: Readonly<Record<string, number>> = {
   '': 1,
   b: 1,
@@ -16,24 +19,24 @@ const factors: Readonly<Record<string, number>> = {
 };
 
 const plain = /^[+-]?(?:\d+(?:_\d+)*(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i;
-/** Thousands in groups, as reports have them. `0,500` is none: it has a decimal comma. */
+/** Matches thousands separators. `0,500` does not match, because its comma is a decimal comma. */
 const grouped = /^[+-]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d+)?/;
 
-/** The number of a text such as `10k`, `1.5 MiB`, `1,234,568` or `1e6`; undefined if it is none. */
+/** Parses a number such as `10k`, `1.5 MiB`, `1,234,568` or `1e6`. Returns undefined if it is invalid. */
 export function readNumber(text: string): number | undefined {
-  // A trace has millions of these.
+  // Plain numbers take a fast path, because a trace has millions of them.
   if (/^\d+(?:\.\d+)?$/.test(text)) return Number(text);
   const trimmed = text.trim();
   const [digits] = grouped.exec(trimmed) ?? plain.exec(trimmed) ?? [];
   if (digits === undefined) return undefined;
   const unit = trimmed.slice(digits.length).trim().toLowerCase();
   if (!Object.hasOwn(factors, unit)) return undefined;
-  // 1.1 times 1000 would be 1100.0000000000002.
+  // Without rounding, 1.1 times 1000 would be 1100.0000000000002.
   const value = Number((Number(digits.replace(/[,_]/g, '')) * factors[unit]!).toPrecision(15));
   return Number.isFinite(value) ? value : undefined;
 }
 
-/** The same for operations per second, which may have their unit: `10k`, `3,511 ops/s`, `1000/s`. */
+/** Parses a rate with an optional unit, such as `10k`, `3,511 ops/s` or `1000/s`. */
 export function readRate(text: string): number | undefined {
   return readNumber(text.replace(/\s*(?:ops|operations)?\s*\/\s*s(?:ec)?\s*$/i, ''));
 }
@@ -57,14 +60,14 @@ const unitMs: Readonly<Record<string, number>> = {
 
 const spanPart = /(\d+(?:\.\d+)?)\s*([a-zµμ]*)\s*/iy;
 
-/** Milliseconds of `500ms`, `1.5m`, `1m30s` or `1h 5m`; or a message that says what is wrong with the text. */
+/** Parses a duration such as `500ms`, `1.5m` or `1h 5m`. Returns milliseconds, or an error message. */
 export function parseDurationMs(text: string): number | string {
   const trimmed = text.trim();
   let durationMs = 0;
   for (let at = 0; at < trimmed.length || at === 0; at = spanPart.lastIndex) {
     spanPart.lastIndex = at;
     const match = spanPart.exec(trimmed);
-    if (match === null) return `"${text}" is not a span of time; write for example 500ms, 5s, 1m30s or 1h`;
+    if (match === null) return `"${text}" is not a duration; use for example 500ms, 5s, 1m30s or 1h`;
     const [, digits = '', unit = ''] = match;
     if (unit === '') return withoutUnit(text, digits);
     const factor = unitOf(unit);
@@ -77,10 +80,10 @@ export function parseDurationMs(text: string): number | string {
 function withoutUnit(text: string, digits: string): string {
   if (text.trim() === digits)
     return `"${text}" has no unit; write ${digits}s for seconds or ${digits}m for minutes`;
-  return `"${text}" has no unit behind ${digits}; write for example 1m30s`;
+  return `"${text}" has no unit after ${digits}; write for example 1m30s`;
 }
 
-/** Milliseconds of a unit: `s`, `Sec`, `seconds`, and both letters that look like µ. */
+/** Returns the milliseconds in a unit. It accepts any case, plurals, and both Unicode forms of µ. */
 function unitOf(unit: string): number | undefined {
   const name = unit.toLowerCase().replace('μ', 'µ');
   const one = Object.hasOwn(unitMs, name) ? name : name.replace(/s$/, '');

@@ -1,14 +1,14 @@
-// Types of the part of Papa Parse that csv.ts uses: the package comes without any.
+// Papa Parse ships without types. These cover the part that csv.ts uses.
 
 declare module 'papaparse' {
   interface Row {
     data: string[];
     errors: readonly { code: string }[];
-    /** `cursor` is the place in the text behind the row. */
+    /** `cursor` is the offset just after the row. */
     meta: { cursor: number };
   }
 
-  /** Calls `step` for each row before it returns; what that throws is thrown here. */
+  /** Calls `step` synchronously for each row. Exceptions from `step` propagate to the caller. */
   function parse(text: string, options: { delimiter: string; newline: string; step(row: Row): void }): void;
 
   const papa: { parse: typeof parse };

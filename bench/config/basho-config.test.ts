@@ -54,8 +54,8 @@ describe('a configuration of basho_bench', () => {
   test('has every key without effect named, with the reason', () => {
     const { notes } = readBashoConfig(riakcPb, [7, 8, 9]);
     expect(notes).toEqual([
-      'riakc_pb_ips (line 14) has no effect: it belongs to a driver of basho_bench.',
-      'riakc_pb_replies (line 16) has no effect: it belongs to a driver of basho_bench.',
+      'riakc_pb_ips (line 14) has no effect: it configures a basho_bench driver.',
+      'riakc_pb_replies (line 16) has no effect: it configures a basho_bench driver.',
       'code_paths (line 20) has no effect: a driver is a module: --driver ./my-driver.ts.',
     ]);
   });

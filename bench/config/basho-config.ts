@@ -1,12 +1,13 @@
-// Translates a configuration of basho_bench, which is Erlang terms, to rkv's. Keys keep their names, which config-layer.ts
-// knows, and terms become lists, texts and numbers. Every key without effect here is reported, and an unknown one refused.
+// Translates a basho_bench configuration. Keys keep their names, which config-layer.ts understands, and
+// Erlang terms become lists, strings and numbers. A key that has no effect gets a warning, and an unknown key
+// is an error.
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import { ErlangSyntaxError, type ErlangTerm, parseErlangTerms, showTerm } from './erlang-terms.js';
 
 interface BashoConfig {
   config: Record<string, unknown>;
-  /** Keys that have no effect, and why. */
+  /** Warnings about keys that have no effect. */
   notes: string[];
   problems: ConfigurationProblem[];
 }
@@ -46,7 +47,7 @@ function readEntry(
   if (bashoKeysTaken.includes(key)) readTaken(key, value, nowSeed, { config, notes, problems });
   else if (reason !== undefined) notes.push(`${key} (line ${line}) has no effect: ${reason}.`);
   else if (bashoDriverPrefixes.some((prefix) => key.startsWith(prefix))) {
-    notes.push(`${key} (line ${line}) has no effect: it belongs to a driver of basho_bench.`);
+    notes.push(`${key} (line ${line}) has no effect: it configures a basho_bench driver.`);
   } else {
     const known = [...bashoKeysTaken, ...Object.keys(bashoKeysWithout)];
     const nearest = nearestName(key, known);
@@ -97,14 +98,14 @@ function driverOf(value: ErlangTerm): string {
   return bashoDrivers[name] ?? name;
 }
 
-/** `{get, 1}`, `{label, get, 1}`; an operation with parameters keeps them in its name. */
+/** Converts `{get, 1}` or `{label, get, 1}`. An operation with parameters keeps them in its name. */
 function operationOf(term: ErlangTerm): unknown {
   if (term.kind !== 'tuple') return plain(term);
   const names = term.items.slice(0, -1).map((one) => (one.kind === 'tuple' ? showTerm(one) : plain(one)));
   return [...names, plain(term.items.at(-1) ?? { kind: 'list', items: [] })];
 }
 
-/** Generators: a binary or a string by itself is a constant. */
+/** Converts a generator. A bare binary or string becomes a constant. */
 function generatorOf(term: ErlangTerm): unknown {
   if (term.kind === 'string') return ['constant', term.text];
   return nested(term);
@@ -134,7 +135,7 @@ function plain(term: ErlangTerm): unknown {
   }
 }
 
-/** Keys with the same meaning here. */
+/** These keys mean the same in rkv. */
 const bashoKeysTaken: readonly string[] = [
   'mode',
   'duration',
@@ -150,14 +151,14 @@ const bashoKeysTaken: readonly string[] = [
   'value_generator_blob_file',
   'value_generator_source_size',
   'sequential_int_state_dir',
-  // rcl_bench's callbacks, as keys.
+  // rcl_bench defines these as callbacks.
   'concurrent_workers',
   'driver_module',
   'random_algorithm',
   'random_seed',
 ];
 
-/** Keys without effect here, with the reason or what to use instead. */
+/** These keys have no effect in rkv. Each maps to the reason or an alternative. */
 const bashoKeysWithout: Readonly<Record<string, string>> = {
   log_level: 'rkv has no log of operations; errors.csv counts errors by reason',
   code_paths: 'a driver is a module: --driver ./my-driver.ts',
@@ -173,13 +174,13 @@ const bashoKeysWithout: Readonly<Record<string, string>> = {
   disable_sequential_int_progress_report: 'there is no such report',
   distribute_work: 'for load from several machines, run rkv agent on each and use --agents',
   remote_nodes: 'for load from several machines, run rkv agent on each and use --agents',
-  app_run_mode: 'rkv is a program of its own',
+  app_run_mode: 'rkv is a standalone program',
   setup_finish: 'internal to basho_bench',
   test_id: 'internal to basho_bench',
   enabled_metrics: 'rkv computes every statistic',
 };
 
-/** Beginnings of keys that belong to a driver of basho_bench. */
+/** Keys with these prefixes configure a basho_bench driver. */
 const bashoDriverPrefixes: readonly string[] = [
   'http',
   'riakc_pb_',
@@ -212,7 +213,7 @@ const bashoDriverPrefixes: readonly string[] = [
   'targets',
 ];
 
-/** Drivers of basho_bench for stores that rkv has a driver for. */
+/** Maps basho_bench drivers to the equivalent rkv drivers. */
 const bashoDrivers: Readonly<Record<string, string>> = {
   basho_bench_driver_null: 'null',
   basho_bench_driver_ets: 'memory',
@@ -220,10 +221,9 @@ const bashoDrivers: Readonly<Record<string, string>> = {
   basho_bench_driver_memcached: 'memcached',
 };
 
-/** The defaults of basho_bench. */
 const bashoDefaults = {
   mode: ['rate', 5],
-  // Its pauses are exponential.
+  // basho_bench waits an exponentially distributed time between operations.
   arrival: 'poisson',
   duration: 5,
   concurrent: 3,

@@ -1,5 +1,5 @@
-// Reads a file of Erlang terms, each ended by a full stop, as file:consult does. Code in it (funs, variables, calls) is
-// refused with its place; only the kinds of terms that configuration files have are supported.
+// Parses a file of Erlang terms, as file:consult does. Only the kinds of terms used in configuration files
+// are supported. Code (funs, variables, calls) is rejected with its position.
 
 export type ErlangTerm =
   | { kind: 'atom'; name: string }
@@ -9,7 +9,6 @@ export type ErlangTerm =
   | { kind: 'list'; items: ErlangTerm[] }
   | { kind: 'tuple'; items: ErlangTerm[] };
 
-/** What is wrong with the text, and where. */
 export class ErlangSyntaxError extends Error {
   override readonly name = 'ErlangSyntaxError';
   readonly line: number;
@@ -23,10 +22,10 @@ export class ErlangSyntaxError extends Error {
   }
 }
 
-/** Levels of terms inside terms; no configuration is deeper. */
+/** The maximum nesting depth. No real configuration comes close. */
 const depthMax = 100;
 
-/** Each term with the line that it begins on. Throws ErlangSyntaxError. */
+/** Returns each term with its starting line. Throws an ErlangSyntaxError. */
 export function parseErlangTerms(text: string): { term: ErlangTerm; line: number }[] {
   const reader = new TermReader(text);
   const terms: { term: ErlangTerm; line: number }[] = [];
@@ -34,7 +33,7 @@ export function parseErlangTerms(text: string): { term: ErlangTerm; line: number
   return terms;
 }
 
-/** The term as Erlang would print it; for messages. */
+/** Formats a term in Erlang syntax for an error message. */
 export function showTerm(term: ErlangTerm): string {
   switch (term.kind) {
     case 'atom':
@@ -73,7 +72,7 @@ class TermReader {
     const { offset } = this.#tokens[this.#at]!;
     const term = this.#readTerm();
     const next = this.#tokens[this.#at++];
-    if (next?.kind !== 'end') this.#fail('a term ends with a full stop, and this one does not', next);
+    if (next?.kind !== 'end') this.#fail('a term ends with a full stop, which is missing here', next);
     return { term, line: this.#text.slice(0, offset).split('\n').length };
   }
 
@@ -132,7 +131,10 @@ class TermReader {
     }
   }
 
-  /** Strings, bytes, and integers with a size in bits: `<<"key">>`, `<<1, 2>>`, `<<7:32>>`, `<<"ä"/utf8>>`. */
+  /**
+   * Reads a binary made of strings, bytes and sized integers: `<<"key">>`, `<<1, 2>>`, `<<7:32>>`,
+   * `<<"ä"/utf8>>`.
+   */
   #readBinary(): Buffer {
     const parts: Buffer[] = [];
     while (!this.#take('>>')) {
@@ -191,7 +193,7 @@ class TermReader {
 type ErlangToken =
   | { kind: 'atom' | 'string' | 'variable' | 'punctuation'; text: string; offset: number }
   | { kind: 'number'; value: number; offset: number }
-  /** A full stop before white space, a comment or the end. */
+  /** A period followed by white space, a comment or the end of the file. */
   | { kind: 'end'; offset: number };
 
 const patterns = {
@@ -219,7 +221,7 @@ const escapes: Readonly<Record<string, string>> = {
   0: '\0',
 };
 
-/** Atoms, numbers, strings and punctuation, without comments. Throws ErlangSyntaxError. */
+/** Splits the text into tokens and drops comments. Throws an ErlangSyntaxError. */
 function erlangTokens(text: string): ErlangToken[] {
   const tokens: ErlangToken[] = [];
   let offset = 0;
@@ -279,7 +281,7 @@ function nextToken(
     const found = match(patterns[kind]);
     if (found !== null) return { token: { kind, text: found[0], offset }, length: found[0].length };
   }
-  const opened = text[offset] === '"' ? 'a string that does not end' : JSON.stringify(text[offset]);
+  const opened = text[offset] === '"' ? 'an unclosed string' : JSON.stringify(text[offset]);
   throw new ErlangSyntaxError(text, offset, `${opened} is not part of an Erlang term`);
 }
 

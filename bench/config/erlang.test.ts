@@ -36,7 +36,7 @@ describe('Erlang terms', () => {
     ['{a 1}.', /"," or "}" is missing/, 1, 4],
     ['[a | b].', /a list with a tail/, 1, 4],
     ['#{a => 1}.', /maps and records/, 1, 1],
-    ['{a, "open}.', /a string that does not end/, 1, 5],
+    ['{a, "open}.', /an unclosed string/, 1, 5],
     ['{a, 99999999999999999999}.', /not a number that can be read exactly/, 1, 5],
     ['{a, 2#12}.', /not a number that can be read exactly/, 1, 5],
     ['{a, <<X>>}.', /a binary has strings/, 1, 7],

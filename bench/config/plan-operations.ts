@@ -1,5 +1,5 @@
-// The operations of a plan, with their generators and their order. Whatever contradicts the driver or the rest of the plan
-// becomes a problem; bench-plan.ts collects them.
+// Plans the operations of a run, with their generators and order. Conflicts with the driver or the rest of
+// the plan are reported as problems, which bench-plan.ts collects.
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import { type CommandTemplate, parseCommand } from '../commands/command-template.js';
 import { type Outcomes, outcomeProblem, withReportedCodes } from '../commands/outcomes.js';
@@ -22,34 +22,34 @@ import type { BenchConfig } from '../schema.js';
 import { readThinkTime } from './plan-schedule.js';
 
 export interface PlannedOperation {
-  /** In reports and files. */
+  /** The label in reports and file names. */
   name: string;
   weight: number;
-  /** The driver's operation; the name when absent. */
+  /** The driver operation to run. Defaults to `name`. */
   operation?: string;
-  /** What the driver sends in place of an operation of its own. */
+  /** A store command to send instead of a driver operation. */
   command?: PlannedCommand;
-  /** What its replies count as, where that is not the rule of the run or of the driver. */
+  /** Overrides how the run and the driver classify this operation's replies. */
   outcomes?: Outcomes;
   keyGenerator?: GeneratorSpec;
   valueGenerator?: GeneratorSpec;
-  /** Operations and waits in its place, one after the other on the same key. */
+  /** Operations and waits that run in sequence on the same key. */
   steps?: PlannedStep[];
-  /** Pause of the worker after it in a closed loop; that of the run when absent. */
+  /** The pause after this operation in a closed loop. Defaults to the run's think time. */
   thinkTime?: ThinkTime;
 }
 
-/** A command of the store, also as its user wrote it. */
+/** A parsed store command, with its original text. */
 export type PlannedCommand = CommandTemplate & { written?: WrittenCommand };
 
 export type PlannedStep = { operation: string } | { waitMs: number };
 
-/** Operations that are made of others where a driver does not have them itself. */
+/** These operations are built from steps if the driver does not implement them. */
 const composed: Readonly<Record<string, PlannedStep[]>> = {
   read_modify_write: [{ operation: 'get' }, { operation: 'put' }],
 };
 
-/** What other tools call the operations of most drivers. */
+/** Maps the operation names of other tools to rkv's. */
 const synonyms: Readonly<Record<string, string>> = {
   read: 'get',
   set: 'put',
@@ -58,15 +58,15 @@ const synonyms: Readonly<Record<string, string>> = {
   remove: 'delete',
 };
 
-/** Names that mean one thing in one tool and another in the next, so that only the user can say which. */
+/** These names mean different things in different tools, so the user has to choose. */
 const ambiguous: Readonly<Record<string, string>> = {
   update:
     'for a get and then a put of the same key, as in basho_bench, write read_modify_write; for a put alone, put',
 };
 
 /**
- * The default load on a driver that lacks some of its operations: plain reads take the place of those of own puts. A driver
- * without any of them runs each of its own operations equally often.
+ * Adapts the default load to a driver. `get` replaces an unsupported `get_own_puts`. If the driver supports
+ * none of the default operations, all of its own get equal weight.
  */
 export function defaultOperations(
   { operations: known, openTicketed }: Driver,
@@ -88,7 +88,7 @@ export function defaultOperations(
 
 const operationsPath = 'operations';
 
-/** Adds what is wrong to `problems`. */
+/** Appends errors to `problems`. */
 export function readOperations(
   {
     operations: given,
@@ -167,7 +167,7 @@ function readOperation(
   };
 }
 
-/** Adds what is wrong to `problems`. */
+/** Appends errors to `problems`. */
 export function readOutcomes(given: Outcomes, path: string, problems: ConfigurationProblem[]): Outcomes {
   const outcomes = withReportedCodes(given);
   for (const reply of Object.keys(outcomes)) {
@@ -179,7 +179,7 @@ export function readOutcomes(given: Outcomes, path: string, problems: Configurat
 
 type WrittenCommand = NonNullable<BenchConfig['commands']>[string];
 
-/** Adds what is wrong to `problems`, under the name of what the command is for. */
+/** Appends errors to `problems`, prefixed with `name`. */
 export function readCommand(
   name: string,
   written: WrittenCommand,
@@ -194,7 +194,7 @@ export function readCommand(
   } catch (error) {
     const message = `${name}: ${(error as Error).message}`;
     problems.push({ path: 'command', message, found: JSON.stringify(written) });
-    // So that the rest of the plan is checked all the same.
+    // Return an empty command so that the rest of the plan is still validated.
     return { commands: [], fields: [], written };
   }
 }
@@ -239,7 +239,7 @@ function checkAgainstDriver(
 }
 
 export function noCommands(path: string, { name }: Driver, found: string): ConfigurationProblem {
-  const message = `driver "${name}" sends no commands of your own; redis, rkv, memcached, http, postgres and mysql do`;
+  const message = `driver "${name}" does not support custom commands; redis, rkv, memcached, http, postgres and mysql do`;
   return { path, message, found };
 }
 
@@ -255,13 +255,16 @@ function stepsProblem(steps: readonly PlannedStep[]): string | undefined {
   return isOwn ? 'get_own_puts chooses its own key and cannot be a step' : undefined;
 }
 
-/** The driver's operations that one of the plan consists of. */
+/** Returns the driver operations that a planned operation runs. */
 export function askedOf({ name, operation = name, steps }: PlannedOperation): string[] {
   if (steps === undefined) return [operation];
   return steps.flatMap((step) => ('operation' in step ? [step.operation] : []));
 }
 
-/** Reads of own puts need keys that are integers; a driver without the fast path gets those with a prefix as bytes. */
+/**
+ * `get_own_puts` needs integer keys. A driver without the fast path receives prefixed keys as bytes, so it
+ * cannot use a prefix.
+ */
 export function ownPutsProblems(
   { operations, keyGenerator, keyPrefix }: OwnPutsPlan,
   driver: Driver,
@@ -291,7 +294,7 @@ interface OwnPutsPlan {
   keyPrefix?: string;
 }
 
-/** A preload needs a driver that can put or send a command, and keys that end. */
+/** A preload needs a finite key generator, and a driver that supports put or commands. */
 export function preloadProblems(
   { keyGenerator, command }: { keyGenerator: GeneratorSpec; command?: PlannedCommand },
   driver: Driver,
@@ -305,11 +308,11 @@ export function preloadProblems(
     });
   }
   if (driver.forgetsAtClose === true) {
-    const message = `driver "${driver.name}" forgets all records when its sessions close, so nothing can be loaded before the run`;
+    const message = `driver "${driver.name}" loses all records when its sessions close, so nothing can be loaded before the run`;
     problems.push({ path: 'preload', message });
   }
   if (!endsByItself(keyGenerator)) {
-    const message = `the keys of ${describeSpec(keyGenerator)} never end, so loading would not either; use partitioned_sequential_int, or file_line_bin with stop`;
+    const message = `the keys of ${describeSpec(keyGenerator)} never run out, so the preload would not finish; use partitioned_sequential_int, or file_line_bin with stop`;
     problems.push({ path: 'preload.keyGenerator', message });
   }
   return problems;
@@ -343,7 +346,7 @@ export function waitProblems({
   });
 }
 
-/** A generator in any notation, as a tuple. Adds what is wrong with it to `problems`, under `path`. */
+/** Parses a generator in any notation. Appends errors to `problems` under `path`. */
 export function readGenerator(
   role: GeneratorRole,
   input: unknown,
@@ -371,7 +374,7 @@ export function readGenerator(
   return spec;
 }
 
-/** The suggestion before the list of all names, where there is one. */
+/** Inserts the suggestion before the list of known names, if the message has one. */
 function suggesting(message: string, nearest: string): string {
   const suggestion = `; did you mean "${nearest}"?`;
   return message.includes('; known:')
@@ -381,7 +384,7 @@ function suggesting(message: string, nearest: string): string {
 
 const orderPath = 'order';
 
-/** Unknown names, and transitions that lead nowhere. */
+/** Reports unknown operation names and transitions that have no successor. */
 export function orderProblems(
   order: OperationOrder,
   operations: readonly PlannedOperation[],
@@ -423,7 +426,7 @@ function transitionProblems(
       problems.push({ path: `${orderPath}.transitions.${from}`, message });
     }
   }
-  // Reads of own puts are skipped until something was put, and that must end.
+  // `get_own_puts` is skipped until the first put, so a chain of only such reads would loop forever.
   const isOwn = (one: PlannedOperation): boolean =>
     driver.openTicketed !== undefined && askedOf(one).includes('get_own_puts');
   for (const one of operations.filter(isOwn)) {

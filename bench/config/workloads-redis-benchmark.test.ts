@@ -33,7 +33,7 @@ describe('redis-benchmark as a workload', () => {
     ['redis-benchmark:sett', 'has no test "sett"; did you mean "set"?'],
     ['redis-benchmark:set:0', 'is not redis-benchmark:TESTS:KEYS'],
     ['redis-benchmark:set:get', 'is not redis-benchmark:TESTS:KEYS'],
-    ['redis-benchmark:set,get', 'has 2 tests, one after the other, which only rkv bench run can do'],
+    ['redis-benchmark:set,get', 'has 2 tests, and only rkv bench run can run several'],
   ])('%s alone is refused', (text, message) => {
     expect(() => workloadConfig(text)).toThrow(message);
   });

@@ -1,5 +1,5 @@
-// The tests of redis-benchmark under its names, each a workload of its own: `redis-benchmark:set`. Commands, keys and defaults are
-// that tool's: 50 connections, values of three bytes, and one key for all requests unless more are asked for.
+// The built-in tests of redis-benchmark as workloads, such as `redis-benchmark:set`. They use that tool's
+// commands and defaults: 50 connections, 3-byte values, and a single key unless a key count is given.
 import { suggestion } from '../../platform/nearest-name.js';
 import { readNumber } from '../../platform/numbers.js';
 import { ConfigurationError } from '../configuration-error.js';
@@ -9,24 +9,24 @@ type Operation = Exclude<NonNullable<BenchConfigInput['operations']>, Record<str
 type OwnOperation = Omit<Extract<Operation, { name: string }>, 'name'>;
 
 export interface RedisTest {
-  /** As `-t` takes it. */
+  /** The name that `-t` accepts. */
   readonly name: string;
-  /** As the tool prints it. */
+  /** The title that redis-benchmark prints. */
   readonly title: string;
-  /** An rkv server has the command, too. */
+  /** Whether the rkv server supports the command. */
   readonly isOnRkv: boolean;
-  /** Its command has several keys, which need a hash tag on a Redis Cluster. */
+  /** The command has several keys, so it needs a hash tag on a Redis Cluster. */
   readonly hasSeveralKeys?: true;
   operation(numbers: Numbers): OwnOperation;
-  /** Elements that it reads or takes away, to be put there before it: `count` of them, or one for each operation. */
+  /** Adds the elements that the test reads or pops: `count` of them, or one per operation. */
   readonly filledWith?: { readonly command: string; readonly count?: number };
 }
 
-/** What the tool writes for `__rand_int__`: twelve digits. */
+/** Generates the twelve digits that replace `__rand_int__`. */
 interface Numbers {
-  /** In a key, behind this text. */
+  /** Returns a key generator that puts the number after `before`. */
   key(before: string): unknown[];
-  /** In another argument. */
+  /** The placeholder for a number in any other argument. */
   readonly inText: string;
   readonly count: number;
   /** The run's key prefix, for a key that is not written as `{key}`. */
@@ -34,10 +34,12 @@ interface Numbers {
   readonly isCluster: boolean;
 }
 
-/** A hash tag for each worker, in place of the tool's `{tag}`: it has one for each master. */
+/**
+ * Replaces redis-benchmark's `{tag}`. rkv uses one hash tag per worker, whereas the tool uses one per master.
+ */
 export const workerTag = '{{{worker}}';
 
-/** At the end of a workload's name: the store is a Redis Cluster. */
+/** A workload name with this suffix runs on a Redis Cluster. */
 export const clusterPart = 'cluster';
 
 const mylist = ['constant', 'mylist'];
@@ -81,7 +83,7 @@ export const redisTests: readonly RedisTest[] = [
     filledWith: { command: 'LPUSH mylist {value}', count },
   })),
   onTenKeys('mset', '{value}'),
-  // Older versions of the tool lack these two.
+  // Older versions of redis-benchmark do not have these two tests.
   onTenKeys('mget'),
   onSet('xadd', 'mystream', () => ['*', 'myfield', '{value}']),
 ];
@@ -93,7 +95,7 @@ function onTenKeys(name: string, ...behindEach: string[]): RedisTest {
     isOnRkv: true,
     hasSeveralKeys: true,
     operation: ({ key, inText, prefix, isCluster }) => {
-      // The keys of one command need one slot there.
+      // On a cluster, all keys of a command must be in the same slot.
       const other = `${prefix}key:${isCluster ? `${workerTag}:` : ''}${inText}`;
       const keys = [isCluster ? other : '{key}', ...Array<string>(9).fill(other)];
       const command = [name.toUpperCase(), ...keys.flatMap((one) => [one, ...behindEach])];
@@ -126,25 +128,24 @@ function onSet(name: string, key: string, more: (numbers: Numbers) => string[]):
 
 export const redisBenchmark = 'redis-benchmark';
 
-/** Names that stand for several tests in the tool, or for one that rkv has under another name. */
+/** These names select several tests, or a test that has another name in rkv. */
 const groups: Readonly<Record<string, readonly string[]>> = {
   lrange: Object.keys(ranges),
   ping_mbulk: ['ping'],
 };
 
-/** One test of a workload. */
 export interface ChosenTest {
   readonly test: RedisTest;
-  /** How many different numbers its keys have, as `-r` says. */
+  /** The size of the key space, as given by `-r`. */
   readonly keys: number;
   readonly isCluster: boolean;
-  /** The name of this test alone: `redis-benchmark:set:1000`. */
+  /** The workload name that selects only this test, such as `redis-benchmark:set:1000`. */
   readonly workload: string;
 }
 
 /**
- * The tests of `redis-benchmark`, `redis-benchmark:set,get` or `redis-benchmark:set,get:100000`, in the order of the tool;
- * undefined for another workload. Throws ConfigurationError for an unknown test.
+ * Returns the tests of a workload such as `redis-benchmark:set,get:100000` in the tool's order, or undefined
+ * for any other workload. Throws a ConfigurationError for an unknown test.
  */
 export function redisTestsOf(text: string): ChosenTest[] | undefined {
   const [name, ...parts] = text.split(':');
@@ -184,7 +185,7 @@ export function redisTestsOf(text: string): ChosenTest[] | undefined {
 
 const digits = '~12..0b';
 
-/** For a command, in which braces begin placeholders. */
+/** Escapes braces, which would start a placeholder in a command. */
 function asText(text: string): string {
   return text.replaceAll('{', '{{');
 }
@@ -208,7 +209,7 @@ export function redisTestConfig(
   };
 }
 
-/** What the test needs in the store, as the `preload` of a configuration. */
+/** Returns the `preload` setting that creates the data a test needs. */
 export function redisTestData(
   { test: { name, filledWith }, keys }: ChosenTest,
   {

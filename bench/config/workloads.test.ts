@@ -47,7 +47,7 @@ describe('YCSB', () => {
     expect(() => resolveBenchPlan(redisDriver, workloadConfig('ycsb-e'))).toThrow(
       /driver "redis" has no operation "scan"/,
     );
-    expect(() => resolveBenchPlan(memoryDriver, workloadConfig('ycsb-a'))).toThrow(/forgets all records/);
+    expect(() => resolveBenchPlan(memoryDriver, workloadConfig('ycsb-a'))).toThrow(/loses all records/);
   });
 
   test('f reads and then writes where the driver has no word for both', () => {

@@ -1,8 +1,7 @@
-// Named workloads, `ycsb-a` or `ycsb-a:1000000` with the number of records: a layer of the configuration below the file
-// and the flags. Those of redis-benchmark are in workloads-redis-benchmark.ts. The others are the core workloads of YCSB
-// (Cooper et al., "Benchmarking Cloud Serving Systems with YCSB", SoCC 2010), with its key names and distributions. Each
-// is named after the application that it imitates. A record is one value of 1000 bytes, where YCSB has ten fields of 100;
-// an update writes all of it, where YCSB writes one field.
+// Named workloads such as `ycsb-a` or `ycsb-a:1000000`. A workload is a configuration layer below the file
+// and the flags. This file has the core workloads of YCSB (Cooper et al., "Benchmarking Cloud Serving Systems
+// with YCSB", SoCC 2010), with its key names and distributions. A record is one value of 1000 bytes, whereas
+// YCSB has ten fields of 100 bytes and updates only one of them.
 import { suggestion } from '../../platform/nearest-name.js';
 import { readNumber } from '../../platform/numbers.js';
 import { ConfigurationError } from '../configuration-error.js';
@@ -23,7 +22,7 @@ interface NamedWorkload {
 export const recordsDefault = 100_000;
 const recordsMax = 2 ** 36;
 
-/** Throws ConfigurationError when there is no such workload. */
+/** Throws a ConfigurationError if the workload is unknown. */
 export function workloadConfig(text: string, keyPrefix?: string): BenchConfigInput {
   const tests = redisTestsOf(text);
   if (tests !== undefined) return testConfig(text, tests, keyPrefix);
@@ -50,19 +49,19 @@ function testConfig(
   keyPrefix?: string,
 ): BenchConfigInput {
   if (more.length === 0) return redisTestConfig(first!, keyPrefix);
-  const message = `has ${more.length + 1} tests, one after the other, which only rkv bench run can do; choose one, such as ${first!.workload}`;
+  const message = `has ${more.length + 1} tests, and only rkv bench run can run several; choose one, such as ${first!.workload}`;
   throw new ConfigurationError([{ path: 'workload', message, found: text, expected: first!.workload }]);
 }
 
 type Operation = Exclude<NonNullable<BenchConfigInput['operations']>, Record<string, number>>[number];
 
 const recordBytes = 1000;
-/** A scan reads 1 to this many records, each number equally often. */
+/** Scan lengths are uniform from 1 to this many records. */
 const scanLengthMax = 100;
 
 /**
- * Room for new records among those that are scanned, as a share of the loaded ones. YCSB takes twice the inserts to expect, which
- * is this for as many operations as records.
+ * Scans reserve this fraction of the loaded key count for new records. YCSB reserves twice the expected
+ * inserts, which is the same when there are as many operations as records.
  */
 const insertedShare = 0.1;
 
@@ -72,7 +71,7 @@ const update: Operation = { name: 'update', operation: 'put', weight: 5 };
 const mixes: readonly { letter: string; about: string; operations(records: number): Operation[] }[] = [
   {
     letter: 'a',
-    about: 'update heavy, a session store: 50 % reads, 50 % updates, zipfian',
+    about: 'update heavy, a session store: 50% reads, 50% updates, zipfian',
     operations: () => [
       { ...read, weight: 50 },
       { ...update, weight: 50 },
@@ -80,22 +79,22 @@ const mixes: readonly { letter: string; about: string; operations(records: numbe
   },
   {
     letter: 'b',
-    about: 'read mostly, photo tagging: 95 % reads, 5 % updates, zipfian',
+    about: 'read mostly, photo tagging: 95% reads, 5% updates, zipfian',
     operations: () => [read, update],
   },
   {
     letter: 'c',
-    about: 'read only, a cache of profiles: 100 % reads, zipfian',
+    about: 'read only, a cache of profiles: 100% reads, zipfian',
     operations: () => [{ ...read, weight: 100 }],
   },
   {
     letter: 'd',
-    about: 'read latest, status updates: 95 % reads, 5 % inserts, the newest most',
+    about: 'read latest, status updates: 95% reads, 5% inserts, favoring the newest keys',
     operations: (records) => [{ ...read, keyGenerator: named(['latest_int', records]) }, insert(records)],
   },
   {
     letter: 'e',
-    about: 'short ranges, threaded conversations: 95 % scans of 1 to 100 records, 5 % inserts, zipfian',
+    about: 'short ranges, threaded conversations: 95% scans of 1 to 100 records, 5% inserts, zipfian',
     operations: (records) => [
       {
         name: 'scan',
@@ -108,7 +107,7 @@ const mixes: readonly { letter: string; about: string; operations(records: numbe
   },
   {
     letter: 'f',
-    about: 'read-modify-write, a user database: 50 % reads, 50 % read-modify-writes, zipfian',
+    about: 'read-modify-write, a user database: 50% reads, 50% read-modify-writes, zipfian',
     operations: () => [
       { ...read, weight: 50 },
       { name: 'read_modify_write', weight: 50 },
@@ -131,7 +130,7 @@ function insert(records: number): Operation {
   return { name: 'insert', operation: 'put', weight: 5, keyGenerator: named(['insert_sequence', records]) };
 }
 
-/** Keys with the names that YCSB gives them. */
+/** Converts record numbers to YCSB key names. */
 function named(numbers: readonly unknown[]): readonly unknown[] {
   return ['ycsb_key', numbers];
 }

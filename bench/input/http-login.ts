@@ -1,10 +1,10 @@
-// The login in the URL of an HTTP service, `https://user:password@host/metrics`. Clients of HTTP do not send it by themselves,
-// and the URL stands in messages and results, so it is taken out.
+// Moves the credentials in a URL such as `https://user:password@host/metrics` to a header. HTTP clients do
+// not send them automatically, and the URL appears in messages and results.
 
 export interface HttpAddress {
-  /** As it was written, if there is no login in it. */
+  /** The URL without credentials. It is unchanged if it had none. */
   readonly url: string;
-  /** What the login becomes. */
+  /** The Authorization header, if the URL had credentials. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -20,7 +20,7 @@ export function withoutHttpLogin(given: string): HttpAddress {
   };
 }
 
-/** A password may have a % that begins no escape. */
+/** A password may contain a % that does not start an escape sequence. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

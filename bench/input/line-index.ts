@@ -1,13 +1,13 @@
-// The lines of a file whose content may be anything, as their places in its bytes: nothing is decoded, and millions of
-// lines take no more memory than two arrays.
+// Indexes the lines of a file by byte offset. Nothing is decoded, so lines may be binary, and millions of
+// them need only two arrays.
 
-/** Line k is `content` from starts[k] to ends[k], without its line end. */
+/** Line k is `content[starts[k]..ends[k])`, without its line ending. */
 export interface LineIndex {
   readonly content: Buffer;
   readonly count: number;
   readonly starts: Uint32Array;
   readonly ends: Uint32Array;
-  /** Size of the longest line. */
+  /** The size of the longest line. */
   readonly sizeBytesMax: number;
 }
 
@@ -15,8 +15,8 @@ const newline = 0x0a;
 const carriageReturn = 0x0d;
 
 /**
- * Lines end in LF, or in CR LF in files from Windows. Where only some lines end in CR and the content has other control
- * characters, the lines are binary, and CR belongs to them. Empty lines at the end are none.
+ * Lines end in LF or CR LF. If only some lines end in CR and the file has other control characters, it is
+ * treated as binary and the CR is kept. Empty lines at the end are dropped.
  */
 export function indexLines(content: Buffer): LineIndex {
   let count = content.length > 0 && content.at(-1) !== newline ? 1 : 0;
@@ -47,7 +47,7 @@ function endsInReturn(content: Buffer, start: number, end: number): boolean {
   return end > start && content[end - 1] === carriageReturn;
 }
 
-/** Without control characters but tabs and line ends. */
+/** Returns true if the only control characters are tabs and line endings. */
 function isText(content: Buffer): boolean {
   const tab = 0x09;
   return content.every(

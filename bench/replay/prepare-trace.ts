@@ -1,5 +1,5 @@
-// Makes a plan that repeats a trace file: its operations on its keys, with values of its sizes, at its times.
-// Everything else (driver, workers, timeout) is as for every run.
+// Builds the plan for replaying a trace file. The trace determines operations, keys, value sizes and timing.
+// The driver, workers and timeout are configured as in any other run.
 import { type BenchPlan, driverNameOf } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
 import { type BenchFlags, modeFlags } from '../config/flags.js';
@@ -15,17 +15,17 @@ import { headerBytes } from '../verify/index.js';
 import { readTrace, traceFormats } from './read-trace.js';
 
 interface TraceFlags extends BenchFlags {
-  /** For what a trace does not have: the driver and its options, the cluster, thresholds. */
+  /** A configuration file for the settings that a trace lacks, such as the driver and thresholds. */
   config?: string | undefined;
   trace: string;
   format?: string | undefined;
   speed?: string | undefined;
 }
 
-/** Operations wait when more are due at once than there are workers. */
+/** Operations queue up if more are due at once than there are workers. */
 const workersDefault = 64;
 
-/** Flags that cannot go with a trace, because it has the operations and their times. */
+/** These flags conflict with a trace, which determines the operations and their timing. */
 const loadFlags = [
   'workload',
   'operations',
@@ -44,7 +44,7 @@ const loadFlags = [
   'coolDown',
 ] as const;
 
-/** The recorded run: its phases, and its settings, which flags override. */
+/** The phases and settings of the recorded run. Flags override the settings. */
 interface RecordedRun {
   settings: BenchConfigInput;
   durationMs: number;
@@ -84,12 +84,13 @@ export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): P
     })),
     order: 'random',
     mode: 'max',
-    // Faults are checked against it: they must come before the end.
+    // Faults are validated against this duration, because they must start before the trace ends.
     duration: `${Math.ceil(entries.offsetUs.at(-1)! / 1000 / speed) + 1}ms`,
   };
   const prepared = await prepareRun({ ...own.config, ...decidedByTrace }, flags, {
     ...recorded?.settings,
-    // In a closed loop all workers were always busy: with the same number, each delay would delay the next operation.
+    // A closed loop kept all its workers busy, so without spare workers every slow reply would delay the next
+    // operation.
     concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
   });
   const { verify } = prepared.plan;
@@ -128,7 +129,7 @@ function withTtls(
   };
 }
 
-/** The configuration; the trace overrides its operations and their times. */
+/** Loads the configuration file. The trace overrides its operations and their timing. */
 async function readConfig(
   file: string | undefined,
 ): Promise<{ config: BenchConfigInput | undefined; notes: string[] }> {
@@ -138,7 +139,7 @@ async function readConfig(
   return { config, notes: [...notes, `Operations and their times come from the trace, not from ${file}.`] };
 }
 
-/** With --verify, a value has room for the header that names its write. */
+/** Warns that --verify pads short values, to fit the header that identifies each write. */
 function lengthenedNotes({ verify, trace, operations }: BenchPlan): string[] {
   if (verify === undefined || trace === undefined) return [];
   const { operation, valueBytes } = trace.entries;
@@ -148,17 +149,17 @@ function lengthenedNotes({ verify, trace, operations }: BenchPlan): string[] {
     if (isPut[operation[k]!] && valueBytes[k]! < headerBytes) lengthened++;
   if (lengthened === 0) return [];
   return [
-    `${lengthened} values get ${headerBytes} bytes, more than in the trace: with --verify each value names its write.`,
+    `${lengthened} values are padded to ${headerBytes} bytes, because --verify stores a write ID in each value.`,
   ];
 }
 
 function readSpeed(given: TraceFlags, isRecorded: boolean): number {
-  const otherWay = isRecorded ? ', or add --no-recorded to draw them from the seed' : '';
+  const otherWay = isRecorded ? ', or add --no-recorded to generate them from the seed' : '';
   const problems: ConfigurationProblem[] = loadFlags
     .filter((flag) => given[flag] !== undefined)
     .map((flag) => ({
       path: `--${dashed(flag)}`,
-      message: `cannot go with a trace, which has the operations and their times; remove the flag${otherWay}`,
+      message: `cannot be combined with a trace, which determines the operations and their timing; remove the flag${otherWay}`,
     }));
   const speed = Number(given.speed ?? '1');
   if (!(speed >= 0.001 && speed <= 1000))
@@ -175,7 +176,7 @@ function readSpeed(given: TraceFlags, isRecorded: boolean): number {
   return speed;
 }
 
-/** For reports, a trace looks like a constant rate; the actual times are those of its entries. */
+/** Reports show a trace as a constant rate. The actual start times come from its entries. */
 function scheduleOf({ count, offsetUs }: Trace, speed: number): OpenSchedule {
   const seconds = Math.max(0.001, offsetUs.at(-1)! / 1e6 / speed);
   return {
@@ -191,7 +192,7 @@ function dashed(flag: string): string {
   return flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Steps of a plan in the form of a configuration. */
+/** Converts planned steps back to configuration syntax. */
 export function stepsInput(steps: readonly PlannedStep[]): (string | { wait: string })[] {
   return steps.map((step) => ('waitMs' in step ? { wait: `${step.waitMs}ms` } : step.operation));
 }

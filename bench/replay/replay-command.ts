@@ -1,7 +1,6 @@
-// `rkv bench replay RUN`: repeats the operations of an earlier run on any driver, or with --trace those of a captured
-// file. A run with --record is repeated at its recorded times. Other runs are drawn from their seed again: an open
-// loop has the same operations at the same times, while a closed loop only repeats the order of each worker's
-// operations, as each starts when the one before it has ended.
+// `rkv bench replay` repeats an earlier run or a trace on any driver. A run with --record is replayed with
+// its recorded timing. Any other run is regenerated from its seed. An open loop then has the same operations
+// at the same times, while a closed loop keeps only the order of each worker's operations.
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { readResults } from '../../results/read-run.js';
@@ -29,7 +28,7 @@ interface ReplayArguments extends RunArguments {
   recorded: boolean;
 }
 
-/** Flags that cannot go with a run, because they would change its load. */
+/** These flags conflict with a run folder, because they would change its load. */
 const loadFlags = [
   'config',
   'workload',
@@ -61,19 +60,19 @@ export const replayCommand: CommandModule<object, ReplayArguments> = {
           type: 'boolean',
           default: true,
           describe:
-            'Use the recording of a run with --record; --no-recorded: draw its operations from the seed',
+            'Use the recording of a run with --record; --no-recorded regenerates its operations from the seed',
         })
         .option('trace', {
           ...text,
-          describe: 'Trace file in place of a run: a recording, output of Redis’ MONITOR, or CSV',
+          describe: 'Trace file to replay: a recording, Redis MONITOR output, CSV, or a Twitter cache trace',
         })
         .option('format', {
           ...text,
-          describe: 'Format of the trace: recorded, monitor or csv (default: detected)',
+          describe: 'Format of the trace: recorded, monitor, csv or twitter (default: detected)',
         })
         .option('speed', {
           ...text,
-          describe: 'Speed of a recording or trace: 2 takes half of the time (default 1)',
+          describe: 'Speed of a recording or trace: 2 takes half the time (default 1)',
         })
         .group(['recorded', 'trace', 'format', 'speed'], 'Replay:')
         .conflicts('folder', [...loadFlags]),
@@ -120,7 +119,10 @@ function spansOf({ run, config }: Results): { durationMs: number; warmUpMs: numb
   };
 }
 
-/** The run's own plan, with another results folder and perhaps another driver. Rejects with ConfigurationError. */
+/**
+ * Rebuilds the plan of a run, with a new results folder and optionally another driver. Rejects with a
+ * ConfigurationError.
+ */
 export async function prepareReplay(results: Results, given: RunArguments): Promise<PreparedRun> {
   const { config } = results;
   if (config.trace !== undefined)
@@ -177,7 +179,10 @@ function configOf(results: Results, flags: BenchFlags): BenchConfigInput {
   };
 }
 
-/** Everything but the operations and their times. The driver's options only apply to the same driver. */
+/**
+ * Returns the run's settings except its operations and their timing. Driver options are kept only for the
+ * same driver.
+ */
 function settingsOf({ config }: Results, flags: BenchFlags): BenchConfigInput {
   const driver = driverOf(config, flags);
   const { kept } = keptOptions(config.driverOptions);
@@ -211,7 +216,7 @@ function driverOfUrls({ endpoint = [] }: BenchFlags): string | undefined {
   return driverOfUrl([endpoint].flat()[0] ?? '');
 }
 
-/** What a replay does not take over from its run. */
+/** Warns about the parts of the original run that a replay does not repeat. */
 export function replayNotes(results: Results, flags: BenchFlags): string[] {
   return [
     ...otherStore(results, flags),
@@ -236,14 +241,14 @@ function leftOutSteps({ config, cleanUp }: Results, flags: BenchFlags): string[]
 function otherStore(results: Results, { driver = results.config.driver, endpoint }: BenchFlags): string[] {
   const flags = endpointFlags(results);
   if (flags === '' || endpoint !== undefined || driver !== results.config.driver) return [];
-  return [`This replay goes to the default store of its driver. For the store of the run, add ${flags}.`];
+  return [`This replay uses the driver's default endpoint. To use the store of the original run, add ${flags}.`];
 }
 
 function changedCommands({ config }: Results): string[] {
   const changed = config.operations.filter((one) => JSON.stringify(one).includes(notKept));
   if (changed.length === 0) return [];
   return [
-    `results.json has no secrets: ${changed.map(({ name }) => name).join(', ')} will send "${notKept}" in their place. To send them, use bench run with the same configuration.`,
+    `Secrets are redacted in results.json: ${changed.map(({ name }) => name).join(', ')} will send "${notKept}" in their place. To send them, use bench run with the same configuration.`,
   ];
 }
 
@@ -254,7 +259,7 @@ function missingSecrets({ config }: Results, flags: BenchFlags): string[] {
   );
   if (missing.length === 0 || driverOf(config, flags) !== config.driver) return [];
   return [
-    `results.json has no secrets: set ${missing.join(', ')} of the driver's options in its environment, or use --trace with --config.`,
+    `Secrets are redacted in results.json: set ${missing.join(', ')} of the driver's options in its environment, or use --trace with --config.`,
   ];
 }
 

@@ -116,7 +116,7 @@ test.skipIf(redisMissing)('what a trace does is verified as any other load', asy
       const where = ['--endpoint', `127.0.0.1:${redis.port}`, '--results', 'out', '--no-charts', '--json'];
       const { code, stdout, stderr } = await runRkv([...args, ...where], folder);
       expect(code, stderr).toBe(0);
-      expect(stderr).toMatch(/^\d+ values get 32 bytes, more than in the trace/m);
+      expect(stderr).toMatch(/^\d+ values are padded to 32 bytes/m);
       expect(stderr).toContain('Operations and their times come from the trace, not from redis.json.');
       const { total, verification } = JSON.parse(stdout) as Results;
       expect(total.ok).toBe(400);

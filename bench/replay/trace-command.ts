@@ -1,4 +1,4 @@
-// `rkv bench trace RUN`: prints the operations of a run with --record, or of any other trace file, as CSV.
+// `rkv bench trace` prints a recorded run or a trace file as CSV.
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -29,7 +29,7 @@ export const traceCommand: CommandModule<object, TraceArguments> = {
   handler: async ({ path }) => {
     const { operations, entries, notes } = await readTrace({ trace: fileOf(path) });
     for (const note of notes) console.error(note);
-    // Other tools know the driver's operations, not the labels of this run.
+    // Print the driver's operation names, because this run's labels mean nothing to other tools.
     const names = operations.map(({ name, operation = name }) => operation);
     await pipeline(Readable.from(linesOf({ ...entries, operations: names })), process.stdout, { end: false });
   },

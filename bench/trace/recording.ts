@@ -1,17 +1,18 @@
-// The format of operations.trace: a line with the run's operations, then chunks from all load threads, each readable
-// by itself, so that threads need not wait for each other and a killed run loses only its last chunk. A recorded
-// operation takes about six bytes, half of them for its key.
+// The format of operations.trace: one line that lists the run's operations, followed by chunks from all load
+// threads. Each chunk is self-contained, so threads do not wait for each other and a killed run loses only
+// its last chunk. An operation takes about six bytes.
 //
-// A chunk is its length and its number of entries (32 bits each, little-endian), and then the entries. An entry
-// consists of numbers with seven bits per byte:
-// 1. the microseconds since the start of the entry before it, zigzag, since operations are recorded when they end
-// 2. twice the operation's number, plus one if the value's size differs from that operation's last entry
-// 3. twice the key if it is a number; otherwise twice its length plus one, and its bytes
-// 4. the new size, if it differs
+// A chunk starts with its length and entry count (32-bit little-endian). Each entry is a series of varints:
+// 1. Microseconds since the previous entry's start, zigzag-encoded because operations are recorded when they
+// end.
+// 2. Twice the operation index, plus one if the value size differs from that operation's previous entry.
+// 3. Twice the key if it is an integer. Otherwise twice its length plus one, followed by its bytes.
+// 4. The value size, if it changed.
 import { checkEntryCount, type Trace, TraceBuilder, TraceError } from './trace.js';
 
 /**
- * An operation of the recorded run: its name in reports, and the driver's operation or its steps where those differ.
+ * An operation of the recorded run. `operation` and `steps` are set if the driver runs something other than
+ * `name`.
  */
 export interface RecordedOperation {
   name: string;
@@ -35,21 +36,24 @@ export function isRecording(bytes: Buffer): boolean {
   return bytes.toString('latin1', 0, formatMark.length) === formatMark;
 }
 
-/** The first line of a recording. */
+/** Returns the first line of a recording. */
 export function recordingHead(operations: readonly RecordedOperation[]): string {
   return `${formatMark}${JSON.stringify(operations)}\n`;
 }
 
-/** Bytes of a chunk's head: length and entries. */
+/** A chunk header holds the length and the entry count. */
 const chunkHeadBytes = 8;
 
-/** A chunk of this size is complete; an entry with a long key may make it larger. */
+/** A chunk is full at this size. An entry with a long key may exceed it. */
 const chunkBytes = 64 * 1024;
 
-/** Enough for the numbers of an entry. */
+/** An upper bound for the varints of one entry. */
 const numbersBytesMax = 64;
 
-/** Twice a larger number would not be exact; larger keys are written as digits. */
+/**
+ * Keys are doubled when encoded, so larger integers would lose precision. They are recorded as digits
+ * instead.
+ */
 export const integerKeyMax = 2 ** 51;
 
 /** Encodes the operations of one load thread. */
@@ -64,19 +68,18 @@ export class RecordingWriter {
     this.#sizes = new Float64Array(operations);
   }
 
-  /** Whether to call `take`. */
+  /** True when the caller should call `take`. */
   get isFull(): boolean {
     return this.#at >= chunkBytes;
   }
 
-  /** An operation under a key that is a number, from 0 to `integerKeyMax`. */
+  /** Records an operation whose key is an integer from 0 to `integerKeyMax`. */
   addInteger(startUs: number, operation: number, valueBytes: number, key: number): void {
     const hasNewSize = this.#begin(startUs, operation, valueBytes);
     this.#write(key * 2);
     if (hasNewSize) this.#write(valueBytes);
   }
 
-  /** An operation under a key of bytes. */
   addBytes(startUs: number, operation: number, valueBytes: number, key: Uint8Array): void {
     this.#makeRoom(key.length);
     const hasNewSize = this.#begin(startUs, operation, valueBytes);
@@ -86,7 +89,7 @@ export class RecordingWriter {
     if (hasNewSize) this.#write(valueBytes);
   }
 
-  /** Ends the chunk and returns it; undefined when it is empty. */
+  /** Finishes the current chunk and returns it, or undefined if it is empty. */
   take(): RecordedChunk | undefined {
     if (this.#entries === 0) return undefined;
     this.#buffer.writeUInt32LE(this.#at - chunkHeadBytes, 0);
@@ -100,7 +103,7 @@ export class RecordingWriter {
     return chunk;
   }
 
-  /** Writes the start of an entry. True when the value's size must follow the key. */
+  /** Writes the start of an entry. Returns true if the value size must follow the key. */
   #begin(startUs: number, operation: number, valueBytes: number): boolean {
     const laterUs = Math.round(startUs) - this.#lastUs;
     this.#lastUs += laterUs;
@@ -122,7 +125,7 @@ export class RecordingWriter {
 
   #write(number: number): void {
     let rest = number;
-    // Bit operators would cut off everything beyond 32 bits.
+    // Bitwise operators would truncate the number to 32 bits.
     while (rest >= 0x8000_0000) {
       this.#buffer[this.#at++] = (rest % 128) | 128;
       rest = Math.floor(rest / 128);
@@ -135,7 +138,9 @@ export class RecordingWriter {
   }
 }
 
-/** Puts the entries of all threads in the order of time. Ignores an incomplete last chunk. Throws TraceError. */
+/**
+ * Merges the entries of all threads in time order, ignoring an incomplete last chunk. Throws a TraceError.
+ */
 export function parseRecording(bytes: Buffer): Recording {
   const headEnd = bytes.indexOf('\n');
   const operations = readHead(
@@ -166,7 +171,7 @@ function readHead(text: string): RecordedOperation[] {
     const operations = JSON.parse(text) as RecordedOperation[];
     if (operations.every(({ name }) => typeof name === 'string')) return operations;
   } catch {
-    // The error below covers it.
+    // Invalid JSON is reported below.
   }
   throw new TraceError('its first line is not a list of operations');
 }
@@ -185,7 +190,7 @@ function chunksOf(bytes: Buffer, start: number): Chunk[] {
     const count = bytes.readUInt32LE(at + 4);
     if (to > bytes.length) break;
     // An entry has at least three bytes.
-    if (count * 3 > to - from) throw new TraceError(`it is damaged at byte ${at}`);
+    if (count * 3 > to - from) throw new TraceError(`it is corrupt at byte ${at}`);
     chunks.push({ from, to, count });
     at = to;
   }
@@ -204,13 +209,12 @@ function readChunk(cursor: Cursor, { from, to, count }: Chunk, entries: Entries,
     const keyAt = cursor.at;
     cursor.passKey();
     if (mixed % 2 === 1) sizes[operation] = cursor.number();
-    if (operation >= operations || cursor.at > to) throw new TraceError(`it is damaged at byte ${keyAt}`);
-    // Operations that were due just before the start are moved to the start.
+    if (operation >= operations || cursor.at > to) throw new TraceError(`it is corrupt at byte ${keyAt}`);
+    // Operations scheduled just before the start of the run are moved to time 0.
     entries.add(Math.max(0, atUs), operation, keyAt, sizes[operation]!);
   }
 }
 
-/** Reads numbers and keys. */
 class Cursor {
   at = 0;
   readonly #bytes: Buffer;
@@ -242,7 +246,7 @@ class Cursor {
   }
 }
 
-/** All entries in the order of the file. */
+/** Holds all entries in file order. */
 class Entries {
   readonly atUs: Float64Array;
   readonly operation: Uint8Array;
@@ -266,12 +270,12 @@ class Entries {
   }
 }
 
-/** Values of a digit in the radix sort: 16 bits. */
+/** The radix sort uses 16-bit digits. */
 const digits = 65_536;
 
 /**
- * The indices of `atUs`, microseconds from 0, in the order of time; entries of the same microsecond keep their order.
- * A radix sort takes less than a second for 5,000,000 entries, and a comparison sort many times that.
+ * Returns the indices of `atUs` in stable time order. A radix sort takes less than a second for 5,000,000
+ * entries, and a comparison sort many times that.
  */
 function orderByTime(atUs: Float64Array): Uint32Array {
   const { length } = atUs;

@@ -102,7 +102,7 @@ describe('a trace as CSV', () => {
     ['offset_ms,operation,key\n1,get,a\n2,get\n', /line 3: expected 3 columns, found 2/],
     ['offset_ms,operation,key,value_bytes\n1,get,a\n2,put,a\n', /line 3: expected 4 columns, found 3/],
     ['offset_ms,operation,key\n1,get,a,b\n', /line 2: .* found 4; put a key that contains "," in quotes/],
-    ['offset_ms,operation,key\n1,get,"a\n', /line 2: a quote does not end/],
+    ['offset_ms,operation,key\n1,get,"a\n', /line 2: a quote is not closed/],
   ])('%j is refused with the line', (text, message) => {
     expect(() => csvTrace(text)).toThrow(message);
   });
@@ -242,7 +242,7 @@ describe('a recorded run', () => {
     expect(parseRecording(bytes.subarray(0, -1)).trace.count).toBe(500);
     const damaged = Buffer.from(bytes);
     damaged.fill(255, damaged.length - 200, damaged.length - 100);
-    expect(() => parseRecording(damaged)).toThrow(/damaged/);
+    expect(() => parseRecording(damaged)).toThrow(/corrupt/);
     expect(() => parseRecording(Buffer.from('rkv trace 1 {}\n'))).toThrow(/not a list of operations/);
     expect(() => parseRecording(recorded([[]]))).toThrow(/no operation/);
   });
