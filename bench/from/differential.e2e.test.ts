@@ -89,14 +89,19 @@ describe.each(['redis-benchmark', 'valkey-benchmark'])('%s', (tool) => {
   /** Lists the distinct numbers at each argument position of each command. */
   const numbersOf = (commands: readonly string[][]): string[] =>
     [
-      ...new Set(commands.flatMap((words) => words.map((word, at) => `${words[0]} ${at} ${word.match(/\d{12}/g)}`))),
+      ...new Set(
+        commands.flatMap((words) => words.map((word, at) => `${words[0]} ${at} ${word.match(/\d{12}/g)}`)),
+      ),
     ].sort();
 
-  test.skipIf(missing)('built-in tests send the same commands, in the same order, on the same keys', async () => {
-    const { original, imported } = await compare('-c 1 -n 200 -r 8 -t set,get,hset,zadd,mset');
-    expect(imported.map(shapeOf)).toEqual(original.map(shapeOf));
-    expect(numbersOf(imported)).toEqual(numbersOf(original));
-  });
+  test.skipIf(missing)(
+    'built-in tests send the same commands, in the same order, on the same keys',
+    async () => {
+      const { original, imported } = await compare('-c 1 -n 200 -r 8 -t set,get,hset,zadd,mset');
+      expect(imported.map(shapeOf)).toEqual(original.map(shapeOf));
+      expect(numbersOf(imported)).toEqual(numbersOf(original));
+    },
+  );
 
   test.skipIf(missing)('each __rand_int__ of a pipelined command is a different number', async () => {
     const { original, imported } = await compare(
@@ -117,31 +122,39 @@ describe.each(['redis-benchmark', 'valkey-benchmark'])('%s', (tool) => {
       '-c 1 -n 60 -r 1000000000 -- SET __rand_1st__ __data__ ; 2 GET __rand_1st__',
     );
     expect(imported.map(shapeOf)).toEqual(original.map(shapeOf));
-    const firstUses = (commands: string[][]) => commands.map(([, key]) => commands.findIndex((one) => one[1] === key));
+    const firstUses = (commands: string[][]) =>
+      commands.map(([, key]) => commands.findIndex((one) => one[1] === key));
     expect(firstUses(imported)).toEqual(firstUses(original));
   });
 });
 
 // wrk exits with 1 after printing its version.
-test.skipIf(spawnSync('wrk', ['--version']).error)('wrk sends the same request on as many connections', async () => {
-  const requests = new Map<string, Set<unknown>>();
-  const server = createHttpServer(({ method, url, headers, socket }, response) => {
-    const request = JSON.stringify([method, url, headers.host, headers['x-a'], headers['x-b']]);
-    if (url!.includes('shop')) requests.set(request, (requests.get(request) ?? new Set()).add(socket));
-    setTimeout(() => response.writeHead(302, { location: '/', 'content-length': 0 }).end(), 20);
-  });
-  const url = `http://127.0.0.1:${await listen(server)}/a/../shop/{b}/__key__?q=%20'`;
-  const headers = ['X-A: 1', 'X-A: 2', 'X-B:3', 'Host: shop.example'].flatMap((header) => ['-H', header]);
-  const { original, imported, report, stdout } = await runBoth('wrk', ['-t2', '-c5', '-d2s', ...headers, url], () => {
-    const found = [...requests].map(([request, sockets]) => [request, sockets.size]);
-    requests.clear();
-    return found;
-  });
-  expect(original).toHaveLength(1);
-  expect(imported).toEqual(original);
-  expect(report).not.toContain('Non-2xx');
-  expect((JSON.parse(stdout) as Results).total.failed).toBe(0);
-});
+test.skipIf(spawnSync('wrk', ['--version']).error)(
+  'wrk sends the same request on as many connections',
+  async () => {
+    const requests = new Map<string, Set<unknown>>();
+    const server = createHttpServer(({ method, url, headers, socket }, response) => {
+      const request = JSON.stringify([method, url, headers.host, headers['x-a'], headers['x-b']]);
+      if (url!.includes('shop')) requests.set(request, (requests.get(request) ?? new Set()).add(socket));
+      setTimeout(() => response.writeHead(302, { location: '/', 'content-length': 0 }).end(), 20);
+    });
+    const url = `http://127.0.0.1:${await listen(server)}/a/../shop/{b}/__key__?q=%20'`;
+    const headers = ['X-A: 1', 'X-A: 2', 'X-B:3', 'Host: shop.example'].flatMap((header) => ['-H', header]);
+    const { original, imported, report, stdout } = await runBoth(
+      'wrk',
+      ['-t2', '-c5', '-d2s', ...headers, url],
+      () => {
+        const found = [...requests].map(([request, sockets]) => [request, sockets.size]);
+        requests.clear();
+        return found;
+      },
+    );
+    expect(original).toHaveLength(1);
+    expect(imported).toEqual(original);
+    expect(report).not.toContain('Non-2xx');
+    expect((JSON.parse(stdout) as Results).total.failed).toBe(0);
+  },
+);
 
 describe.skipIf(postgresMissing ?? missingProgram('pgbench', '--version'))('pgbench', () => {
   let postgres: TestStore;
@@ -162,8 +175,11 @@ describe.skipIf(postgresMissing ?? missingProgram('pgbench', '--version'))('pgbe
     // Without the g step the tables stay empty, which is much faster and is enough to record the keys.
     await runTool('pgbench', [...server, '-i', '-I', 'dtp']);
     sql('INSERT INTO pgbench_branches (bid) VALUES (1), (2)');
-    const { original, imported, stderr } = await runBoth('pgbench', [...server, '-n', '-s1', '-c2', '-t250'], () =>
-      sql(`WITH rows AS (DELETE FROM pgbench_history RETURNING *)
+    const { original, imported, stderr } = await runBoth(
+      'pgbench',
+      [...server, '-n', '-s1', '-c2', '-t250'],
+      () =>
+        sql(`WITH rows AS (DELETE FROM pgbench_history RETURNING *)
         SELECT count(*), count(DISTINCT bid), count(DISTINCT tid), max(aid) BETWEEN 180000 AND 200000,
           min(delta) BETWEEN -5000 AND -4000, max(delta) BETWEEN 4000 AND 5000 FROM rows`),
     );
@@ -184,8 +200,11 @@ describe.skipIf(postgresMissing ?? missingProgram('pgbench', '--version'))('pgbe
     await withFolder(async (folder) => {
       const file = join(folder, 'script.sql');
       await writeFile(file, script);
-      const { original, imported } = await runBoth('pgbench', [...server, '-n', '-t150', '-Dn=7', '-f', file], () =>
-        sql(`WITH rows AS (DELETE FROM log_7 RETURNING *)
+      const { original, imported } = await runBoth(
+        'pgbench',
+        [...server, '-n', '-t150', '-Dn=7', '-f', file],
+        () =>
+          sql(`WITH rows AS (DELETE FROM log_7 RETURNING *)
           SELECT DISTINCT one.kind, one.a, one.b, two.kind, two.a, two.b, (SELECT count(*) FROM rows)
           FROM rows one JOIN rows two ON two.id = one.id + 1 AND one.id % 2 = 1 ORDER BY 2, 5`),
       );

@@ -43,13 +43,18 @@ const command = (text: string, pattern = 'R', ratio = 1): string[] => [
 ];
 
 test('-n allkeys with P:P writes every key, however fast each worker is', async () => {
-  const requests = await requestsOf('-c3 --pipeline=4 --ratio=1:0 --key-pattern=P:P -n allkeys --key-maximum=99');
+  const requests = await requestsOf(
+    '-c3 --pipeline=4 --ratio=1:0 --key-pattern=P:P -n allkeys --key-maximum=99',
+  );
   expect(requests).toHaveLength(102);
   expect(new Set(requests)).toEqual(new Set(Array.from({ length: 100 }, (_, key) => `put ${key}`)));
 });
 
 test('-n allkeys with a command is one request short, and each __key__ advances the counter', async () => {
-  const requests = await requestsOf('-n allkeys --key-minimum=1 --key-maximum=5', command('ZADD z __key__ m__key__', 'P'));
+  const requests = await requestsOf(
+    '-n allkeys --key-minimum=1 --key-maximum=5',
+    command('ZADD z __key__ m__key__', 'P'),
+  );
   expect(requests).toEqual(['ZADD z 1 m2', 'ZADD z 3 m4', 'ZADD z 5 m1', 'ZADD z 2 m3']);
 });
 
@@ -62,9 +67,18 @@ test('only the first command decides whether clients divide the keys', async () 
 
 test('a pipeline sends the same requests as a client without one', async () => {
   const small = fc.integer({ min: 1, max: 5 });
-  const options = fc.record({ depth: small, clients: small, ratio: small, count: fc.integer({ min: 8, max: 60 }) });
+  const options = fc.record({
+    depth: small,
+    clients: small,
+    ratio: small,
+    count: fc.integer({ min: 8, max: 60 }),
+  });
   const property = fc.asyncProperty(options, async ({ depth, clients, ratio, count }) => {
-    const commands = [...command('A __key__ __key__', 'P', ratio), ...command('PING'), ...command('B __key__', 'P')];
+    const commands = [
+      ...command('A __key__ __key__', 'P', ratio),
+      ...command('PING'),
+      ...command('B __key__', 'P'),
+    ];
     const line = `-c${clients} -n${count} --key-maximum=70`;
     const pipelined = await requestsOf(`${line} --pipeline=${depth}`, commands);
     expect(pipelined).toHaveLength(clients * count);
@@ -92,7 +106,8 @@ test('Zipf keys start at 1 and may have an exponent above 1', async () => {
 });
 
 test('quoted words come back as they were', () => {
-  const hex = (bytes: Uint8Array): string => `"${Buffer.from(bytes).toString('hex').replace(/../g, '\\x$&')}"`;
+  const hex = (bytes: Uint8Array): string =>
+    `"${Buffer.from(bytes).toString('hex').replace(/../g, '\\x$&')}"`;
   const property = fc.property(fc.array(fc.uint8Array()), fc.string(), (words, anything) => {
     const expected = words.map((word) => Buffer.from(word).toString('latin1'));
     expect(splitQuoted(` ${words.map(hex).join(' \t')} `)).toEqual(expected);

@@ -148,7 +148,13 @@ export class MemtierLoad {
     const count = max - min + 1;
     // A command without keys still gets a sequence if that is what stops the workers.
     if (keyCount(request) > 0 ? isSequential(request) : this.#endsByKeys()) {
-      const sequence = [request.pattern === 'P' ? 'P' : 'S', min, max, this.#clients.clients, this.#countOf(request)];
+      const sequence = [
+        request.pattern === 'P' ? 'P' : 'S',
+        min,
+        max,
+        this.#clients.clients,
+        this.#countOf(request),
+      ];
       const [ratio, keys] = [request.weight, Math.max(1, keyCount(request))];
       return ['memtier_int', ...sequence, ...(ratio > 1 || keys > 1 ? [ratio, keys, index] : [])];
     }

@@ -37,16 +37,22 @@ describe('a script of pgbench', () => {
 });
 
 test('every use of a variable gets the range that was assigned last', () => {
-  const steps = fc.array(fc.record({ name: fc.constantFrom('a', 'key', 'a_2'), to: fc.nat(99), uses: fc.nat(2) }));
+  const steps = fc.array(
+    fc.record({ name: fc.constantFrom('a', 'key', 'a_2'), to: fc.nat(99), uses: fc.nat(2) }),
+  );
   const property = fc.property(steps, fc.constantFrom('\n', '\r\n', ';\n'), (script, end) => {
-    const text = script.map(({ name, to, uses }) => `\\set ${name} random(0, ${to})\nSELECT 1${`, :${name}`.repeat(uses)}${end}`);
+    const text = script.map(
+      ({ name, to, uses }) => `\\set ${name} random(0, ${to})\nSELECT 1${`, :${name}`.repeat(uses)}${end}`,
+    );
     const ranges = new Map<string, string>();
-    const used = [...commandOfScript(text.join(''), {}).matchAll(/\{(\w*?)=?(?:int:0:(\d+))?\}/g)].map(([, name, to]) => {
-      if (to === undefined) return Number(ranges.get(name!));
-      expect(name === '' || !ranges.has(name!)).toBe(true);
-      ranges.set(name!, to);
-      return Number(to);
-    });
+    const used = [...commandOfScript(text.join(''), {}).matchAll(/\{(\w*?)=?(?:int:0:(\d+))?\}/g)].map(
+      ([, name, to]) => {
+        if (to === undefined) return Number(ranges.get(name!));
+        expect(name === '' || !ranges.has(name!)).toBe(true);
+        ranges.set(name!, to);
+        return Number(to);
+      },
+    );
     expect(used).toEqual(script.flatMap(({ to, uses }) => Array(uses).fill(to)));
   });
   fc.assert(property, { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 200) });

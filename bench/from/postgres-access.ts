@@ -41,7 +41,9 @@ export function postgresAccess(given: Given): PostgresAccess {
   for (const name of Object.keys(others))
     given.notes.push(`${name} is ignored: rkv does not support this connection parameter.`);
   if (dbname === '')
-    given.notes.push('No database is given, so rkv uses "postgres"; pgbench would use the one named after your user.');
+    given.notes.push(
+      'No database is given, so rkv uses "postgres"; pgbench would use the one named after your user.',
+    );
   if (password !== undefined) given.notes.push(passwordNote('PGPASSWORD'));
   const files = Object.entries({ ca, cert, key }).filter(([, file]) => file !== undefined);
   return {

@@ -102,7 +102,9 @@ test.each([
       endpoints: ['localhost:11211'],
       duration: 'infinity',
       ratePerWorker: 100,
-      operations: [{ name: 'set', keyGenerator: ['to_binstr', 'memtier-~b', ['memtier_int', 'P', 0, 99, 200, 1]] }],
+      operations: [
+        { name: 'set', keyGenerator: ['to_binstr', 'memtier-~b', ['memtier_int', 'P', 0, 99, 200, 1]] },
+      ],
     },
   ],
   [
@@ -229,7 +231,10 @@ test.each([
     'valkey-benchmark --cluster --rfr yes --duration 30 --warmup 5 get a',
     { duration: '30s', warmUp: '5s', driverOptions: { readFrom: 'replicas' } },
   ],
-  ['ycsb run redis -P workloadc -p insertcount=50', { keyGenerator: ['ycsb_key', ['scrambled_zipfian_int', 50]] }],
+  [
+    'ycsb run redis -P workloadc -p insertcount=50',
+    { keyGenerator: ['ycsb_key', ['scrambled_zipfian_int', 50]] },
+  ],
   ['valkey-benchmark -t set --rps 500 --seed 7', { mode: { rate: 500 } }],
   [
     'memtier_benchmark --ratio 1:0 --key-pattern=G:G --key-minimum=200 --key-maximum=399 --key-stddev=10',

@@ -124,8 +124,7 @@ export const eightytwentyInt: KeyGeneratorDefinition = {
 export const hotspotInt: KeyGeneratorDefinition = {
   name: 'hotspot_int',
   aliases: ['hotspot'],
-  about:
-    '0 to count-1; the first hotFraction of the keys gets hotShare of the requests',
+  about: '0 to count-1; the first hotFraction of the keys gets hotShare of the requests',
   example: ['hotspot_int', 100_000, 0.2, 0.8],
   forms: formsOf(
     [whole('count', 'how many keys', 2)],

@@ -83,8 +83,7 @@ function writeUuid(random: Random, buffer: Buffer, offset: number): number {
  */
 export const fileLineBin: KeyGeneratorDefinition = {
   name: 'file_line_bin',
-  about:
-    'the lines of a file in order, divided among the workers; atEnd is "repeat" or "stop"',
+  about: 'the lines of a file in order, divided among the workers; atEnd is "repeat" or "stop"',
   example: ['file_line_bin', './keys.txt', 'repeat'],
   gives: 'bytes',
   forms: formsOf(

@@ -180,7 +180,12 @@ export const compressible: ValueGeneratorDefinition = {
   name: 'compressible',
   about: 'bytes that compress to about ratio of their size, with the sizes of another generator',
   example: ['compressible', 0.5, ['fixed_bin', 1000]],
-  forms: [[real('ratio', 'compressed size / size, 0 to 1', 0, 1), values('of', 'the generator that sets the sizes')]],
+  forms: [
+    [
+      real('ratio', 'compressed size / size, 0 to 1', 0, 1),
+      values('of', 'the generator that sets the sizes'),
+    ],
+  ],
   check: checkSlicesPool,
   create: (given, context) => {
     const ratio = given.number('ratio');

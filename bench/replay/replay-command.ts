@@ -241,7 +241,9 @@ function leftOutSteps({ config, cleanUp }: Results, flags: BenchFlags): string[]
 function otherStore(results: Results, { driver = results.config.driver, endpoint }: BenchFlags): string[] {
   const flags = endpointFlags(results);
   if (flags === '' || endpoint !== undefined || driver !== results.config.driver) return [];
-  return [`This replay uses the driver's default endpoint. To use the store of the original run, add ${flags}.`];
+  return [
+    `This replay uses the driver's default endpoint. To use the store of the original run, add ${flags}.`,
+  ];
 }
 
 function changedCommands({ config }: Results): string[] {
