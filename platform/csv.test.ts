@@ -35,7 +35,7 @@ describe('a table', () => {
     expect(lines[0]).toBe(firstLine);
   });
 
-  test('has cells with separators, quotes and lines in them, and knows its lines behind those', () => {
+  test('has cells with separators, quotes and lines in them, and reports correct line numbers after them', () => {
     const { rows, lines } = rowsOf('k,v\n"a,b","say ""x"""\n"two\nlines",1\nlast,2\n');
     expect(rows.slice(1)).toEqual([
       ['a,b', 'say "x"'],
@@ -45,7 +45,7 @@ describe('a table', () => {
     expect(lines).toEqual([1, 2, 3, 5]);
   });
 
-  test('comes back from quotes, whatever its cells are', () => {
+  test('round-trips any quoted cells', () => {
     const letter = fc.constantFrom('a', ',', ';', '"', '\n', '=', 'é', '\t');
     const cell = fc.string({ unit: letter, maxLength: 5 }).map((text) => `x${text}x`);
     fc.assert(
@@ -56,7 +56,7 @@ describe('a table', () => {
     );
   });
 
-  test('with a quote that does not end is refused with its line', () => {
+  test('with an unclosed quote is rejected with its line', () => {
     expect(() => rowsOf('a,b\n1,2\n"3,4\n5,6\n')).toThrow(/^line 3: a quote is not closed/);
   });
 });
@@ -81,7 +81,7 @@ describe('a number in a cell', () => {
     ['1,5', points, /^"1,5" is not a number; write 1\.5$/],
     ['1.234', commas, /^"1\.234" may be 1234 or 1,234,/],
     ['1,2,3', commas, /^"1,2,3" is not a number$/],
-  ])('%j is refused', (cell, format, message) => {
+  ])('%j is rejected', (cell, format, message) => {
     expect(() => numberIn(cell, format)).toThrow(message);
   });
 });

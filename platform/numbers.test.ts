@@ -67,7 +67,7 @@ describe('a duration', () => {
     ['', '"" is not a duration; use for example 500ms, 5s, 1m30s or 1h'],
     ['1,5s', '"1,5s" has no unit after 1; write for example 1m30s'],
     ['-5s', '"-5s" is not a duration; use for example 500ms, 5s, 1m30s or 1h'],
-  ])('%j is refused with what is right', (text, message) => {
+  ])('%j is rejected with the expected value', (text, message) => {
     expect(parseDurationMs(text)).toBe(message);
   });
 
@@ -88,7 +88,7 @@ describe('a duration', () => {
   });
 });
 
-test('a decimal comma behind a zero does not group thousands', () => {
+test('a decimal comma after a zero does not group thousands', () => {
   expect(readNumber('0,500')).toBeUndefined();
   expect(readRate('0,250/s')).toBeUndefined();
 });

@@ -119,7 +119,7 @@ describe('a configuration of basho_bench', () => {
     );
   });
 
-  test('that is no Erlang is refused with its place', () => {
+  test('that is not valid Erlang is rejected with its position', () => {
     const { problems } = readBashoConfig('{mode, max}.\n{duration 5}.', [7, 8, 9]);
     expect(problems[0]).toMatchObject({ path: 'line 2, column 11' });
   });

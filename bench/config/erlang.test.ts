@@ -42,7 +42,7 @@ describe('Erlang terms', () => {
     ['{a, <<X>>}.', /a binary has strings/, 1, 7],
     ['{a, <<1.5>>}.', /a binary has strings/, 1, 7],
     [`${'{'.repeat(200)}${'}'.repeat(200)}.`, /nested too deeply/, 1, 101],
-  ])('%j are refused with the place', (text, message, line, column) => {
+  ])('%j are rejected with the position', (text, message, line, column) => {
     try {
       parseErlangTerms(text);
       expect.unreachable();

@@ -34,7 +34,7 @@ describe('redis-benchmark as a workload', () => {
     ['redis-benchmark:set:0', 'is not redis-benchmark:TESTS:KEYS'],
     ['redis-benchmark:set:get', 'is not redis-benchmark:TESTS:KEYS'],
     ['redis-benchmark:set,get', 'has 2 tests, and only rkv bench run can run several'],
-  ])('%s alone is refused', (text, message) => {
+  ])('%s alone is rejected', (text, message) => {
     expect(() => workloadConfig(text)).toThrow(message);
   });
 });

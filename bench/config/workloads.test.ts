@@ -43,7 +43,7 @@ describe('YCSB', () => {
     });
   });
 
-  test('e is refused where there is no scan, and every one where nothing can be loaded', () => {
+  test('e is rejected where there is no scan, and every one where nothing can be loaded', () => {
     expect(() => resolveBenchPlan(redisDriver, workloadConfig('ycsb-e'))).toThrow(
       /driver "redis" has no operation "scan"/,
     );
@@ -55,7 +55,7 @@ describe('YCSB', () => {
     expect(both?.steps).toEqual([{ operation: 'get' }, { operation: 'put' }]);
   });
 
-  test.each(['ycsb-g', 'ycsb-a:0', 'ycsb-a:many', 'ycsb-a:1:2'])('%s is refused', (name) => {
+  test.each(['ycsb-g', 'ycsb-a:0', 'ycsb-a:many', 'ycsb-a:1:2'])('%s is rejected', (name) => {
     expect(() => workloadConfig(name)).toThrow(ConfigurationError);
   });
 });
@@ -66,7 +66,7 @@ describe('steps', () => {
     [['get', 'get_own_puts'], /cannot be a step/],
     [['get', 'nope'], /has no operation "nope"/],
     [['get', { wait: '9s' }, 'put'], /waits for 9000 ms/],
-  ])('%j are refused', (steps, message) => {
+  ])('%j are rejected', (steps, message) => {
     const config = { operations: [{ name: 'visit', steps }, { name: 'put' }] };
     expect(() => resolveBenchPlan(redisDriver, config)).toThrow(message);
   });
@@ -80,12 +80,12 @@ describe('an order of operations', () => {
     [{ transitions: { get: { put: 0 } } }, /nothing can follow "get"/],
     [{ transitions: { get: { get_own_puts: 1 }, get_own_puts: { get_own_puts: 1 } } }, /need a put first/],
     ['evn', /did you mean "even"/],
-  ])('%j is refused', (order, message) => {
+  ])('%j is rejected', (order, message) => {
     const config = { operations, order } as BenchConfigInput;
     expect(() => resolveBenchPlan(redisDriver, config)).toThrow(message);
   });
 
-  test('without chance needs whole weights, and think times a closed loop', () => {
+  test('a fixed order needs whole weights, and think times a closed loop', () => {
     const half = { operations: { get: 0.5 }, order: 'even' as const };
     expect(() => resolveBenchPlan(redisDriver, half)).toThrow(/whole weights/);
     const slow = { operations: [{ name: 'get', thinkTime: '1s' }] };

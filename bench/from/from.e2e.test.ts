@@ -62,7 +62,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
-  test('those tests write behind a key prefix only, and a clean-up leaves nothing', async () => {
+  test('those tests write only under a key prefix, and a clean-up leaves nothing', async () => {
     await withFolder(async (folder) => {
       const words = [
         '-p',
@@ -229,7 +229,7 @@ test('an rkv cluster runs the tests whose commands it has, and finds what it rea
   });
 });
 
-test('an unknown tool and a flag that would change the load are refused before anything runs', async () => {
+test('an unknown tool and a flag that would change the load are rejected before anything runs', async () => {
   await withFolder(async (folder) => {
     const ab = await runRkv(['bench', 'from', 'ab', '-n', '5', 'http://127.0.0.1/'], folder);
     expect([ab.code, ab.stderr]).toEqual([3, expect.stringContaining('unknown tool "ab"')]);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { commandOfScript } from './pgbench-script.js';
 
 describe('a script of pgbench', () => {
-  test('has its variables drawn once, and its constants written out', () => {
+  test('generates each variable once and inlines constants', () => {
     const script = [
       '\\set n 5 * :scale + 1',
       '\\set id \\',
@@ -31,7 +31,7 @@ describe('a script of pgbench', () => {
     ['\\set x random(1, 5)\nSELECT * FROM t_:x;', ':x is inside quotes or a name'],
     ['\\set count :count + 1', ':count keeps its value from the previous transaction'],
     ['\\set x random_gaussian(1, 10, 2.5)', 'rkv cannot compute "\\set x random_gaussian(1, 10, 2.5)"'],
-  ])('%j is refused', (script, message) => {
+  ])('%j is rejected', (script, message) => {
     expect(() => commandOfScript(script, { count: 0 })).toThrow(message);
   });
 });

@@ -25,7 +25,7 @@ const word = fc
   .map((pieces) => pieces.join(''));
 const command = fc.record({ times: fc.integer({ min: 1, max: 3 }), words: fc.array(word, { maxLength: 3 }) });
 
-test('text stays text, and only numbered placeholders share a draw', () => {
+test('literal text is escaped, and only numbered placeholders share a number', () => {
   fc.assert(
     fc.property(fc.array(command, { minLength: 1, maxLength: 4 }), (sequence) => {
       const line = sequence.flatMap(({ times, words }) => [

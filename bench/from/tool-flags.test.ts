@@ -41,7 +41,7 @@ describe('flags as getopt takes them', () => {
   });
 });
 
-test('any words are read or refused', () => {
+test('any words are read or rejected', () => {
   const word = fc.oneof(
     fc.constantFrom('-c', '-S', '--clients', '--clients=', '-', '-I', 'x'),
     fc.string({ maxLength: 6 }),

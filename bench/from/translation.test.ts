@@ -268,7 +268,7 @@ test.each([
   ['pgbench', ['does not vacuum', 'No database is given']],
   ['ycsb run basic -p workload=core', ['recordcount is not set']],
   ['ycsb run basic -P workloadc -p readpropotion=1', ['did you mean readproportion?']],
-])('%s says what is different', async (line, sentences) => {
+])('%s warns about differences', async (line, sentences) => {
   const { notes } = await translated(line);
   for (const sentence of sentences) expect(notes.join('\n')).toContain(sentence);
 });
@@ -306,7 +306,7 @@ test.each([
   ['ycsb run cassandra-cql -P workloada', 'not cassandra-cql'],
   ['ycsb run redis -P workloadz', 'there is no file "workloadz"'],
   ['ycsb run redis -P workloada -p requestdistribution=sequential', 'use uniform, zipfian, latest'],
-])('%s is refused with what to do', async (line, message) => {
+])('%s is rejected with what to do', async (line, message) => {
   await expect(translated(line)).rejects.toThrow(message);
 });
 
@@ -340,11 +340,11 @@ test.each([
   expect([config.user, Object.values(secrets)[0]]).toEqual([user, password]);
 });
 
-test('the load phase of YCSB has nothing to say about the properties of its run', async () => {
+test('the load phase of YCSB does not warn about run properties', async () => {
   expect((await translated('ycsb load redis -P workloade')).notes).toEqual([]);
 });
 
-test('flags of rkv take the place of what the tool says', async () => {
+test('rkv flags override the tool’s', async () => {
   const { config } = await translated('memtier_benchmark -c 5 -t 1 -n 10 --rate-limiting=7');
   const { concurrentWorkers, maxOperations, ratePerWorker, ...rest } = config;
   expect([concurrentWorkers, maxOperations, ratePerWorker]).toEqual([5, 50, 7]);

@@ -32,13 +32,13 @@ function expectShares(counts: readonly number[], shares: readonly number[]): voi
 }
 
 describe('pareto_int', () => {
-  test('draws 80.75% from the first fifth, and 2.74 % beyond the key space', () => {
+  test('draws 80.75% from the first fifth, and 2.74% beyond the key space', () => {
     expect(shareBelow(['pareto_int', 100_000], 20_000)).toBeCloseTo(0.8075, 2);
     const beyond = 1 - shareBelow(['pareto_int', 100_000], 100_000);
     expect(Math.abs(beyond - 0.0274)).toBeLessThan(0.0012);
   });
 
-  test('has its median at 5.9 % of the key space', () => {
+  test('has its median at 5.9% of the key space', () => {
     expect(Math.abs(shareBelow(['pareto_int', 100_000], 5874) - 0.5)).toBeLessThan(0.004);
   });
 
@@ -63,7 +63,7 @@ describe('zipfian_int', () => {
     expectShares(frequencies(['zipfian_int', count, theta], count), grayShares(count, theta));
   });
 
-  test('draws the two hottest keys exactly by the law, and the first ten to thousand together within 6 %', () => {
+  test('draws the two hottest keys exactly by the law, and the first ten to thousand together within 6%', () => {
     const count = 10_000;
     const counts = frequencies(['zipfian_int', count, 0.99], count);
     const law = Array.from({ length: count }, (_, k) => (k + 1) ** -0.99 / zeta(count, 0.99));
@@ -152,7 +152,7 @@ describe('hotspot_int', () => {
 });
 
 describe('eightytwenty_int', () => {
-  test('draws 80 % from the first fifth, 1 to max, and not what is left over', () => {
+  test('draws 80% from the first fifth, 1 to max, and not what is left over', () => {
     const shares = Array.from({ length: 54 }, (_, key) =>
       key === 0 || key > 50 ? 0 : key <= 10 ? 0.8 / 10 : 0.2 / 40,
     );
@@ -163,7 +163,7 @@ describe('eightytwenty_int', () => {
 });
 
 describe('exponential_int', () => {
-  test('falls off as YCSB’s does: 95% of the untruncated draws in 85.7 % of the keys', () => {
+  test('falls off as YCSB’s does: 95% of the untruncated draws in 85.7% of the keys', () => {
     const rate = -Math.log(0.05) / (100 * 0.8571428571);
     const whole = 1 - Math.exp(-rate * 100);
     const shares = Array.from(
@@ -175,7 +175,7 @@ describe('exponential_int', () => {
 });
 
 describe('normal_int', () => {
-  test('has 68.27, 95.45 and 99.73 % within one, two and three deviations', () => {
+  test('has 68.27, 95.45 and 99.73% within one, two and three deviations', () => {
     const counts = frequencies(['normal_int', 8000], 8000);
     [0.6827, 0.9545, 0.9973].forEach((share, index) => {
       const reach = 1000 * (index + 1);

@@ -43,7 +43,7 @@ describe('sequences', () => {
     expect([next(), next(), next(), next(), next()]).toEqual([0, 1, 2, exhausted, exhausted]);
   });
 
-  test('partitioned_sequential_int shares a range out, what is left over to the last worker', () => {
+  test('partitioned_sequential_int shares a range out, giving the remainder to the last worker', () => {
     const parts = [1, 2, 3].map((workerId) => {
       const next = integersFrom(['partitioned_sequential_int', 10, 11], { workerId, workers: 3 });
       return drain(next);
@@ -84,7 +84,7 @@ describe('sequences', () => {
     expect(reached).toBe(10);
   });
 
-  test('begin anew when they had ended', () => {
+  test('start over if they had finished', () => {
     const progress = { resumeAt: 10, reached: () => {} };
     expect(integersFrom(['sequential_int', 10], { progress })()).toBe(0);
   });

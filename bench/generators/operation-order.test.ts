@@ -63,7 +63,7 @@ describe('transitions', () => {
     });
   });
 
-  test('bring about the shares of the chain’s stationary distribution', () => {
+  test('converge to the chain’s stationary distribution', () => {
     // p = p P of the matrix above, solved by hand: p = (20, 18, 9) / 47.
     const shares = [0, 1, 2].map((operation) => sequence.filter((one) => one === operation).length / draws);
     [20, 18, 9].forEach((part, operation) => {

@@ -67,7 +67,7 @@ describe('OwnPuts', () => {
     expect(chiSquare(counts)).toBeLessThan(86);
   });
 
-  test('has nothing to pick at first, and takes no draw for it', () => {
+  test('has nothing to pick at first, and consumes no random number', () => {
     const random = createRandom('exsss', seed);
     expect(new OwnPuts(10).pick(random)).toBeUndefined();
     expect(random.uniform(15)).toBe(createRandom('exsss', seed).uniform(15));

@@ -64,7 +64,7 @@ describe('a wrong specification', () => {
     [['constant', 'hex', 'abc'], /not hexadecimal/, ''],
     [7, /7 is not a generator/, ''],
     ['base64(uuid_v4', /is not a generator/, ''],
-  ])('of keys, %j, is refused with what is right and where', (input, message, path) => {
+  ])('of keys, %j, is rejected with the expected value and its location', (input, message, path) => {
     const { problems } = parseSpec('key', input);
     expect(problems).toHaveLength(1);
     expect(problems[0]!.message).toMatch(message);
@@ -78,7 +78,7 @@ describe('a wrong specification', () => {
     [['uniform_bin', 5, 5], /min must be less than max/],
     [['exponential_bin', 0, 10 ** 9], /the largest value would have/],
     [['histogram_bin', 1, 2, 3], /a size has no weight/],
-  ])('of values, %j, is refused with what is right', (input, message) => {
+  ])('of values, %j, is rejected with the expected value', (input, message) => {
     expect(parseSpec('value', input).problems[0]!.message).toMatch(message);
   });
 
@@ -87,7 +87,7 @@ describe('a wrong specification', () => {
     expect(problems.map(({ path }) => path)).toEqual(['1.1', '2.0']);
   });
 
-  test('nested without end is refused', () => {
+  test('nested too deeply is rejected', () => {
     let spec: unknown = 'uuid_v4';
     for (let i = 0; i < 40; i++) spec = ['base64', spec];
     expect(parseSpec('key', spec).problems[0]!.message).toMatch(/nested too deeply/);
@@ -111,7 +111,7 @@ describe('every generator', () => {
     expect(create(example, [context])[0]).toBeTruthy();
   });
 
-  test('knows what it needs of the machine, inside others, too', () => {
+  test('lists the files and modules it needs, including nested ones', () => {
     const spec = parseSpec('key', 'base64(concat_binary(file_line_bin:a.txt, function:m.js:make:1))').spec;
     expect(resourcesOf('key', spec)).toEqual({
       files: ['a.txt'],

@@ -67,7 +67,7 @@ describe('json', () => {
     expect(new Set(documents.map(({ name }) => name)).size).toBeGreaterThan(490);
   });
 
-  test('may stand as an object in a configuration', () => {
+  test('may be written as an object in a configuration', () => {
     const values = valuesFrom({ type: 'json', template: '[%]', of: [['constant', '5']] });
     expect(values().toString()).toBe('[5]');
   });
@@ -76,7 +76,7 @@ describe('json', () => {
     ['{"id": %}', ['uniform_int:1', 'uniform_int:2'], /it has 1 %, and 2 generators are given/],
     ['{id: %}', ['uniform_int:1'], /not valid JSON/],
     ['[%]', [], /one or more value generators/],
-  ])('%s is refused', (wrong, of, message) => {
+  ])('%s is rejected', (wrong, of, message) => {
     expect(() => valuesOf(['json', wrong, ...of])).toThrow(message);
   });
 });
@@ -223,7 +223,7 @@ describe('other values', () => {
     expect(valuesFrom(spec, { functions })().toString()).toBe(expected);
   });
 
-  test('lines of a file are shared out to the workers', () => {
+  test('lines of a file are divided among the workers', () => {
     const world = { files: { f: 'a\nb\nc\n' }, workerId: 2, workers: 2 };
     const next = valuesFrom(['file_line_bin', 'f'], world);
     expect([1, 2, 3].map(() => next().toString())).toEqual(['b', 'a', 'c']);
@@ -239,7 +239,7 @@ describe('other values', () => {
     expect([1, 2, 3].map(() => next().toString())).toEqual(['0', '1', '1']);
   });
 
-  test('values too large for keys are refused as keys', () => {
+  test('values too large for keys are rejected as keys', () => {
     expect(() => valuesOf(['keygen', ['valgen', ['fixed_bin', 100_000]]])).toThrow(GeneratorError);
   });
 });

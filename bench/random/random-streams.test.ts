@@ -68,7 +68,7 @@ describe('draws', () => {
     );
   });
 
-  test('of a limit that is no whole number from 1 up are refused', () => {
+  test('of a limit that is not a positive integer are rejected', () => {
     const random = createRandom('exsss', [1, 4, 3]);
     for (const limit of [0, -1, 1.5, 2 ** 30 + 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53]) {
       expect(() => random.uniform(limit), `${limit}`).toThrow(/whole number/);

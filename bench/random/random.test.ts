@@ -103,7 +103,7 @@ describe('draws', () => {
     expect(words).toEqual([]);
   });
 
-  test('of an unknown algorithm are refused by name', () => {
+  test('of an unknown algorithm are rejected by name', () => {
     expect(() => createRandom('as183', [1, 2, 3])).toThrow(/as183.*exsss/);
   });
 });

@@ -47,7 +47,7 @@ async function askedOf(folder: string): Promise<Asked[]> {
 
 const flags = ['--driver', './recorder.mjs', '--json', '--no-charts', '--results', 'out'];
 
-test('a capture of MONITOR is done again: operations, keys, sizes and moments', async () => {
+test('a MONITOR capture is replayed with its operations, keys, sizes and timing', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'recorder.mjs'), recorder);
     await writeFile(join(folder, 'capture.txt'), capture);
@@ -74,7 +74,7 @@ test('a capture of MONITOR is done again: operations, keys, sizes and moments', 
   });
 });
 
-test('a CSV trace is shared out to threads, and nothing of it is lost', async () => {
+test('a CSV trace is divided among threads, and nothing of it is lost', async () => {
   await withFolder(async (folder) => {
     const lines = Array.from(
       { length: 500 },
@@ -129,7 +129,7 @@ test.skipIf(redisMissing)('what a trace does is verified as any other load', asy
   });
 });
 
-test('a store that forgets is found out by a trace, and the key is named', async () => {
+test('a trace detects a store that loses writes, and names the key', async () => {
   await withFolder(async (folder) => {
     const forgetful = `const store = new Map();
 export default {
@@ -154,7 +154,7 @@ export default {
   });
 });
 
-test('says what is wrong, with the line where it is one', async () => {
+test('reports invalid input with its line number', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'bad.csv'), 'offset_ms,operation,key\n1,get,a\nx,get,b\n');
     await writeFile(join(folder, 'long.csv'), Buffer.alloc(40_000_010, 'x\n'));

@@ -1,6 +1,6 @@
 // The Redis commands that a replay may send as captured, and where their keys are. This is an allowlist of commands that
 // touch only the keys they name, so a capture can never make rkv flush, reconfigure or block the server.
-import { ShapeWord, type ShapeWords } from './trace-commands.js';
+import { ShapeWord, type ShapeWords } from './trace.js';
 
 /** Given the words of a command, returns whether the word at an index is a key. */
 type KeySpec = (words: readonly Buffer[]) => (index: number) => boolean;

@@ -1,23 +1,13 @@
 // Store commands attached to the entries of a trace. Drivers encode the fixed part of a command once, so commands are grouped
 // by shape (name and argument count), and each entry stores only its shape and its arguments.
-import { SharedBytes, sharedCopy, TraceError } from './trace.js';
-
-/** The placeholders in a shape. The entry itself provides `key` and `value`; the other two are stored arguments. */
-export const ShapeWord = { key: 0, value: 1, argument: 2, otherKey: 3 } as const;
-
-/** The words of a command: literal text or a placeholder. */
-export type ShapeWords = readonly (string | (typeof ShapeWord)[keyof typeof ShapeWord])[];
-
-export interface TraceCommands {
-  /** `operation` is the index of the trace operation that the command is reported under. */
-  readonly shapes: readonly { readonly operation: number; readonly words: ShapeWords }[];
-  /** For each entry, its index in `shapes` plus one, or 0 to run the driver's own operation. */
-  readonly shape: Uint16Array;
-  /** For each entry, the offset of its first argument in `bytes`. */
-  readonly start: Uint32Array;
-  /** Each argument is a 32-bit little-endian length followed by its bytes. */
-  readonly bytes: Uint8Array;
-}
+import {
+  ShapeWord,
+  type ShapeWords,
+  SharedBytes,
+  sharedCopy,
+  type TraceCommands,
+  TraceError,
+} from './trace.js';
 
 const shapesMax = 10_000;
 

@@ -1,6 +1,6 @@
 // The driver interface has no TTLs, so a put that expires is sent as a command of the store's protocol.
-import type { Trace } from './trace.js';
-import { ShapeWord, TraceCommandsBuilder } from './trace-commands.js';
+import { ShapeWord, type Trace } from './trace.js';
+import { TraceCommandsBuilder } from './trace-commands.js';
 
 /** memcached reads a larger expiry as a Unix time, which would expire the item at once. */
 const memcachedTtlSecondsMax = 30 * 24 * 3600;

@@ -21,7 +21,7 @@ function entriesOf(trace: Trace) {
 }
 
 describe('a trace as CSV', () => {
-  test('comes back as it was written, whatever the keys', () => {
+  test('round-trips with any keys', () => {
     const entry = fc.record({
       wait: fc.nat(1_000_000),
       operation: fc.constantFrom('get', 'put', 'delete', 'get, "twice"'),
@@ -46,7 +46,7 @@ describe('a trace as CSV', () => {
     );
   });
 
-  test('keeps the blanks of a key only within its quotes', () => {
+  test('keeps the white space of a key only inside quotes', () => {
     const trace = csvTrace('offset_ms,operation,key\n0," get"," a ""b"" "\n1, get, a \n');
     expect(entriesOf(trace).map(({ operation, key }) => [operation, key])).toEqual([
       ['get', ' a "b" '],
@@ -103,7 +103,7 @@ describe('a trace as CSV', () => {
     ['offset_ms,operation,key,value_bytes\n1,get,a\n2,put,a\n', /line 3: expected 4 columns, found 3/],
     ['offset_ms,operation,key\n1,get,a,b\n', /line 2: .* found 4; put a key that contains "," in quotes/],
     ['offset_ms,operation,key\n1,get,"a\n', /line 2: a quote is not closed/],
-  ])('%j is refused with the line', (text, message) => {
+  ])('%j is rejected with the line', (text, message) => {
     expect(() => csvTrace(text)).toThrow(message);
   });
 });
@@ -165,7 +165,7 @@ describe('a capture of MONITOR', () => {
     ]);
   });
 
-  test('is refused where a line is something else', () => {
+  test('is rejected where a line is something else', () => {
     expect(() => parseRedisMonitor('1.5 [0 a] "get" "k"\nwhat\n2.5 [0 a] "get" "k"\n')).toThrow(
       /line 2 is not/,
     );
@@ -190,7 +190,7 @@ describe('a recorded run', () => {
     return Buffer.concat([Buffer.from(recordingHead(operations)), ...chunks]);
   }
 
-  test('comes back as it was, in the order of time, whatever the keys and threads', () => {
+  test('round-trips in time order with any keys and threads', () => {
     const key = fc.oneof(
       fc.nat(1000),
       fc.integer({ min: 0, max: integerKeyMax }),

@@ -1,7 +1,6 @@
 // A trace lists the operations of a store's clients in time order. It may have millions of entries, so they are stored in
 // typed arrays, in shared memory that all load threads read.
 import { RkvError } from '../../platform/rkv-error.js';
-import type { TraceCommands } from './trace-commands.js';
 
 export interface Trace {
   /** The operation names that `operation` indexes. */
@@ -19,6 +18,23 @@ export interface Trace {
   readonly ttlMs?: Float64Array;
   /** Commands to send instead of the driver's own operations. */
   readonly commands?: TraceCommands;
+}
+
+/** The placeholders in a command shape (see trace-commands.ts). The entry itself provides `key` and `value`; the other two are stored arguments. */
+export const ShapeWord = { key: 0, value: 1, argument: 2, otherKey: 3 } as const;
+
+/** The words of a command: literal text or a placeholder. */
+export type ShapeWords = readonly (string | (typeof ShapeWord)[keyof typeof ShapeWord])[];
+
+export interface TraceCommands {
+  /** `operation` is the index of the trace operation that the command is reported under. */
+  readonly shapes: readonly { readonly operation: number; readonly words: ShapeWords }[];
+  /** For each entry, its index in `shapes` plus one, or 0 to run the driver's own operation. */
+  readonly shape: Uint16Array;
+  /** For each entry, the offset of its first argument in `bytes`. */
+  readonly start: Uint32Array;
+  /** Each argument is a 32-bit little-endian length followed by its bytes. */
+  readonly bytes: Uint8Array;
 }
 
 export interface PlannedTrace {
