@@ -1,10 +1,10 @@
 // Drives the live page of real runs in a real browser.
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { readResults } from '../../results/read-run.js';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { readResults } from '../../results/read-run.js';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
 
@@ -150,7 +150,8 @@ test('a fault from the page is measured in a run without planned faults', async 
 
 /** Reads the elapsed time from the last row of summary.csv while the run is still writing it. */
 function secondsMeasured(runs: string): number {
-  const [summary] = globSync(join(runs, '2*', 'summary.csv'));
-  const lastRow = summary && readFileSync(summary, 'utf8').trim().split('\n').at(-1);
-  return Number.parseFloat(lastRow ?? '') || 0;
+  const [id = ''] = existsSync(runs) ? readdirSync(runs) : [];
+  const summary = join(runs, id, 'summary.csv');
+  if (!existsSync(summary)) return 0;
+  return Number.parseFloat(readFileSync(summary, 'utf8').trim().split('\n').at(-1)!) || 0;
 }

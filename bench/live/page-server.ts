@@ -11,7 +11,7 @@ import type { PageUpdate } from '../../charts/page/page-run.js';
 import type { LiveRun } from './live-run.js';
 
 /** The actions behind the page's buttons. */
-export interface RunControl {
+interface RunControl {
   stop(): void;
   /** Starts the run again. Returns an error message, or undefined on success. */
   again(): string | undefined;
@@ -30,7 +30,7 @@ export interface StoredRuns {
   folderOf(id: string): string | undefined;
 }
 
-export interface PageParts {
+interface PageParts {
   live?: LiveRun;
   control?: RunControl;
   runs?: StoredRuns;

@@ -167,7 +167,7 @@ function driverOptionsOf(plan: LoadPlan): DriverOptions {
  */
 export const openingMax = 32;
 
-export interface SessionParts {
+interface SessionParts {
   plan: Pick<LoadPlan, 'workerIds'>;
   options: DriverOptions;
   workload: Workload;

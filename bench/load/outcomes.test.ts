@@ -47,7 +47,7 @@ test.each<[BenchConfigInput, RegExp]>([
   [{ outcomes: { ECONNREFUSED: 'missing' } }, /ECONNREFUSED is not a reply/],
   [{ outcomes: { 200: 'failed' } }, /http_200 is a success/],
   [{ outcomes: { missing: 'ok' }, verify: true }, /remove --outcome, or --verify/],
-  [{ commands: { get: 'HGETALL {key}' }, record: true }, /cannot keep commands/],
+  [{ commands: { get: 'HGETALL {key}' }, record: true }, /cannot record custom commands/],
 ])('%j is refused', (config, message) => {
   expect(() => planOf(config)).toThrow(message);
 });

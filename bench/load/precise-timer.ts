@@ -15,7 +15,7 @@ import type { WakeTimer } from './pacer.js';
  * wake.
  */
 export const calls = 0;
-export const sleepsUntil = 1;
+const sleepsUntil = 1;
 
 /** Cells of one line: the next two deadlines (0 for none), the last two that fired, and two flags. */
 const next = 0;
@@ -27,7 +27,7 @@ const isClosed = 5;
 const lineCells = 6;
 
 /** Longer waits are capped, because time differences must fit into 31 bits. */
-export const waitUsMax = 2 ** 30;
+const waitUsMax = 2 ** 30;
 
 /** The connection of one load thread to the timer thread. */
 export interface TimerLine {

@@ -2,7 +2,7 @@
 // in dark mode.
 import { heatColors, inkColors } from '../theme.js';
 
-export interface Ink {
+interface Ink {
   readonly text: string;
   readonly quiet: string;
   readonly grid: string;

@@ -34,7 +34,7 @@ export interface PageRun {
   readonly files: readonly string[];
 }
 
-export interface PagePhases {
+interface PagePhases {
   readonly warmUpSeconds: number;
   /** Null if the run ends at an operation limit instead of after a duration. */
   readonly measuredSeconds: number | null;
@@ -121,7 +121,7 @@ export type PageUpdate =
 /** Beyond these limits, the page drops old windows and log lines, and merges heat map columns. */
 export const windowsMax = 20_000;
 export const heatColumnsMax = 3600;
-export const logLinesMax = 500;
+const logLinesMax = 500;
 
 export function applyUpdate(run: PageRun | undefined, update: PageUpdate): PageRun | undefined {
   if (update.kind === 'run') return update.run;

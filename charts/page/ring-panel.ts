@@ -11,7 +11,7 @@ const sizePx = 260;
  */
 const memberColors = ['#0072b2', '#e69f00', '#009e73', '#cc79a7', '#56b4e9', '#d55e00', '#8c6bb1', '#a6a600'];
 
-export function memberColor(member: number): string {
+function memberColor(member: number): string {
   return memberColors[member % memberColors.length]!;
 }
 

@@ -17,7 +17,7 @@ export interface Line {
   readonly isFaint?: boolean;
 }
 
-export interface PanelContent {
+interface PanelContent {
   readonly lines: readonly Line[];
   readonly annotations: readonly Annotation[];
   readonly violations: readonly PageViolation[];
