@@ -9,6 +9,7 @@ import {
 } from '../results/findings.js';
 import { counted } from '../results/format.js';
 import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
+import { conclusionWarning } from './describe-run.js';
 import { fitText } from './font.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import { inkColors, outcomeColors } from './theme.js';
@@ -28,7 +29,7 @@ const leftPx = 190;
 const rightPx = 290;
 /** The height of the header, the axis and its title. */
 const aroundPx = 170;
-const warningPx = 34;
+const warningPx = 20;
 
 const findingColors = {
   better: outcomeColors.ok,
@@ -39,9 +40,7 @@ const findingColors = {
 
 export function comparisonChart(comparison: ComparisonRecord): TopLevelSpec {
   const rows = effectsOf(comparison);
-  const { outcome = 'passed', headline = '' } = comparison.conclusion ?? {};
-  const warning =
-    outcome === 'passed' ? null : { verdict: outcome.toUpperCase(), reasons: headline.replace(/^\w+: /, '') };
+  const warning = conclusionWarning(comparison.conclusion);
   const frame = {
     title: `Compared with ${comparison.baseline.label}`,
     run: { line: describe(comparison), warning },
@@ -66,7 +65,7 @@ function describe({ design, confidence, baseline, sides }: ComparisonRecord): st
 function effectsOf({ sides, noise }: ComparisonRecord): Effect[] {
   const metrics = [...new Set(sides.flatMap((side) => side.metrics.map(({ metric }) => metric)))];
   return metrics.flatMap((name) =>
-    sides.flatMap(({ label, metrics: measured }) => {
+    sides.flatMap(({ label, runsNeeded, metrics: measured }) => {
       const found = measured.find(({ metric }) => metric === name);
       if (found === undefined) return [];
       const { interval, finding } = found;
@@ -76,10 +75,11 @@ function effectsOf({ sides, noise }: ComparisonRecord): Effect[] {
       const range = formatChangeInterval({ low, high });
       const size =
         found.effect === null ? 'up from zero' : formatChange(effect) + (range ? ` (${range})` : '');
+      const undetected = runsNeeded ? 'too few runs' : 'not significant';
       return [
         {
           name: sides.length === 1 ? name : `${name}, ${label}`,
-          text: `${size}, ${finding === 'no difference seen' ? 'not significant' : finding}`,
+          text: `${size}, ${finding === 'no difference seen' ? undetected : finding}`,
           color: findingColors[finding],
           effect,
           // A rise from zero has no ratio, so it is drawn as a point at the edge.

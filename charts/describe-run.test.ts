@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { conclude } from '../results/checks.js';
+import type { Results } from '../results/schema.js';
 import { describeRun, formatDuration } from './describe-run.js';
 import { sampleResults } from './testing/samples.js';
 
@@ -20,6 +22,21 @@ describe('describeRun', () => {
     expect(describeRun(sampleResults())?.warning).toBeNull();
     const invalid = sampleResults({ verdict: { kind: 'INVALID', reasons: ['one', 'two'] } });
     expect(describeRun(invalid)?.warning).toEqual({ verdict: 'INVALID', reasons: 'one; two' });
+  });
+
+  it('does not call a run verified if a guarantee was inconclusive', () => {
+    const check = {
+      kind: 'guarantee',
+      name: 'integrity',
+      outcome: 'inconclusive',
+      reason: 'no reads',
+      required: true,
+    } as const;
+    const verification = { violations: {} } as Results['verification'];
+    expect(describeRun({ ...sampleResults(), verification, conclusion: conclude([check]) })).toMatchObject({
+      line: expect.stringContaining('verification inconclusive'),
+      warning: { verdict: 'INCONCLUSIVE', reasons: 'integrity: no reads' },
+    });
   });
 
   it('returns null for a run without results.json', () => {

@@ -1,9 +1,10 @@
 // Describes a run for a chart's header: a one-line summary, and a warning if the results are not reliable.
+import type { Conclusion } from '../results/checks.js';
 import type { Results } from '../results/schema.js';
 
 export interface RunDescription {
   line: string;
-  /** It is null if the verdict is VALID. */
+  /** It is null if the verdict is VALID and no required check failed or was inconclusive. */
   warning: { verdict: string; reasons: string } | null;
 }
 
@@ -25,15 +26,28 @@ export function describeRun(results: Results | null): RunDescription | null {
   ];
   return {
     line: parts.join('  ·  '),
-    warning: isValid ? null : { verdict: verdict.kind, reasons: verdict.reasons.join('; ') },
+    warning: isValid
+      ? conclusionWarning(results.conclusion)
+      : { verdict: verdict.kind, reasons: verdict.reasons.join('; ') },
   };
 }
 
+/** Turns a conclusion that did not pass into the warning of a chart's header. */
+export function conclusionWarning(conclusion: Conclusion | undefined): RunDescription['warning'] {
+  if (conclusion === undefined || conclusion.outcome === 'passed') return null;
+  return { verdict: conclusion.outcome.toUpperCase(), reasons: conclusion.headline.replace(/^\w+: /, '') };
+}
+
 /** Lists the number of violations of each kind in a verified run. */
-function violationsOf({ verification }: Results): string[] {
+function violationsOf({ verification, conclusion }: Results): string[] {
   if (verification === undefined) return [];
   const found = Object.entries(verification.violations).filter(([, many]) => many > 0);
-  if (found.length === 0) return ['verified: no violation'];
+  const isInconclusive =
+    conclusion?.checks.some(
+      ({ kind, required, outcome }) => kind === 'guarantee' && required && outcome !== 'passed',
+    ) ??
+    (verification.audit.skipped !== null || verification.audit.unread + verification.undecidedKeys > 0);
+  if (found.length === 0) return [isInconclusive ? 'verification inconclusive' : 'verified: no violation'];
   return [`violations: ${found.map(([kind, many]) => `${count(many)} ${kind}`).join(', ')}`];
 }
 

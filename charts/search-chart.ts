@@ -5,6 +5,7 @@ import type { TopLevelSpec } from 'vega-lite';
 import type { SearchRecord, TrialRecord } from '../results/findings.js';
 import { belowResolutionUs, type LatencyAxis, latencyAxis, latencyEncoding, latencyPlacePx } from './axes.js';
 import { axisTicks, type ChartLayer, type PositionEncoding, textLayer } from './chart-layer.js';
+import { conclusionWarning } from './describe-run.js';
 import { endLabelLayers } from './end-labels.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import { inkColors, latencySeries } from './theme.js';
@@ -26,7 +27,7 @@ const levelColors = [latencySeries.p999.color, latencySeries.p95.color, latencyS
 export function searchChart(search: SearchRecord): TopLevelSpec {
   const frame = {
     title: 'Latency over offered rate',
-    run: { line: describe(search), warning: null },
+    run: { line: describe(search), warning: conclusionWarning(search.conclusion) },
     lanesPx: search.capacity === undefined ? 0 : lanePx,
     rightPx: 150,
   };
@@ -36,7 +37,7 @@ export function searchChart(search: SearchRecord): TopLevelSpec {
 function describe({ slo, trials, end, capacity, confidence }: SearchRecord): string {
   const parts = [`SLO ${slo.join(' and ')}`, trials.length === 1 ? '1 trial' : `${trials.length} trials`];
   if (end?.holds !== undefined) parts.push(`highest passing rate: ${rateOf(end.holds)}`);
-  else if (end !== undefined) parts.push('no rate met the SLO');
+  else if (end !== undefined) parts.push('no passing rate was found');
   if (capacity !== undefined) {
     const { low, high } = capacity.interval;
     parts.push(
@@ -76,8 +77,8 @@ function plot(search: SearchRecord, area: FrameArea): FramedPlot {
       const ms = valueMs(trial);
       if (ms === null) return [];
       const fill = trial.passed ? color : inkColors.paper;
-      // A trial that failed because of the load generator says nothing about the store.
-      const isCounted = trial.passed || !trial.generatorBound;
+      // A trial that was inconclusive, or failed because of the load generator, says nothing about the store.
+      const isCounted = trial.passed || !(trial.generatorBound || trial.outcome === 'inconclusive');
       const value = Math.max(ms * 1000, belowResolutionUs);
       return [{ series: name, color, fill, isCounted, rate: trial.rate, value }];
     }),

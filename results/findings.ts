@@ -1,6 +1,6 @@
 // The parts of comparison.json and search.json that charts read, and the way every report writes a relative change.
 import * as z from 'zod';
-import { conclusionSchema } from './checks.js';
+import { conclusionSchema, outcomeSchema } from './checks.js';
 import { percent } from './format.js';
 
 /** JSON has no infinity, so null stands for an unbounded value. */
@@ -14,6 +14,8 @@ export const comparisonReportSchema = z.object({
     z.object({
       label: z.string(),
       runs: z.number().int(),
+      /** It is a number if there were too few runs to detect any difference. */
+      runsNeeded: z.number().nullable().optional(),
       metrics: z.array(
         z.object({
           metric: z.string(),
@@ -48,6 +50,7 @@ export const searchReportSchema = z.object({
       /** Successful operations per second. */
       achieved: z.number(),
       passed: z.boolean(),
+      outcome: outcomeSchema.optional(),
       p50Ms: z.number().nullable(),
       p99Ms: z.number().nullable(),
       generatorBound: z.boolean(),
@@ -63,6 +66,7 @@ export const searchReportSchema = z.object({
   capacity: z
     .object({ rate: z.number(), interval: z.object({ low: z.number(), high: z.number() }) })
     .optional(),
+  conclusion: conclusionSchema.optional(),
 });
 export type SearchRecord = z.infer<typeof searchReportSchema>;
 export type TrialRecord = SearchRecord['trials'][number];
@@ -72,14 +76,21 @@ export const ratioShownMax = 1000;
 
 /** Formats a relative change: 0.12 is "+12%". From a factor of ten on, it is a ratio: 11 is "12×" and -0.98 is "0.02×". */
 export function formatChange(change: number): string {
-  const ratio = Number((1 + change).toPrecision(2));
-  if (ratio > ratioShownMax) return `>${ratioShownMax}×`;
-  if (ratio < 1 / ratioShownMax) return change === -1 ? '-100%' : `<${1 / ratioShownMax}×`;
-  if (ratio >= 10 || ratio <= 0.1) return `${ratio}×`;
-  return percent(Number(change.toFixed(5)), { signed: true });
+  return isLarge(change) ? formatRatio(change) : percent(Number(change.toFixed(5)), { signed: true });
 }
 
-/** Formats the confidence interval of a relative change. Returns undefined if it is unbounded. */
+/** Formats the confidence interval of a relative change, with both ends in one unit. Returns undefined if it is unbounded. */
 export function formatChangeInterval({ low, high }: { low: number; high: number }): string | undefined {
-  return Number.isFinite(low + high) ? `${formatChange(low)} to ${formatChange(high)}` : undefined;
+  if (!Number.isFinite(low + high)) return undefined;
+  return [low, high].map(isLarge(low) || isLarge(high) ? formatRatio : formatChange).join(' to ');
+}
+
+function isLarge(change: number): boolean {
+  return change >= 9 || (change <= -0.9 && change > -1);
+}
+
+function formatRatio(change: number): string {
+  const ratio = Number((1 + change).toPrecision(2));
+  if (ratio > ratioShownMax) return `>${ratioShownMax}×`;
+  return ratio > 0 && ratio < 1 / ratioShownMax ? `<${1 / ratioShownMax}×` : `${ratio}×`;
 }

@@ -193,4 +193,3 @@ function problemOf(error: unknown): string {
   if (code === 'EACCES') return 'permission denied';
   return reasonOf(error);
 }
-export { readOperationTables as readTablesBeside };

@@ -88,7 +88,7 @@ describe('effects', () => {
   test('four noisy pairs give an interval of a plausible size', () => {
     const runs = (values: number[]) => values.map((p50) => syntheticRun({ p50 }));
     const comparison = compare(runs([0.7, 1.6, 2.34, 2.44]), runs([12.9, 9.23, 13.79, 14]));
-    expect(comparisonText(comparison)).toMatch(/p50 .* \+209% to 19× /);
+    expect(comparisonText(comparison)).toMatch(/p50 .* 3\.1× to 19× /);
   });
 
   test('one run of each is inconclusive, and has no interval if timeouts are missing from its histograms', () => {
