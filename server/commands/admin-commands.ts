@@ -1,6 +1,6 @@
 /**
- * The commands for operators and other nodes: RKV.STATE, which a node reads that wants to join; RKV.RING, which clients
- * read for their routing tables; and `RKV.VERB [argument ...] [JSON]` for each verb of `rkv admin`.
+ * Commands for operators and other nodes. A joining node reads RKV.STATE, clients read RKV.RING for their
+ * routing tables, and each `rkv admin` verb maps to `RKV.VERB [argument ...] [JSON]`.
  */
 import type { AdminService } from '../admin/admin-service.js';
 import { type AdminResult, type AdminVerbName, adminVerbs, replyJson } from '../admin/admin-verbs.js';
@@ -32,7 +32,7 @@ export function adminCommands({ admin, reply, view }: AdminCommandsOptions): Com
   ]);
   return {
     ...Object.fromEntries(verbs),
-    // With arguments it is the operator's picture of the ring.
+    // With arguments, this is the admin command that draws the ring.
     'rkv.ring': (client) => {
       if (client.reader.count > 1) administer(client, 'ring');
       else replyNow(client, (writer) => writer.text(view.ringViewText()));
@@ -41,7 +41,10 @@ export function adminCommands({ admin, reply, view }: AdminCommandsOptions): Com
   };
 }
 
-/** RKV.STATE [challenge]: the state, and with a challenge also the proof that this node knows the cluster's secret. */
+/**
+ * RKV.STATE [challenge] returns the cluster state. With a challenge, it adds proof that this node knows the
+ * cluster secret.
+ */
 function replyState(client: ClientSession, view: NodeView): void {
   const { reader } = client;
   const text = view.joinOfferText();
@@ -63,7 +66,10 @@ function replyState(client: ClientSession, view: NodeView): void {
   });
 }
 
-/** A text, or an error line with all lines of it; as JSON always a text, which says itself whether it went well. */
+/**
+ * Writes the result as a string, or as a one-line error if it failed. JSON is always a string, because it has
+ * its own `ok` field.
+ */
 function writeAdminResult(writer: ReplyWriter, result: AdminResult, isJson: boolean): void {
   if (isJson) writer.text(replyJson(result));
   else if (result.isOk) writer.text(result.text);

@@ -1,7 +1,7 @@
 /**
- * AUTH, HELLO, RESET and ACL: the user of a connection, and the users of the server. Passwords are checked outside of
- * the node, so a client's next commands wait for the result, and it can try one password at a time. Users are changed
- * in the users file, which ACL LOAD reads again; the subcommands of Redis that change them one by one are refused.
+ * AUTH, HELLO, RESET and ACL. Passwords are checked asynchronously and the client's next commands wait for
+ * the result, so a client can only try one password at a time. Users are edited in the users file and
+ * reloaded with ACL LOAD. Redis's subcommands for editing users are rejected.
  */
 import type { Access, Environment, LoginResult } from '../environment.js';
 import type { ReplyWriter } from '../protocol/index.js';
@@ -24,7 +24,7 @@ import { severalMembersText } from './tracking-commands.js';
 
 export interface AuthenticationCommandsOptions {
   environment: Pick<Environment, 'access' | 'log' | 'nowMs'>;
-  /** Reads the users again; calls back once, with the reason if the old ones stay. */
+  /** Reloads the users and calls `done` once, with an error message if the old ones were kept. */
   reloadUsers(done: (mistake: string | undefined) => void): void;
   reply: WriteReply;
 }
@@ -43,10 +43,10 @@ export class AuthenticationCommands {
     reset: (client) => this.#reset(client),
     acl: (client) => this.#acl(client),
   };
-  /** Logins with a wrong name or password. */
+  /** Counts logins with a wrong name or password. */
   refused = 0;
   readonly #options: TrackedOptions;
-  /** Undefined if every client has all rights. */
+  /** Undefined if authentication is off. */
   readonly #access: Access | undefined;
 
   constructor(options: TrackedOptions) {
@@ -72,7 +72,7 @@ export class AuthenticationCommands {
     const options = readHelloOptions(client);
     const apply = (writer: ReplyWriter) => {
       applyHello(client, options as HelloOptions, writer);
-      // Where it had no effect in RESP2, it may have one from now on.
+      // Tracking that had no effect in RESP2 may take effect after the protocol switch.
       if (client.tracking !== undefined) tracking.begin(client, client.tracking);
     };
     if (typeof options === 'string') refuse(client, options);
@@ -83,7 +83,7 @@ export class AuthenticationCommands {
     else replyNow(client, apply);
   }
 
-  /** RESET: the connection is as it was when it was opened. */
+  /** RESET restores the connection's initial state. */
   #reset(client: ClientSession): void {
     logOut(client, this.#access);
     client.loggedOutSinceMs = this.#options.environment.nowMs();
@@ -130,10 +130,10 @@ export class AuthenticationCommands {
     );
   }
 
-  /** Logs a client in; `write` writes the reply of a success. */
+  /** Logs a client in, and calls `write` to reply on success. */
   #login(client: ClientSession, { user, password }: Login, write: (writer: ReplyWriter) => void): void {
     if (this.#access === undefined) {
-      // As Redis, whose default user has no password until it is given one: any will do.
+      // As in Redis, the default user accepts any password until one is configured.
       if (user === defaultUser) replyNow(client, write);
       else refuse(client, wrongPasswordText);
       return;
@@ -169,7 +169,7 @@ function logIn(
   client.reader.isRestricted = false;
 }
 
-/** Gives a client the user and the rights of one that has not logged in. */
+/** Resets a client to the logged-out user and permissions. */
 export function logOut(client: ClientSession, access: Access | undefined): void {
   client.user = defaultUser;
   client.rights = access === undefined ? allRights : 0;
@@ -177,10 +177,10 @@ export function logOut(client: ClientSession, access: Access | undefined): void 
 }
 
 const aclSubcommands = new Set(['whoami', 'users', 'load']);
-/** Subcommands of Redis that change users. */
+/** Redis subcommands that modify users. */
 const aclChanges = new Set(['setuser', 'deluser', 'save']);
 
-// Texts of Redis.
+// These messages match Redis exactly.
 const wrongPasswordText = 'WRONGPASS invalid username-password pair or user is disabled.';
 const noPasswordText =
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?';
@@ -195,7 +195,7 @@ interface HelloOptions {
   readonly login: Login | undefined;
 }
 
-/** The options of a HELLO, or an error line. */
+/** Parses the options of HELLO. Returns an error reply if they are invalid. */
 function readHelloOptions({ reader, replies }: ClientSession): HelloOptions | string {
   let { protocol } = replies;
   if (reader.count > 1) {

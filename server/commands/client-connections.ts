@@ -1,9 +1,9 @@
 /**
- * The connections of clients: reads their commands and sends their replies. A client that does not read its replies, or
- * writes before the node can take writes, is paused; one that is too slow is closed (`ClientWatch`).
+ * Reads commands from clients and sends their replies. A client is paused if it does not read its replies, or
+ * if it writes before the node can accept writes. A client that is too slow is disconnected (`ClientWatch`).
  *
- * Replies that are ready at once are sent at the end of the chunk with their commands; those that waited for other
- * members are sent with the next flush, many together.
+ * Replies that are ready immediately are sent after the chunk that contained their commands. Replies that
+ * waited for other members are batched into the next flush.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
@@ -46,7 +46,9 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   #dirty: ClientSession[] = [];
   #isDraining = false;
   #nextId = 1;
-  /** The client whose chunk is being read: its replies are sent at the end of the chunk anyway. */
+  /**
+   * The client whose chunk is being processed. Its replies are sent after the chunk, so it needs no flush.
+   */
   #reading: ClientSession | undefined;
   #holdsWrites = false;
   readonly #watch: ClientWatch;
@@ -55,7 +57,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   #protocolErrorsTotal = 0;
   #notReadingTotal = 0;
   #busyTotal = 0;
-  /** Bytes of unfinished requests and unread replies of all clients. */
+  /** Total size of all clients' incomplete requests and unread replies. */
   #heldBytes = 0;
   #evictedTotal = 0;
   readonly #traffic = { connections: 0, inputBytes: 0, outputBytes: 0, hits: 0, misses: 0 };
@@ -72,18 +74,18 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     this.#options.commands.tick(nowMs);
   }
 
-  /** A key was written later than its command was run, or by nobody's command. */
+  /** Reports a write that took effect after its command ran, or that no local command caused. */
   keyChanged(key: ByteRange): void {
     const { tracking } = this.#options.commands;
     if (tracking.isOn) tracking.changed(undefined, key);
   }
 
-  /** The cluster's members may be others than before. */
+  /** Called when the cluster's membership may have changed. */
   clusterChanged(): void {
     this.#options.commands.tracking.clusterChanged();
   }
 
-  /** What clients have done, and how often they have met their limits; under Redis' names where it has such a number. */
+  /** Counters for client activity and limits, under Redis's names where they exist. */
   counters(): readonly (readonly [string, number])[] {
     const { connections, inputBytes, outputBytes, hits, misses } = this.#traffic;
     return [
@@ -106,7 +108,6 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     ];
   }
 
-  /** Those that are connected. */
   clients(): Iterable<ClientSession> {
     return this.#clients;
   }
@@ -144,7 +145,9 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     this.#send(client);
   }
 
-  /** Reads the users again; calls back once, later, with a sentence if the old ones stay. */
+  /**
+   * Reloads the users and calls `done` once, asynchronously, with an error message if the old ones were kept.
+   */
   reloadUsers(done: (mistake: string | undefined) => void): void {
     const { access, log } = this.#options.environment;
     if (access?.reload === undefined) {
@@ -160,7 +163,9 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     });
   }
 
-  /** Gives each client the present rights of its user, and closes those that could not log in any more. */
+  /**
+   * Applies each user's current permissions, and disconnects clients whose credentials are no longer valid.
+   */
   #applyRights(access: Access): void {
     const { log } = this.#options.environment;
     for (const client of this.#clients) {
@@ -174,7 +179,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     }
   }
 
-  /** The client's port has taken all that was written. */
+  /** Called when the client's port has sent all queued output. */
   drained(client: ClientSession): void {
     if (client.isPaused || client.replies.hasPiece) this.#markDirty(client);
   }
@@ -194,7 +199,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     const { replies } = client;
     if (outcome.kind === 'found') this.#traffic.hits++;
     else if (outcome.kind === 'missing' || outcome.kind === 'ended') this.#traffic.misses++;
-    // Half of the last expectation: after a large value or two, some small ones are only a coincidence.
+    // Decay the estimate by half, because a few small values after large ones may be a coincidence.
     const valueBytes = outcome.kind === 'found' ? outcome.record.valueEnd - outcome.record.valueStart : 0;
     client.valueBytesExpected = Math.max(valueBytes, client.valueBytesExpected >> 1);
     if (form === replyForm.sum) {
@@ -231,14 +236,14 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     return failureText(outcome);
   }
 
-  /** Writes the reply of a ticket that was reserved, and sends it. */
+  /** Writes and sends the reply for a reserved ticket. */
   reply(client: ClientSession, ticket: number, write: (writer: ReplyWriter) => void): void {
     write(client.replies.begin(ticket));
     client.replies.end(ticket);
     if (client !== this.#reading) this.#markDirty(client);
   }
 
-  /** Sends the replies that are ready, and reads on from clients that were paused. */
+  /** Sends the replies that are ready, and resumes paused clients. */
   flush(): void {
     const dirty = this.#dirty;
     this.#dirty = [];
@@ -252,13 +257,13 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   }
 
   /**
-   * Runs no more commands: those that come from now on get the reply `UNAVAILABLE`. Returns whether all earlier
-   * commands have their replies, and the clients have received them.
+   * Stops running commands, so that new ones get `UNAVAILABLE`. Returns true once all earlier commands have
+   * finished and their replies have been sent.
    */
   drain(): boolean {
     if (!this.#isDraining) {
       this.#isDraining = true;
-      // Paused clients get replies to the commands that were not read yet, too.
+      // Paused clients also need replies to the commands that have not been read yet.
       for (const client of this.#clients) if (client.isPaused) this.#markDirty(client);
     }
     for (const { isPaused, replies, port } of this.#clients)
@@ -270,7 +275,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     for (const client of this.#clients) client.port.end();
   }
 
-  /** Runs the commands of a chunk; returns whether there was at least one. */
+  /** Runs the commands in a chunk, and returns whether there were any. */
   #readCommands(client: ClientSession): boolean {
     const { reader, replies } = client;
     const { clientRepliesMax, clientOutputBytesFlush } = this.#options.limits;
@@ -311,7 +316,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     return hasRun;
   }
 
-  /** The client has sent bytes that are no command: it gets an error after its other replies, and is closed. */
+  /** Handles malformed input: the client gets an error after its other replies, and is disconnected. */
   #onProtocolError(client: ClientSession): void {
     client.isEnding = true;
     if (client.reader.error === '') return;
@@ -327,8 +332,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   }
 
   /**
-   * Whether the values that other members still send for the client may be more than it may leave unread. It gets no
-   * further ones until then: a client that reads is never closed for what it has asked for.
+   * Whether the values still expected from other members could exceed the client's output limit. If so, the
+   * client is paused, so that one that keeps reading is never disconnected for the size of its own requests.
    */
   #awaitsMuch({ replies, valueBytesExpected, lastCommand }: ClientSession): boolean {
     const awaited = replies.outstanding + replies.partsAwaited;
@@ -380,7 +385,9 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     this.#countHeld(client, client.reader.heldBytes + replies.waitingBytes + queuedBytes);
   }
 
-  /** Notes what a client holds now. If all hold too much, those with the most are disconnected. */
+  /**
+   * Updates a client's memory usage. If the total exceeds the limit, the largest clients are disconnected.
+   */
   #countHeld(client: ClientSession, bytes: number): void {
     this.#heldBytes += bytes - client.heldBytes;
     client.heldBytes = bytes;
@@ -408,7 +415,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   }
 }
 
-/** Whether nobody is there any more to read replies: what the client has asked for is not done. */
+/** Whether the client has disconnected, in which case its remaining commands are not run. */
 function hasLeft({ isClosed, port }: ClientSession): boolean {
   return isClosed || port.isClosed === true;
 }
@@ -416,14 +423,14 @@ function hasLeft({ isClosed, port }: ClientSession): boolean {
 const drainingText = 'UNAVAILABLE this node is shutting down; nothing was done.';
 const nothing = Buffer.alloc(0);
 
-/** How often clients are checked. */
+/** How often clients are checked for timeouts. */
 const checkMs = 250;
 
 type Lateness = 'request-not-whole' | 'not-logged-in' | 'idle';
 
 /**
- * Closes clients that take too long to send a request or to log in, or are idle for too long. It uses the time of the
- * node's ticks, so that no clock is read per request.
+ * Disconnects clients that take too long to send a request or to log in, or that are idle for too long. It
+ * uses the time of the last tick, to avoid reading the clock on every request.
  */
 class ClientWatch {
   readonly #times: ClientTimes;
@@ -438,7 +445,7 @@ class ClientWatch {
     this.#log = log;
   }
 
-  /** The client has sent something. `hasRun`: at least one whole request was in it, or before it. */
+  /** Called when a client has sent data. `hasRun` is true if that completed at least one request. */
   received(client: ClientSession, hasRun: boolean): void {
     client.receivedMs = this.#nowMs;
     if (!client.reader.isWaiting || client.isPaused) client.partialSinceMs = 0;
@@ -471,7 +478,7 @@ class ClientWatch {
   #lateness(client: ClientSession): Lateness | undefined {
     const { clientRequestMs, clientLoginMs, clientIdleMs } = this.#times;
     const nowMs = this.#nowMs;
-    // A client that is paused, or waits for a reply of this node, is not late.
+    // A client cannot time out while it is paused or waiting for this node.
     if (client.isExclusive || client.isPaused || client.isCutOff) return undefined;
     if (client.rights === 0 && nowMs - client.loggedOutSinceMs > clientLoginMs) return 'not-logged-in';
     if (client.partialSinceMs > 0 && nowMs - client.partialSinceMs > clientRequestMs)

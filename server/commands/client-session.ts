@@ -1,6 +1,6 @@
 /**
- * One client's connection: its login, the reader of its commands, and its replies in the order of the commands. The
- * node alone changes it; what the fields mean for reading on is decided in client-connections.ts.
+ * The state of one client connection: its login, its command reader and its ordered replies. Only the node
+ * modifies it. client-connections.ts decides from these fields when to keep reading.
  */
 import { immediateTicket, type RequestOutcome } from '../coordinator/index.js';
 import type { ClientPort } from '../environment.js';
@@ -8,28 +8,31 @@ import { type CommandLimits, CommandReader, type ReplyWriter } from '../protocol
 import { allRights, defaultUser } from './access.js';
 import { ReplyQueue } from './reply-queue.js';
 
-/** How a client wants to be told of changes: the options of CLIENT TRACKING. */
+/** The options that a client set with CLIENT TRACKING. */
 export interface ClientTracking {
-  /** BCAST: of all keys with one of the prefixes, and not of those that it has read. */
+  /** BCAST: invalidate every key that matches a prefix, instead of only the keys the client has read. */
   readonly isBroadcast: boolean;
   readonly prefixes: readonly string[];
-  /** Which commands note the keys that they read: all, or (OPTIN) only, or (OPTOUT) all but those after a CLIENT CACHING. */
+  /**
+   * Which reads are tracked: all of them, only those after CLIENT CACHING (OPTIN), or all except those
+   * (OPTOUT).
+   */
   readonly mode: 'all' | 'optin' | 'optout';
-  /** NOLOOP: not of what it changes itself. */
+  /** NOLOOP: skip invalidations for the client's own writes. */
   readonly skipsOwn: boolean;
-  /** REDIRECT: the connection that is told instead. */
+  /** REDIRECT: the connection that receives the invalidations instead. */
   readonly redirect: ClientSession | undefined;
-  /** That connection has ended, or cannot be told any more. */
+  /** True if the redirect target has closed or can no longer receive invalidations. */
   isRedirectBroken: boolean;
-  /** CLIENT CACHING was given for the next command, or for the one that is being run. */
+  /** Whether CLIENT CACHING applies to the next command or to the current one. */
   caching: 'none' | 'next' | 'this';
 }
 
 interface Invalidations {
   readonly keys: Set<string>;
-  /** Everything has changed, whatever the keys are. */
+  /** True if all keys are invalidated. */
   isAll: boolean;
-  /** The id of a connection that can no longer be told in place of this one; 0 for none. */
+  /** The ID of a redirect target that has become unusable, or 0. */
   brokenRedirect: number;
 }
 
@@ -38,54 +41,54 @@ export class ClientSession {
   readonly port: ClientPort;
   readonly reader: CommandReader;
   readonly replies = new ReplyQueue();
-  /** The user that it has logged in as, and that user's rights: bits of `right`, 0 before the login. */
+  /** The logged-in user and their permissions, as a mask of `right` bits that is 0 before login. */
   user = defaultUser;
   rights: number = allRights;
-  /** The account that it has logged in to, as `Access` numbers them. */
+  /** The account number that `Access` assigned at login. */
   account = 0;
-  /** As set with CLIENT SETNAME. */
+  /** Set by CLIENT SETNAME. */
   name = '';
-  /** The client library and its version, as set with CLIENT SETINFO. */
+  /** The client library's name and version, set by CLIENT SETINFO. */
   libraryName = '';
   libraryVersion = '';
-  /** As set with CLIENT TRACKING; undefined while that is off. Changed by KeyTracking. */
+  /** Undefined while tracking is off. KeyTracking maintains this field. */
   tracking: ClientTracking | undefined;
-  /** What this client is to be told with its next output. */
+  /** Invalidations to send with the next output. */
   invalidations: Invalidations | undefined;
-  /** Undefined before the first. */
+  /** Undefined until the first command. */
   lastCommand: { readonly name: string; readonly flags: readonly string[] } | undefined;
-  // Times are those of the node's ticks.
+  // All times here come from the node's ticks.
   readonly openedMs: number;
-  /** When it last sent something. */
+  /** When the client last sent data. */
   receivedMs: number;
-  /** Since when a part of a request has waited for the rest; 0 if none does. */
+  /** When the current incomplete request started, or 0 if there is none. */
   partialSinceMs = 0;
-  /** Since when it could have logged in. */
+  /** When the login timeout started. */
   loggedOutSinceMs: number;
-  /** It was closed for being too slow, and the end of its connection has not been reported yet. */
+  /** True if the client was disconnected for being too slow, but the close event has not arrived yet. */
   isCutOff = false;
-  /** Output waits for the next flush. */
+  /** True if there is output for the next flush. */
   isDirty = false;
-  /** Its commands are not read on: too many replies are outstanding, or it does not read those it has. */
+  /** True while reading is paused because the client has too many outstanding or unread replies. */
   isPaused = false;
-  /** A command over all keys, or a login, is running; the next commands wait for it. */
+  /** True while a keyspace command or a login is running. Later commands wait for it. */
   isExclusive = false;
   /**
-   * Continues a command that is too long to be run at once, with a slice of it; returns whether there is more to do now.
-   * It is called again after each of the command's requests.
+   * Runs the next slice of a long command, and returns whether more work is ready. It is called again after
+   * each of the command's requests finishes.
    */
   work: (() => boolean) | undefined;
-  /** Takes the outcomes of the requests that such a command has made. */
+  /** Receives the outcomes of a long command's requests. */
   onPart: ((outcome: RequestOutcome) => void) | undefined;
-  /** How large a value may be that it gets next, by those that it got last. */
+  /** The estimated size of the next value, based on recent replies. */
   valueBytesExpected = 0;
-  /** No more commands are read; the connection ends with the last reply. */
+  /** True if no more commands are read and the connection closes after the last reply. */
   isEnding = false;
   isClosed = false;
-  /** Bytes of its unfinished request and its unread replies, as they were counted last. */
+  /** The size of its incomplete request and unread replies when they were last counted. */
   heldBytes = 0;
 
-  /** Has its replies sent and its work continued, soon. */
+  /** Schedules sending its replies and continuing its work. */
   wake: () => void = () => {};
 
   constructor(id: number, port: ClientPort, openedMs: number, limits?: CommandLimits) {
@@ -98,19 +101,19 @@ export class ClientSession {
   }
 }
 
-/** Replies to the command being run, whatever replies are outstanding. */
+/** Replies to the current command, keeping its place after any outstanding replies. */
 export function replyNow({ replies }: ClientSession, write: (writer: ReplyWriter) => void): void {
   write(replies.begin(immediateTicket));
   replies.end(immediateTicket);
 }
 
-/** Replies to the command being run with an error line. */
+/** Replies to the current command with an error. */
 export function refuse({ replies }: ClientSession, text: string): void {
   replies.begin(immediateTicket).error(text);
   replies.end(immediateTicket);
 }
 
-/** Writes the reply of a ticket that was reserved, and sends it. */
+/** Writes and sends the reply for a reserved ticket. */
 export type WriteReply = (
   client: ClientSession,
   ticket: number,

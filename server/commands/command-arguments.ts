@@ -1,6 +1,6 @@
 /**
- * Reads and checks the arguments of a command. Argument 0 is the command's name. Wrong ones are refused with the texts
- * that Redis has for them.
+ * Reads and validates command arguments. Argument 0 is the command name. Invalid arguments are rejected with
+ * the same messages as in Redis.
  */
 import { readInteger } from '../coordinator/index.js';
 import type { NodeLimits } from '../node-options.js';
@@ -9,7 +9,7 @@ import { type ClientSession, refuse } from './client-session.js';
 
 export const syntaxErrorText = 'ERR syntax error';
 
-/** An argument as text. Latin-1 keeps every byte as it came. */
+/** Returns an argument as a Latin-1 string, which preserves every byte. */
 export function argument(
   reader: CommandReader,
   number: number,
@@ -18,47 +18,53 @@ export function argument(
   return reader.bufferOf(number).toString(encoding, reader.starts[number]!, reader.ends[number]!);
 }
 
-/** The arguments from `first` on. */
+/** Returns the arguments starting at `first`. */
 export function argumentsFrom(reader: CommandReader, first: number): string[] {
   return Array.from({ length: Math.max(reader.count - first, 0) }, (_, i) => argument(reader, first + i));
 }
 
-/** A copy of an argument's bytes. */
+/** Returns a copy of an argument's bytes. */
 export function argumentBytes(reader: CommandReader, number: number): Buffer {
   return Buffer.from(reader.bufferOf(number).subarray(reader.starts[number]!, reader.ends[number]!));
 }
 
-/** An argument for an error text: as Redis prints it, up to its first zero byte, and at most 128 characters. */
+/**
+ * Formats an argument for an error message as Redis does: up to its first zero byte, and at most 128
+ * characters.
+ */
 export function quotedArgument(reader: CommandReader, number: number): string {
   return argument(reader, number, 'latin1').slice(0, 128).split('\0', 1)[0]!;
 }
 
-/** An argument as an integer of 64 bits; undefined if it is none. */
+/** Parses an argument as a 64-bit integer. Returns undefined if it is not one. */
 export function integerArgument(reader: CommandReader, number: number): bigint | undefined {
   return readInteger(argument(reader, number, 'latin1'));
 }
 
-/** Whether a command may have so many arguments, its name included. `arity` is exact, or the least if negative. */
+/**
+ * Checks an argument count, including the command name. A positive `arity` is exact, and a negative one is a
+ * minimum.
+ */
 export function hasArity(arity: number, count: number): boolean {
   return arity >= 0 ? count === arity : count >= -arity;
 }
 
-/** `name` as Redis writes it: `get`, or `client|list`. */
+/** `name` is in Redis's format, such as `get` or `client|list`. */
 export function wrongArityText(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }
 
-/** `name` is the command's, in capitals. */
+/** `name` is the parent command in upper case. */
 export function unknownSubcommandText(reader: CommandReader, name: string): string {
   return `ERR unknown subcommand '${quotedArgument(reader, 1)}'. Try ${name} HELP.`;
 }
 
-/** Whether an argument is short enough for a key; if not, the command is refused. */
+/** Checks that an argument is short enough to be a key. If not, it rejects the command and returns false. */
 export function checkKey(client: ClientSession, number: number, { keyBytesMax }: NodeLimits): boolean {
   return checkLength(client, number, 'key', keyBytesMax);
 }
 
-/** As `checkKey`, for all arguments from the first on, or each second one: there may be a million. */
+/** Like `checkKey`, for every `step`th argument. There may be a million of them. */
 export function checkKeys(client: ClientSession, { keyBytesMax }: NodeLimits, step = 1): boolean {
   const { starts, ends, count } = client.reader;
   let number = 1;
@@ -66,7 +72,7 @@ export function checkKeys(client: ClientSession, { keyBytesMax }: NodeLimits, st
   return number >= count || checkLength(client, number, 'key', keyBytesMax);
 }
 
-/** As `checkKey`, for a value. */
+/** Like `checkKey`, for a value. */
 export function checkValue(client: ClientSession, number: number, { valueBytesMax }: NodeLimits): boolean {
   return checkLength(client, number, 'value', valueBytesMax);
 }

@@ -1,7 +1,7 @@
 /**
- * What each command takes and what it does: for COMMAND DOCS, from which redis-cli has its hints and its `help`, and for
- * the HELP of commands with subcommands. A usage is written as in `key value [NX | XX] [EX seconds | PX ms]`: optional
- * parts in brackets, a choice that must be made in parentheses, and words to type as they are in capitals.
+ * The usage and summary of each command. They serve COMMAND DOCS, which redis-cli uses for its hints and
+ * help, and the HELP subcommands. A usage looks like `key value [NX | XX] [EX seconds | PX ms]`: brackets
+ * mark optional parts, parentheses mark a required choice, and literal keywords are in upper case.
  */
 import { adminVerbs } from '../admin/admin-verbs.js';
 import type { CommandReader, ReplyWriter } from '../protocol/index.js';
@@ -147,12 +147,12 @@ const subcommandDocs = {
 
 export type ParentCommand = keyof typeof subcommandDocs;
 
-/** The subcommands of a command by their names; none for most. */
+/** Returns a command's subcommands by name. Most commands have none. */
 export function subcommandsOf(name: string): readonly (readonly [name: string, doc: CommandDoc])[] {
   return Object.entries(subcommandDocs[name as ParentCommand] ?? {});
 }
 
-/** The reply of CLIENT HELP and its like: status lines, as in Redis. */
+/** Writes the reply to a HELP subcommand as status lines, like Redis. */
 export function writeHelp({ count }: CommandReader, writer: ReplyWriter, name: ParentCommand): void {
   if (count !== 2) {
     writer.error(wrongArityText(`${name}|help`));
@@ -168,7 +168,7 @@ export function writeHelp({ count }: CommandReader, writer: ReplyWriter, name: P
   for (const line of lines) writer.status(line);
 }
 
-/** What a command takes and does; undefined for a command that users have defined. */
+/** Returns a command's documentation, or undefined for a custom command. */
 export function docOf(name: string): CommandDoc | undefined {
   return docByName.get(name);
 }
@@ -177,14 +177,14 @@ export function docOf(name: string): CommandDoc | undefined {
 export interface DocumentedArgument {
   readonly name: string;
   readonly type: 'string' | 'pure-token' | 'oneof';
-  /** The word to type before the argument, or instead of one. */
+  /** The keyword that precedes the argument, or that is the whole argument. */
   readonly token?: string;
   readonly isOptional?: boolean;
-  /** Of which one is given. */
+  /** The alternatives, of which exactly one is used. */
   readonly choices?: readonly DocumentedArgument[];
 }
 
-/** The arguments of a usage, in their order. */
+/** Parses a usage string into its arguments. */
 export function argumentsIn(usage: string): DocumentedArgument[] {
   return (usage.match(/\[[^\]]+\]|\([^)]+\)|[^\s[(]+/g) ?? []).map((part) => {
     const isOptional = part.startsWith('[');

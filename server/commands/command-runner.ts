@@ -1,6 +1,7 @@
 /**
- * Runs the commands of clients: finds a command's handler by its name, and refuses unknown names, wrong counts of
- * arguments and missing rights with Redis' own texts. What a command does is in the handler tables of the other files.
+ * Dispatches client commands to their handlers by name. Unknown commands, wrong argument counts and missing
+ * permissions are rejected with the same messages as in Redis. The handlers themselves are in the other files
+ * of this folder.
  */
 import assert from 'node:assert/strict';
 import type { ServedRing } from '../peers/served-ring.js';
@@ -31,7 +32,7 @@ type CommandRunnerOptions = KeyCommandsOptions &
   AuthenticationCommandsOptions &
   AdminCommandsOptions & {
     served: Pick<ServedRing, 'closedBecause'>;
-    /** The wall clock, by which values expire. */
+    /** The wall clock, used for expiry. */
     wallMs: () => number;
     vnodeCommands: VnodeCommands;
     isAlone: KeyTrackingOptions['isAlone'];
@@ -39,12 +40,12 @@ type CommandRunnerOptions = KeyCommandsOptions &
   };
 
 export class CommandRunner {
-  /** Clients that are told which keys have changed. */
+  /** Sends cache invalidations to clients. */
   readonly tracking: KeyTracking;
   readonly #served: Pick<ServedRing, 'closedBecause'>;
   readonly #vnodeCommands: VnodeCommandRunner;
   readonly #statistics: CommandStatistics;
-  /** By command number. */
+  /** Indexed by command number. */
   readonly #handlers: readonly CommandHandler[];
   readonly #authentication: AuthenticationCommands;
 
@@ -86,7 +87,7 @@ export class CommandRunner {
     ];
   }
 
-  /** Whether the command that the client's reader has found writes. */
+  /** Whether the client's current command is a write. */
   isWrite(client: ClientSession): boolean {
     const { reader } = client;
     const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
@@ -94,13 +95,14 @@ export class CommandRunner {
     return commandSpecs[number]!.flags.includes('write');
   }
 
-  /** Runs the command that the client's reader has found. */
+  /** Runs the client's current command. */
   run(client: ClientSession): void {
     const { reader } = client;
     const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
     if (client.tracking !== undefined) beginTrackedCommand(client.tracking, number === clientCommand);
     if (number === unknownWord) {
-      // A web page made its browser send this: as in Redis, the connection ends before the page can send a command.
+      // This looks like HTTP from a browser. As in Redis, close the connection before the web page can
+      // smuggle in a command.
       if (httpWords.find(reader.buffer, reader.starts[0]!, reader.ends[0]!) !== unknownWord)
         client.isEnding = true;
       else if (!this.#vnodeCommands.run(client)) refuse(client, unknownCommandText(reader));
@@ -117,7 +119,7 @@ export class CommandRunner {
     this.#handlers[number]!(client);
   }
 
-  /** Why a client's command is not run, as an error line. */
+  /** Returns the error reply if the client may not run this command now. */
   #refusalOf(client: ClientSession, number: number): string | undefined {
     if (!hasArity(arities[number]!, client.reader.count)) return wrongArityText(commandSpecs[number]!.name);
     const needed = neededRights[number]!;
@@ -149,7 +151,10 @@ function missingRightsText({ rights, reader }: ClientSession, name: string): str
   return notPermittedText(`${name}${subcommand.slice(0, 64)}`);
 }
 
-/** Redis' text: the name, and why we do not have it or the first arguments, each cut so that all stay below 128 bytes. */
+/**
+ * Builds Redis's "unknown command" error. The name is followed by the reason that rkv lacks the command, or
+ * by the first arguments, truncated to 128 bytes in total.
+ */
 function unknownCommandText(reader: CommandReader): string {
   const { starts, ends, count } = reader;
   const name = cut(reader.buffer, starts[0]!, ends[0]!, 128);
@@ -162,7 +167,7 @@ function unknownCommandText(reader: CommandReader): string {
 }
 
 function cut(buffer: Buffer, start: number, end: number, charactersMax: number): string {
-  // Redis prints C strings, so that an argument ends at its first zero byte.
+  // Redis prints C strings, so an argument ends at its first zero byte.
   const text = buffer.toString('latin1', start, Math.min(end, start + charactersMax));
   const zero = text.indexOf('\0');
   return zero < 0 ? text : text.slice(0, zero);

@@ -1,6 +1,6 @@
 /**
- * The commands that clients may send: names, arity, flags and key positions, as COMMAND reports them. A row here and a
- * handler of the same name, in the table of the file that the command belongs to, are all that a command needs.
+ * The supported commands, with the arity, flags and key positions that COMMAND reports. To add a command, add
+ * a row here and a handler with the same name in the appropriate file.
  */
 import { type AdminVerbName, adminVerbs } from '../admin/admin-verbs.js';
 import { right } from './access.js';
@@ -8,12 +8,12 @@ import type { ClientSession } from './client-session.js';
 
 export interface CommandSpec {
   readonly name: string;
-  /** The number of arguments with the name, exactly, or at least if negative. */
+  /** The number of arguments including the name. A negative number is a minimum. */
   readonly arity: number;
   readonly flags: readonly string[];
-  /** Positions of the first and the last key, and the step between keys; 0 for a command without keys. */
+  /** Positions of the first and last key, and the step between keys. All are 0 for a command without keys. */
   readonly keys: readonly [first: number, last: number, step: number];
-  /** A command with the flag `write` whose reply tells what the value was: it needs the right to read as well. */
+  /** True for a write whose reply reveals the value, and which therefore also needs read permission. */
   readonly reveals?: boolean;
 }
 
@@ -87,7 +87,10 @@ const specs = [
 
 export type CommandName = (typeof specs)[number]['name'] | `rkv.${AdminVerbName}`;
 
-/** A command's number is its place in this list. RKV.RING is above, since without arguments it serves everybody. */
+/**
+ * A command's number is its index in this list. RKV.RING is listed separately, because any client may call it
+ * without arguments.
+ */
 export const commandSpecs: readonly (CommandSpec & { readonly name: CommandName })[] = [
   ...specs,
   ...adminVerbs
@@ -95,13 +98,12 @@ export const commandSpecs: readonly (CommandSpec & { readonly name: CommandName 
     .map(({ name }) => ({ name: `rkv.${name}`, arity: -1, flags: ['admin'], keys: noKeys }) as const),
 ];
 
-/** Runs the command that the client's reader has found; its name, arity and rights have been checked. */
+/** Runs the client's current command, whose name, arity and permissions have already been checked. */
 export type CommandHandler = (client: ClientSession) => void;
 
-/** The handlers of one file of commands, by the commands' names. */
 export type CommandHandlers = { readonly [Name in CommandName]?: CommandHandler };
 
-/** The rights that a client needs to run a command, as bits of `right`; 0 for those that are served before a login. */
+/** Returns the `right` bits needed to run a command, or 0 if it is allowed before login. */
 export function rightsNeeded({ name, flags, reveals = false }: CommandSpec): number {
   if (servedBeforeLogin.has(name)) return 0;
   if (flags.includes('admin')) return right.known | right.admin;
@@ -110,5 +112,5 @@ export function rightsNeeded({ name, flags, reveals = false }: CommandSpec): num
   return right.known;
 }
 
-/** As in Redis. */
+/** Redis allows the same commands before login. */
 const servedBeforeLogin: ReadonlySet<string> = new Set(['auth', 'hello', 'quit', 'reset']);

@@ -1,12 +1,12 @@
-/** How often each command was run, and how often it was refused before it ran: for INFO and metrics. */
+/** Counts how often each command was run or rejected, for INFO and metrics. */
 import type { CommandSpec } from './command-specs.js';
 
 export class CommandStatistics {
-  /** By command number. */
+  /** Indexed by command number. */
   readonly calls: Float64Array;
   readonly rejected: Float64Array;
   readonly #specs: readonly CommandSpec[];
-  /** Commands a second, lately. */
+  /** The recent rate of commands. */
   perSecond = 0;
   #sampledMs = 0;
   #sampled = 0;
@@ -17,7 +17,7 @@ export class CommandStatistics {
     this.rejected = new Float64Array(specs.length);
   }
 
-  /** Lines of INFO, for the commands that were used. */
+  /** Returns an INFO line for each command that has been used. */
   lines(): [name: string, value: string][] {
     return this.#specs.flatMap(({ name }, number): [string, string][] => {
       const [calls, rejected] = [this.calls[number]!, this.rejected[number]!];
@@ -25,7 +25,7 @@ export class CommandStatistics {
     });
   }
 
-  /** Commands that were run. */
+  /** The total number of commands run. */
   get total(): number {
     return this.calls.reduce((sum, calls) => sum + calls, 0);
   }

@@ -1,6 +1,6 @@
 /**
- * The commands for the connection itself: PING, ECHO, SELECT, QUIT and CLIENT, and FUNCTION and DEBUG, of which only as
- * much is served as clients and test suites made for Redis need.
+ * Connection commands: PING, ECHO, SELECT, QUIT and CLIENT. FUNCTION and DEBUG are supported only as far as
+ * Redis clients and test suites need them.
  */
 import { notIntegerText } from '../coordinator/index.js';
 import type { ReplyWriter } from '../protocol/index.js';
@@ -37,7 +37,7 @@ export function connectionCommands(view: NodeView, tracking: KeyTracking): Comma
       replyNow(client, (writer) => writer.ok());
     },
     client: (client) => replyNow(client, (writer) => runSubcommand(client, writer, { subcommands, view })),
-    // There are no functions, so flushing them is done; test suites do it.
+    // Test suites call FUNCTION FLUSH. There are no functions, so it always succeeds.
     function: (client) => {
       const { reader } = client;
       const name = argument(reader, 1).toLowerCase();
@@ -62,7 +62,7 @@ function select(client: ClientSession): void {
   else replyNow(client, (writer) => writer.ok());
 }
 
-/** As Redis, which by default allows it to nobody. */
+/** This is Redis's message, since it also disables DEBUG by default. */
 const debugText =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';
 
@@ -75,7 +75,9 @@ export function isClientName(name: string): boolean {
 type Subcommand = (client: ClientSession, view: NodeView, writer: ReplyWriter) => void;
 type Subcommands = ReadonlyMap<string, readonly [arity: number, run: Subcommand]>;
 
-/** The subcommands of CLIENT: arity with both names, exactly, or at least if negative; and handler. */
+/**
+ * The CLIENT subcommands, each with its arity (counting both names; negative for a minimum) and its handler.
+ */
 const plainSubcommands: Subcommands = new Map([
   ['id', [2, ({ id }, _, writer) => writer.integer(id)]],
   ['getname', [2, ({ name }, _, writer) => (name === '' ? writer.null() : writer.text(name))]],
@@ -84,7 +86,7 @@ const plainSubcommands: Subcommands = new Map([
   ['info', [2, (client, view, writer) => writer.verbatim(`${clientLine(client, view, client)}\n`)]],
   ['list', [-2, list]],
   ['kill', [-3, kill]],
-  // No client is ever evicted.
+  // This has no effect.
   ['no-evict', [3, onOrOff]],
   ['reply', [3, clientReply]],
 ]);
@@ -102,7 +104,7 @@ function trackingSubcommands(keys: KeyTracking): Subcommands {
   ]);
 }
 
-/** Those that show or end other clients: for administrators. */
+/** Subcommands that list or disconnect other clients need admin permission. */
 const adminSubcommands: ReadonlySet<string> = new Set(['list', 'kill']);
 
 function runSubcommand(
@@ -181,7 +183,7 @@ function list(asker: ClientSession, view: NodeView, writer: ReplyWriter): void {
       writer.error(`ERR Unknown client type '${values[0]!.slice(0, 64)}'`);
       return;
     }
-    // All clients are normal ones.
+    // Every client has the type "normal".
     if (type !== 'normal') listed = [];
   } else if (option !== undefined) {
     writer.error(syntaxErrorText);
@@ -228,10 +230,10 @@ function kill(client: ClientSession, view: NodeView, writer: ReplyWriter): void 
   else writer.ok();
 }
 
-/** A client as CLIENT LIST of Redis shows it, with the fields that have a meaning here. */
+/** Formats a client like Redis's CLIENT LIST, with only the fields that apply to rkv. */
 function clientLine(client: ClientSession, view: NodeView, asker: ClientSession): string {
   const { id, port, name, reader, replies } = client;
-  // When the asker sent its question is noted only after the answer.
+  // The calling client's last activity is only updated after this reply.
   const idleMs = client === asker ? 0 : view.nowMs() - client.receivedMs;
   const fields: [string, string | number][] = [
     ['id', id],

@@ -1,13 +1,12 @@
 /**
- * The commands for when the value of a key expires:
+ * Commands for key expiry:
  *
- *   EXPIRE key seconds, PEXPIRE key ms, EXPIREAT key seconds, PEXPIREAT key ms     each with [NX | XX | GT | LT]
- *   PERSIST key                                                                    1 if there was an expiry
- *   TTL key, PTTL key, EXPIRETIME key, PEXPIRETIME key                             -1 without an expiry, -2 without a value
+ *   EXPIRE key seconds, PEXPIRE key ms, EXPIREAT key seconds, PEXPIREAT key ms   each with [NX|XX|GT|LT]
+ *   PERSIST key                                          1 if the key had an expiry
+ *   TTL key, PTTL key, EXPIRETIME key, PEXPIRETIME key   -1 without an expiry, -2 without a value
+ *   TIME                                                 the clock used for expiry
  *
- *   TIME                                                                           the clock by which they expire
- *
- * Also reads the times that SET, GETEX and their like are given.
+ * This file also parses the time options of SET, GETEX and similar commands.
  */
 import { changeKind, expireIf, expireOperand, notIntegerText, readInteger } from '../coordinator/index.js';
 import { expiryMsMax, neverExpires } from '../storage/index.js';
@@ -21,7 +20,7 @@ import { replyForm } from './reply-format.js';
 interface ExpiryCommandsOptions {
   readonly keys: Pick<KeyCommands, 'get'>;
   readonly updates: KeyUpdates;
-  /** The wall clock, by which values expire. */
+  /** The wall clock, used for expiry. */
   readonly wallMs: () => number;
 }
 
@@ -43,7 +42,7 @@ export function expiryCommands({ keys, updates, wallMs }: ExpiryCommandsOptions)
       refuse(client, wrongTimeText(command));
       return;
     }
-    // Everything up to 1970 is equally past, and 0 means never.
+    // Clamp to 1, because 0 means "never" and any earlier time is equally in the past.
     const operand = expireOperand(Math.max(Number(expiresMs), 1), conditions);
     updates.change(client, changeKind.expire, operand, writeReturnedInteger);
   };
@@ -76,7 +75,7 @@ const conditionBits: ReadonlyMap<string, number> = new Map([
   ['LT', expireIf.earlier],
 ]);
 
-/** The conditions of an EXPIRE as bits, or an error line. */
+/** Parses the conditions of EXPIRE into bits. Returns an error reply if they are invalid. */
 function readConditions({ reader }: ClientSession): number | string {
   let bits = 0;
   for (let i = 3; i < reader.count; i++) {
@@ -92,7 +91,7 @@ function readConditions({ reader }: ClientSession): number | string {
   return bits;
 }
 
-/** A time as an option of SET gives it. */
+/** A time as written in a SET option. */
 export interface GivenTime {
   readonly unitMs: number;
   readonly isFromNow: boolean;
@@ -100,8 +99,8 @@ export interface GivenTime {
 }
 
 /**
- * When a value that is given this time expires, on the wall clock, or an error line. Times beyond `expiryMsMax` are
- * refused, though Redis takes them.
+ * Converts a time option to an absolute expiry, or returns an error reply. Unlike Redis, rkv rejects times
+ * beyond `expiryMsMax`.
  */
 export function expiryOf(
   { unitMs, isFromNow, text }: GivenTime,

@@ -1,6 +1,6 @@
 /**
- * The commands that describe the server: INFO, CONFIG and COMMAND, with Redis' names where rkv has such a thing.
- * Settings are given at the start; none can be changed while the node runs.
+ * INFO, CONFIG and COMMAND, using Redis's names wherever rkv has an equivalent. Settings are fixed at
+ * startup.
  */
 import { GlobPattern, match } from '../coverage/index.js';
 import type { CommandReader, ReplyWriter } from '../protocol/index.js';
@@ -25,23 +25,29 @@ import type { CommandHandlers, CommandSpec } from './command-specs.js';
 import type { CommandStatistics } from './command-statistics.js';
 import { type InfoView, infoText } from './info-text.js';
 
-/** The version in HELLO and INFO; a test holds it to package.json, which pure code cannot read. */
+/**
+ * The version reported by HELLO and INFO. The pure core cannot read package.json, so a test keeps the two in
+ * sync.
+ */
 export const productVersion = '0.2.0';
 
-/** Counters and settings of the node that runs the commands, read when a command needs them. */
+/** The node's counters and settings, read on demand by commands. */
 export interface NodeView extends InfoView {
   readonly valueBytesMax: number;
   nowMs(): number;
-  /** The reply of RKV.STATE. */
+  /** Returns the reply to RKV.STATE. */
   joinOfferText(): string;
-  /** Proves to a joining node that this one is a member of the cluster; undefined if the cluster has no secret. */
+  /**
+   * Proves to a joining node that this node belongs to the cluster. Returns undefined if the cluster has no
+   * secret.
+   */
   proveOffer(challenge: string, text: string): string | undefined;
-  /** The reply of RKV.RING. */
+  /** Returns the reply to RKV.RING. */
   ringViewText(): string;
 }
 
 interface Commands {
-  /** All of this node, those of users included. */
+  /** All of this node's commands, including custom ones. */
   readonly specs: readonly CommandSpec[];
   readonly statistics: CommandStatistics;
 }
@@ -57,7 +63,7 @@ export function infoCommands(view: NodeView, { specs, statistics }: Commands): C
   };
 }
 
-/** Steps that one pattern of CONFIG GET may take on one name. */
+/** Maximum number of steps for matching one CONFIG GET pattern against one name. */
 const patternStepsMax = 10_000;
 
 /** CONFIG GET pattern ... | RESETSTAT. */
@@ -168,12 +174,12 @@ function listCommands(options: readonly string[], writer: ReplyWriter, specs: re
   for (const { name } of listed) writer.text(name);
 }
 
-/** The module of a command that users have defined: the word before its dot. */
+/** A custom command's module name is the word before its dot. */
 function moduleOf({ name, flags }: CommandSpec): string | undefined {
   return flags.includes('module') ? name.split('.', 1)[0] : undefined;
 }
 
-/** As Redis describes them: redis-cli takes its hints and its `help` from here. */
+/** Uses Redis's format, from which redis-cli builds its hints and help. */
 function documentCommands(
   names: readonly string[],
   writer: ReplyWriter,
@@ -206,7 +212,7 @@ function documentCommands(
   }
 }
 
-/** Of a command that users have defined: they tell how many arguments it takes, and not what it does. */
+/** Builds documentation for a custom command, which only declares its argument count. */
 function moduleDoc({ arity, flags }: CommandSpec): CommandDoc {
   const given = ' argument'.repeat(Math.abs(arity) - 2);
   const verb = flags.includes('readonly') ? 'Reads' : 'Changes';
@@ -216,7 +222,7 @@ function moduleDoc({ arity, flags }: CommandSpec): CommandDoc {
   ];
 }
 
-/** Begins the map of a command or subcommand; `moreFields` are written by the caller. */
+/** Starts the map for a command or subcommand. The caller writes `moreFields` further entries. */
 function documentCommand(
   writer: ReplyWriter,
   { group, doc: [usage, summary], moreFields }: { group: string; doc: CommandDoc; moreFields: number },
@@ -243,7 +249,7 @@ function documentArguments(writer: ReplyWriter, described: readonly DocumentedAr
   }
 }
 
-/** As Redis 7 describes it, in ten parts, of which tips, key specifications and subcommands are empty. */
+/** Uses the ten-element format of Redis 7, with empty tips, key specifications and subcommands. */
 function describeCommand(spec: CommandSpec | undefined, writer: ReplyWriter): void {
   if (spec === undefined) {
     writer.nullArray();

@@ -1,6 +1,6 @@
 /**
- * The text of INFO: sections of lines `name:value`. It has what `redis-cli --stat`, exporters and clients read, under
- * Redis' names, and the counters of this node under their own.
+ * Builds the INFO text, which consists of sections of `name:value` lines. Fields that `redis-cli --stat`,
+ * exporters and clients read use Redis's names. The node's other counters use their own.
  */
 import type { Quorum } from '../coordinator/index.js';
 import type { ProcessUsage } from '../environment.js';
@@ -13,15 +13,14 @@ export interface InfoView {
   readonly name: string;
   readonly ring: Ring;
   readonly quorum: Quorum;
-  /** It keeps its data on a disk. */
+  /** Whether the node stores its data on disk. */
   readonly isDurable: boolean;
-  /** Some value may have a time at which it expires. */
+  /** Whether any value may have an expiry. */
   readonly mayExpire: boolean;
-  /** Of the process since its start; zeroes where there is no process. */
+  /** The process's resource usage since it started, or zeroes in a simulation. */
   usage(): ProcessUsage;
-  /** Those that are connected. */
   clients(): Iterable<ClientSession>;
-  /** Lines for INFO, as name and value. */
+  /** Returns INFO fields as name-value pairs. */
   counters(): readonly (readonly [name: string, value: string | number])[];
 }
 
@@ -33,7 +32,7 @@ interface InfoSource {
 
 type Line = readonly [name: string, value: string | number];
 
-/** The version of Redis whose protocol and error texts are followed: clients look for one. */
+/** The Redis version whose protocol and error messages rkv follows. Some clients require this field. */
 const redisVersionFollowed = '7.0.15';
 
 const sections: readonly (readonly [title: string, lines: (source: InfoSource) => readonly Line[]])[] = [
@@ -55,10 +54,10 @@ const sections: readonly (readonly [title: string, lines: (source: InfoSource) =
   ['Keyspace', keyspaceLines],
 ];
 
-/** Included only by name, or with `all` or `everything`. */
+/** These sections are only included when requested by name, or with `all` or `everything`. */
 const rareSections = ['commandstats'];
 
-/** The text of the named sections, or of the usual ones without a name; an unknown section has no text. */
+/** Returns the named sections, or the default ones if none is named. Unknown sections are ignored. */
 export function infoText(sectionNames: readonly string[], source: InfoSource): string {
   const names = new Set(sectionNames.map((name) => name.toLowerCase()));
   const isAll = names.has('all') || names.has('everything');
@@ -86,7 +85,7 @@ function serverLines({ view, productVersion }: InfoSource): Line[] {
   ];
 }
 
-/** Of the whole process, as the operating system counts it. */
+/** Reports the whole process's memory, as measured by the operating system. */
 function memoryLines({ view }: InfoSource): Line[] {
   const { memoryBytes } = view.usage();
   return [
@@ -106,7 +105,7 @@ function persistenceLines({ view }: InfoSource): Line[] {
   ];
 }
 
-/** Replicas are kept by quorum: there is no stream of changes, and no replica of a whole node. */
+/** rkv replicates by quorum, so it has no replication stream and no replica nodes. */
 function replicationLines(): Line[] {
   return [
     ['role', 'master'],
@@ -125,7 +124,7 @@ function processorLines({ view }: InfoSource): Line[] {
 
 function clusterLines({ view: { ring, quorum } }: InfoSource): Line[] {
   return [
-    // With 1, clients would speak the protocol of Redis' own clusters.
+    // A value of 1 would make clients use the Redis Cluster protocol.
     ['cluster_enabled', 0],
     ['cluster_id', ring.clusterId],
     ['members', ring.members.length],
@@ -137,7 +136,10 @@ function clusterLines({ view: { ring, quorum } }: InfoSource): Line[] {
   ];
 }
 
-/** The records of this node, copies included. How many expire is not counted: it is told only where none does. */
+/**
+ * Counts this node's records, including replicas. Expiring keys are not counted, so that number is only
+ * reported when it is known to be 0.
+ */
 function keyspaceLines({ view }: InfoSource): Line[] {
   const counters = new Map(view.counters());
   const keys = Number(counters.get('records') ?? 0) - Number(counters.get('tombstones') ?? 0);

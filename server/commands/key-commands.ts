@@ -1,14 +1,14 @@
 /**
- * The commands that get, put and delete keys whatever their values are: each makes one request per key, and the
- * coordinator replies when it can. Those that write a key by its present value are in set-commands.ts,
- * expiry-commands.ts and value-commands.ts.
+ * Commands that get, put or delete keys regardless of their current value. Each makes one request per key,
+ * and the coordinator replies when it completes. Commands that depend on the current value are in
+ * set-commands.ts, expiry-commands.ts and value-commands.ts.
  *
  *   RKV.GET key [VERSION | quorum options]           value, node, partition; or value, version
  *   RKV.PUT key value [VERSION | quorum options]     ok, node, partition; or the version
- *   RKV.DEL key [VERSION | quorum options]           as RKV.PUT
+ *   RKV.DEL key [VERSION | quorum options]           same as RKV.PUT
  *   RKV.PING [number]                                pong, number + 1, node, partition
  *
- * With quorum options (see quorum-options.ts) the reply lists the result of each vnode.
+ * With quorum options (see quorum-options.ts), the reply lists each vnode's result.
  */
 import { emptyRange, rangeOf } from '../byte-range.js';
 import {
@@ -78,7 +78,7 @@ export class KeyCommands {
   readonly #tracking: KeyTracking;
   readonly #coordinator: Coordinator<ClientSession>;
   readonly #limits: NodeLimits;
-  /** Of the request being started; filled in again for each. */
+  /** Describes the request being started. It is reused to avoid allocations. */
   readonly #origin: { client: ClientSession | undefined; ticket: number; form: number } = {
     client: undefined,
     ticket: 0,
@@ -94,14 +94,14 @@ export class KeyCommands {
     this.#limits = options.limits;
   }
 
-  /** Gets the key that is argument 1. */
+  /** Reads the key in argument 1. */
   get(client: ClientSession, form: number): void {
     if (!checkKey(client, 1, this.#limits)) return;
     const origin = this.#originOf('read', client, immediateTicket, form, 1);
     this.#coordinator.get(origin, this.#key);
   }
 
-  /** Puts an argument as the value of argument 1. */
+  /** Stores `valueArgument` under the key in argument 1. */
   put(client: ClientSession, form: number, expiresMs: number, valueArgument = 2): void {
     if (!checkKey(client, 1, this.#limits) || !checkValue(client, valueArgument, this.#limits)) return;
     client.reader.argument(valueArgument, this.#value);
@@ -109,7 +109,7 @@ export class KeyCommands {
     this.#coordinator.put(origin, this.#key, this.#value, expiresMs);
   }
 
-  /** GETRANGE key start end, and its old name SUBSTR: negative positions count from the end. */
+  /** GETRANGE key start end, also known as SUBSTR. Negative positions count from the end. */
   #getRange(client: ClientSession): void {
     const { reader, replies } = client;
     const [start, end] = [integerArgument(reader, 2), integerArgument(reader, 3)];
@@ -126,7 +126,7 @@ export class KeyCommands {
     this.#coordinator.delete(origin, this.#key);
   }
 
-  /** DEL: with several keys, one request for each, and one reply for all. */
+  /** DEL sends one request per key and combines them into one reply. */
   #delete(client: ClientSession): void {
     if (client.reader.count === 2) {
       this.#deleteOne(client, replyForm.existence);
@@ -139,7 +139,7 @@ export class KeyCommands {
     requestMany(client, { ticket, step: 1, request });
   }
 
-  /** EXISTS: a key that is named twice counts twice, as in Redis. */
+  /** EXISTS counts a repeated key twice, as Redis does. */
   #exists(client: ClientSession): void {
     if (client.reader.count === 2) {
       this.get(client, replyForm.existence);
@@ -152,7 +152,7 @@ export class KeyCommands {
     requestMany(client, { ticket, step: 1, request });
   }
 
-  /** MGET: one get for each key, and one reply with all values or the first error. */
+  /** MGET sends one get per key, and replies with all values or with the first error. */
   #getMany(client: ClientSession): void {
     if (!checkKeys(client, this.#limits)) return;
     const ticket = client.replies.reserveGather(client.reader.count - 1);
@@ -161,7 +161,7 @@ export class KeyCommands {
     requestMany(client, { ticket, step: 1, request });
   }
 
-  /** MSET: one put for each key, each with a version of its own: not atomic over its keys, unlike in Redis. */
+  /** MSET sends one put per key, each with its own version. Unlike in Redis, it is not atomic. */
   #putMany(client: ClientSession): void {
     const { count } = client.reader;
     if (count % 2 === 0) {
@@ -209,7 +209,7 @@ export class KeyCommands {
     requests.write(client, client.replies.reserve(), this.#key, quorum, value);
   }
 
-  /** Sends the number to the first vnode of the key `ping<number>`, as the tutorial's Service.ping. */
+  /** Sends the number to the first vnode of the key `ping<number>`, like the tutorial's Service.ping. */
   #pingVnode(client: ClientSession): void {
     const { reader } = client;
     const text = reader.count > 1 ? argument(reader, 1, 'latin1') : '1';
@@ -221,7 +221,7 @@ export class KeyCommands {
     this.#coordinator.getFirst(origin, rangeOf(Buffer.from(`ping${text}`)));
   }
 
-  /** The origin of the next request, whose key is the argument of this number: that is in `#key` then. */
+  /** Returns the origin for the next request, and points `#key` at the argument with this number. */
   #originOf(
     use: 'read' | 'write',
     client: ClientSession,
@@ -233,7 +233,8 @@ export class KeyCommands {
     command.argument(keyArgument, this.#key);
     if (this.#tracking.isOn) {
       if (use === 'read') this.#tracking.reads(client, this.#key);
-      // Where every write passes through this node, it takes effect as soon as it is requested.
+      // Tracking means that all writes go through this node, so a write takes effect as soon as it is
+      // requested.
       else this.#tracking.changed(client, this.#key);
     }
     const origin = this.#origin;
@@ -244,7 +245,7 @@ export class KeyCommands {
   }
 }
 
-/** Whether argument `number` is the last one, and VERSION. */
+/** Whether argument `number` is VERSION and is the last argument. */
 function wantsVersion(reader: CommandReader, number: number): boolean {
   return reader.count === number + 1 && argument(reader, number, 'latin1').toUpperCase() === 'VERSION';
 }

@@ -1,10 +1,10 @@
 /**
- * The commands over all keys of the cluster: KEYS, SCAN, DBSIZE, RANDOMKEY, FLUSHALL and FLUSHDB. Each reads the ring
- * in order (see coverage/) and replies with everything or with an error. While one is running its client's next
- * commands wait, so that a pipeline sees what it would see in Redis.
+ * Keyspace commands: KEYS, SCAN, DBSIZE, RANDOMKEY, FLUSHALL and FLUSHDB. Each reads the ring in order (see
+ * coverage/) and replies with a complete result or an error. The client's next commands wait until it
+ * finishes, so a pipeline behaves as it would in Redis.
  *
- * Flushing deletes key by key, with a tombstone each: all that was there at the beginning is gone when the reply is OK,
- * whatever replicas were down meanwhile; keys written meanwhile may be gone, too.
+ * Flushing writes a tombstone for each key. After an OK reply, every key that existed at the start is gone,
+ * even if some replicas were down. Keys written during the flush may be gone too.
  */
 import { rangeOf } from '../byte-range.js';
 import { notIntegerText, type Requests, readInteger } from '../coordinator/index.js';
@@ -27,11 +27,11 @@ export interface KeySpaceCommandsOptions {
 
 type TrackedOptions = KeySpaceCommandsOptions & { readonly tracking: KeyTracking };
 
-/** Bytes of the keys that one reply of KEYS may hold: it is complete before any of it is sent. */
+/** Maximum total size of the keys in a KEYS reply, which is built completely before it is sent. */
 const keysBytesMax = 64 * 1024 * 1024;
-/** Keys that one SCAN returns at most, whatever its COUNT; a COUNT is a hint, in Redis as well. */
+/** Maximum number of keys per SCAN reply. As in Redis, COUNT is only a hint. */
 const scanKeysMax = 8192;
-/** Tombstones of one FLUSHALL that wait for their acknowledgements. */
+/** Maximum number of deletes that one FLUSHALL has in flight. */
 const deletesMax = 1024;
 
 export class KeySpaceCommands {
@@ -99,7 +99,7 @@ export class KeySpaceCommands {
         visited += visitedNow;
         let last = covered;
         for (const entry of keys) {
-          // Keys of one point stay together, since the cursor is a point.
+          // Keys at the same ring point must be returned together, because the cursor is a point.
           if (found.length >= wanted && entry.point > (found.at(-1)?.point ?? -1)) {
             last = found.at(-1)!.point;
             break;
@@ -117,7 +117,7 @@ export class KeySpaceCommands {
     const query = {
       from,
       pattern,
-      // Without a pattern most keys that are read are returned; where many are deleted, pages grow.
+      // Without a pattern, most keys that are read are returned. Pages grow where many keys are deleted.
       get visitedMax() {
         return pattern === undefined ? Math.min(wanted + 4 * visited, visitedMax) : visitedMax;
       },
@@ -148,7 +148,7 @@ export class KeySpaceCommands {
     );
   }
 
-  /** The first key from a random point of the ring on: nearly all keys are nearly as likely. */
+  /** Returns the first key after a random ring point, which is roughly uniform. */
   #randomKey(client: ClientSession): void {
     const reply = this.#exclusive(client);
     const start = Math.floor(this.#options.environment.random() * pointMax);
@@ -172,7 +172,7 @@ export class KeySpaceCommands {
     const { reader } = client;
     const mode = reader.count === 2 ? argument(reader, 1, 'latin1').toLowerCase() : '';
     const reply = this.#exclusive(client);
-    // ASYNC and SYNC differ in when Redis frees memory, and are the same here.
+    // ASYNC and SYNC only affect when Redis frees memory, so they are equivalent here.
     if (reader.count > 2 || (reader.count === 2 && mode !== 'async' && mode !== 'sync'))
       reply.fail(syntaxErrorText);
     else this.#deleteAll(client, reply);
@@ -241,7 +241,7 @@ export class KeySpaceCommands {
     );
   }
 
-  /** Takes the client's next reply; its next commands wait until it is written. */
+  /** Reserves the client's next reply, and blocks its later commands until that is written. */
   #exclusive(client: ClientSession): ExclusiveReply {
     const ticket = client.replies.reserve();
     client.isExclusive = true;
@@ -253,7 +253,7 @@ export class KeySpaceCommands {
   }
 }
 
-/** The reply of a command over all keys; its client's next commands wait for it. */
+/** The pending reply to a keyspace command. */
 interface ExclusiveReply {
   readonly ticket: number;
   write(writeReply: (writer: ReplyWriter) => void): void;
@@ -261,11 +261,11 @@ interface ExclusiveReply {
 }
 
 /**
- * Keys as they will be sent, in buffers of some size: a million keys of their own would keep the garbage collector busy
- * for longer than other clients should wait.
+ * Collects encoded keys in large buffers. A million separate key objects would cause garbage collection
+ * pauses for other clients.
  */
 class KeyList {
-  /** Of the keys alone. */
+  /** The total size of the keys, without their encoding. */
   bytes = 0;
   #count = 0;
   readonly #encoded: Buffer[] = [];
@@ -314,25 +314,25 @@ function writeScan(writer: ReplyWriter, next: number, found: readonly PageEntry[
   );
 }
 
-/** No pattern for the one that takes everything, the empty key included. */
+/** Returns undefined for the pattern that matches everything, including the empty key. */
 function matchOf(pattern: Buffer): Buffer | undefined {
   return pattern.toString('latin1') === '*' ? undefined : pattern;
 }
 
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]. */
 interface ScanOptions {
-  /** The point of the ring to go on from. Cursors that no SCAN has returned may lie behind the last point. */
+  /** The ring point to continue from. A cursor that SCAN never returned may be past the last point. */
   readonly from: number;
-  /** Undefined for all keys. */
+  /** Undefined matches all keys. */
   readonly pattern: Buffer | undefined;
   readonly count: number;
-  /** TYPE names another type than string: no key has it. */
+  /** True if TYPE names something other than string, so that no key matches. */
   readonly isOtherType: boolean;
 }
 
 const countDefault = 10;
 
-/** The options, or an error line. */
+/** Parses the options. Returns an error reply if they are invalid. */
 function readScanOptions(reader: CommandReader, patternBytesMax: number): ScanOptions | string {
   const from = readCursor(argument(reader, 1, 'latin1'));
   if (from === undefined) return 'ERR invalid cursor';
@@ -359,7 +359,10 @@ function readScanOptions(reader: CommandReader, patternBytesMax: number): ScanOp
   return { from, pattern, count, isOtherType };
 }
 
-/** As strtoul reads it: up to 64 bits, with or without a sign, the empty text being 0; undefined if it is no cursor. */
+/**
+ * Parses a cursor like strtoul: up to 64 bits, with an optional sign, and 0 for an empty string. Returns
+ * undefined if it is invalid.
+ */
 function readCursor(cursor: string): number | undefined {
   const [, sign, digits] = /^([+-]?)([0-9]*)$/.exec(cursor) ?? [];
   if (digits === undefined || (digits === '' && sign !== '')) return undefined;

@@ -1,12 +1,12 @@
 /**
- * Tells clients which keys they have read have changed, so that they can keep values in a cache (CLIENT TRACKING). As in
- * Redis, a client is told once about each key, and again after it has read the key again.
+ * Client-side caching (CLIENT TRACKING): sends clients an invalidation when a key they have read changes. As
+ * in Redis, a client gets one invalidation per key, and another only after reading the key again.
  *
- * Invariant: a client that has a value is told of every later change after it has the value. A key is noted before it is
- * read, and an invalidation takes its place behind all replies that are outstanding then. This holds only while every
- * write passes through this node: when the cluster gets a second member, tracking ends.
+ * Invariant: a client that has a value is notified of every later change, after it has received the value. A
+ * key is tracked before it is read, and an invalidation is queued after all outstanding replies. This only
+ * holds while every write goes through this node, so tracking ends when the cluster gains a second member.
  *
- * Whoever changes a key calls `changed`. While `isOn` is false, commands need not call anything here.
+ * Any code that changes a key must call `changed`. While `isOn` is false, commands can skip these calls.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { LogEvent } from '../environment.js';
@@ -15,28 +15,28 @@ import { type ClientSession, type ClientTracking, replyNow } from './client-sess
 import { TrackedKeys } from './tracked-keys.js';
 
 export interface KeyTrackingOptions {
-  /** Whether the cluster has no other member. */
+  /** Whether this node is the cluster's only member. */
   isAlone(): boolean;
-  /** When the value of a key expires, as it is stored now. */
+  /** Returns the expiry of a key's current value. */
   expiresMsOf(key: ByteRange): number;
-  /** The wall clock, by which values expire. */
+  /** The wall clock, used for expiry. */
   wallMs(): number;
   log(event: LogEvent): void;
-  /** As TrackedKeys has it. */
+  /** Overrides the size limit of TrackedKeys. */
   trackedBytesMax?: number;
 }
 
-/** Prefixes of all clients with BCAST: each write is compared with all of them. */
+/** Maximum number of BCAST prefixes across all clients. Every write is compared with all of them. */
 export const prefixesMax = 100;
 
 export class KeyTracking {
-  /** Some client tracks keys. */
+  /** Whether any client has tracking on. */
   isOn = false;
   readonly #options: KeyTrackingOptions;
   readonly #keys: TrackedKeys;
-  /** Those that track keys, by their ids. */
+  /** The tracking clients, by ID. */
   readonly #clients = new Map<number, ClientSession>();
-  /** Clients with BCAST, by prefix. */
+  /** The BCAST clients, by prefix. */
   readonly #prefixes = new Map<string, Set<ClientSession>>();
 
   constructor(options: KeyTrackingOptions) {
@@ -44,18 +44,18 @@ export class KeyTracking {
     this.#keys = new TrackedKeys(options.trackedBytesMax);
   }
 
-  /** Whether changes can be told at all. */
+  /** Whether this node can see every write, which tracking requires. */
   get isPossible(): boolean {
     return this.#options.isAlone();
   }
 
-  /** Whether there is room for more prefixes. */
+  /** Whether these prefixes fit within the limit. */
   hasRoomFor(prefixes: readonly string[]): boolean {
     const added = prefixes.filter((prefix) => !this.#prefixes.has(prefix));
     return this.#prefixes.size + added.length <= prefixesMax;
   }
 
-  /** Tracks keys for a client from now on, or goes on in another way. */
+  /** Turns tracking on for a client, or changes its options. */
   begin(client: ClientSession, tracking: ClientTracking): void {
     client.tracking = tracking;
     if (!this.isPossible) return;
@@ -68,7 +68,7 @@ export class KeyTracking {
     }
   }
 
-  /** The client wants no more invalidations, or has left. What it has read is forgotten when these keys change. */
+  /** Turns tracking off for a client. The keys it has read are dropped lazily, when they change. */
   end(client: ClientSession): void {
     const { tracking } = client;
     if (tracking === undefined) return;
@@ -82,13 +82,13 @@ export class KeyTracking {
     if (this.#clients.size === 0) this.#clear();
   }
 
-  /** A client is about to read a key. */
+  /** Call this before a client reads a key. */
   reads({ id, tracking }: ClientSession, key: ByteRange): void {
     const isNoted = tracking !== undefined && notesKeys(tracking);
     if (!isNoted && this.#prefixes.size === 0) return;
     const name = nameOf(key);
     const expiresMs = this.#options.expiresMsOf(key);
-    // Clients with BCAST are told of all changes anyway, but nobody writes when a value expires.
+    // BCAST clients hear about every write anyway, but an expiry is not a write, so it must be tracked.
     if (isNoted) this.#keys.add(name, id, expiresMs);
     else if (expiresMs !== neverExpires && this.#isBroadcast(name))
       this.#keys.add(name, undefined, expiresMs);
@@ -96,32 +96,32 @@ export class KeyTracking {
       this.#invalidate(old, undefined);
   }
 
-  /** A key is being written, or was written; `writer` is unknown where another client may have done it. */
+  /** Call this when a key is written. `writer` is undefined if another client may have written it. */
   changed(writer: ClientSession | undefined, key: ByteRange): void {
     this.#invalidate(nameOf(key), writer);
   }
 
-  /** All keys may have changed. */
+  /** Invalidates all keys. */
   allChanged(): void {
     this.#keys.clear();
     for (const client of this.#clients.values()) this.#tellAll(client);
   }
 
-  /** Invalidates what has expired. */
+  /** Invalidates expired keys. */
   tick(): void {
     if (!this.isOn) return;
     for (const key of this.#keys.expired(this.#options.wallMs())) this.#invalidate(key, undefined);
   }
 
   /**
-   * Ends all tracking once writes may go past this node. The clients are told that everything has changed, and are
-   * disconnected: one that went on would trust a cache that nobody invalidates.
+   * Ends all tracking once writes can bypass this node. Clients get a full invalidation and are disconnected,
+   * because otherwise they would keep trusting a cache that nobody invalidates.
    */
   clusterChanged(): void {
     if (!this.isOn || this.isPossible) return;
     let closed = 0;
     for (const client of this.#clients.values()) {
-      // In RESP2 it was never told anything.
+      // A RESP2 client without a redirect never received invalidations.
       if (client.tracking?.redirect === undefined && client.replies.protocol !== 3) continue;
       this.#tellAll(client);
       client.isEnding = true;
@@ -135,7 +135,7 @@ export class KeyTracking {
     this.#options.log({ level: 'info', event: 'tracking-ended', clients: closed, reason });
   }
 
-  /** Under Redis' names. */
+  /** These counters use Redis's names. */
   counters(): readonly (readonly [string, number])[] {
     return [
       ['tracking_clients', this.#clients.size],
@@ -170,13 +170,13 @@ export class KeyTracking {
   }
 }
 
-/** Whether the client's present command notes the keys that it reads. */
+/** Whether the keys read by the client's current command are tracked. */
 function notesKeys({ isBroadcast, mode, caching }: ClientTracking): boolean {
   if (isBroadcast) return false;
   return mode === 'all' || (mode === 'optin') === (caching === 'this');
 }
 
-/** CLIENT CACHING is for the one command after it, other CLIENT commands aside. To be called before each command. */
+/** Call this before each command. CLIENT CACHING applies to the next command that is not a CLIENT command. */
 export function beginTrackedCommand(tracking: ClientTracking, isClientCommand: boolean): void {
   if (!isClientCommand) tracking.caching = tracking.caching === 'next' ? 'this' : 'none';
 }
@@ -187,7 +187,10 @@ function tell(client: ClientSession, key: string, writer: ClientSession | undefi
   if (receiver !== undefined) invalidationsFor(receiver).keys.add(key);
 }
 
-/** The connection that is told what a client needs to know. Without one, the client is told that. */
+/**
+ * Returns the connection that receives a client's invalidations. If its redirect is broken, the client is
+ * notified of that.
+ */
 function receiverOf(client: ClientSession): ClientSession | undefined {
   const { tracking } = client;
   const redirect = tracking?.redirect;
@@ -206,7 +209,7 @@ function invalidationsFor(receiver: ClientSession): NonNullable<ClientSession['i
   return receiver.invalidations;
 }
 
-/** Writes what a client has to be told, behind the replies that are outstanding. RESP2 has no words for it. */
+/** Writes a client's pending invalidations after its outstanding replies. RESP2 cannot carry them. */
 export function writeInvalidations(client: ClientSession): void {
   const { invalidations } = client;
   client.invalidations = undefined;

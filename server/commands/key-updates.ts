@@ -1,7 +1,7 @@
 /**
- * Sends updates of one key to the member that coordinates it, for the commands that write a key by its present value:
- * those of set-commands.ts, expiry-commands.ts and value-commands.ts. Refuses what no update can do: keys and values
- * that are too long, and clusters whose requests are atomic.
+ * Sends read-modify-write updates to the member that coordinates the key, on behalf of set-commands.ts,
+ * expiry-commands.ts and value-commands.ts. It rejects oversized keys and values, and all updates in a
+ * cluster with atomic consistency.
  */
 import { type ByteRange, emptyRange } from '../byte-range.js';
 import {
@@ -21,7 +21,7 @@ import { failureText } from './reply-format.js';
 
 export interface KeyUpdatesOptions {
   requests: Requests<ClientSession>;
-  /** Of plain requests. */
+  /** The cluster's default consistency level. */
   consistency: Consistency;
   reply: WriteReply;
   limits: NodeLimits;
@@ -42,8 +42,8 @@ export class KeyUpdates {
   }
 
   /**
-   * Updates the key that is argument 1; the new value is the argument of number `valueArgument`, or the old value if
-   * that is undefined. `write` writes the reply, unless the update has failed.
+   * Updates the key in argument 1. The new value is argument `valueArgument`, or the old value if that is
+   * undefined. `write` writes the reply unless the update fails.
    */
   set(
     client: ClientSession,
@@ -56,7 +56,7 @@ export class KeyUpdates {
     this.#run(client, { ...options, value: valueArgument === undefined ? undefined : this.#value }, write);
   }
 
-  /** Applies a change of value-change.ts to the key that is argument 1. */
+  /** Applies a change from value-change.ts to the key in argument 1. */
   change(client: ClientSession, kind: number, operand: ByteRange, write: WriteOutcome): void {
     this.#run(client, updateOf({ kind, operand }), write);
   }
@@ -70,7 +70,8 @@ export class KeyUpdates {
     }
     client.reader.argument(1, this.#key);
     const ticket = client.replies.reserve();
-    // A command that writes tells only when it has written: it may wait for others of its key, or change nothing.
+    // A write only invalidates once it has happened, because it may be queued behind others or change
+    // nothing.
     if (tracking.isOn && client.lastCommand?.flags.includes('readonly') === true)
       tracking.reads(client, this.#key);
     const trackedKey = tracking.isOn ? copyOfRange(this.#key) : undefined;
@@ -78,7 +79,7 @@ export class KeyUpdates {
       const mayHaveChanged = outcome.kind === 'failed' || (outcome.kind === 'done' && outcome.isStored);
       if (tracking.isOn && mayHaveChanged) {
         if (trackedKey !== undefined) tracking.changed(client, trackedKey);
-        // Tracking has begun since, and the key was not kept.
+        // Tracking started after the update did, so the key was not saved. Invalidate everything.
         else tracking.allChanged();
       }
       reply(client, ticket, (writer) => {
@@ -93,13 +94,13 @@ export class KeyUpdates {
 const atomicText =
   "ERR not supported with atomic consistency: this command or option depends on the key's current value";
 
-/** Writes what the update has returned as a string; null for a key that had no value. */
+/** Writes the update's result as a string, or null if the key had no value. */
 export function writeReturned(writer: ReplyWriter, { returned }: { returned: Buffer | undefined }): void {
   if (returned === undefined) writer.null();
   else writer.bulk(returned, 0, returned.length);
 }
 
-/** Writes what the update has returned, a text in decimal, as an integer. */
+/** Writes the update's result, a decimal string, as an integer. */
 export function writeReturnedInteger(
   writer: ReplyWriter,
   { returned }: { returned: Buffer | undefined },

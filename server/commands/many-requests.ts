@@ -1,33 +1,33 @@
 /**
- * Runs commands that make one request for each of many keys, such as DEL or MGET of a million: a slice of them at a time,
- * while other clients are served. The command's client waits for its end before its next command runs.
+ * Runs multi-key commands, such as a DEL or MGET of a million keys, in slices so that other clients are
+ * served in between. The client's next command waits until this one has finished.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { ClientSession } from './client-session.js';
 
-/** Where the arguments of a command are: in the client's reader, or taken from there. */
+/** A command's arguments, either still in the client's reader or taken from it. */
 export interface CommandArguments {
   readonly count: number;
   argument(number: number, out: ByteRange): void;
 }
 
-/** Requests that are made before other clients have their turn: less than a millisecond's work if values are small. */
+/** Maximum number of requests per slice. With small values, that is less than a millisecond of work. */
 const sliceRequestsMax = 512;
-/** A slice ends as well when it has copied so many bytes of values. */
+/** A slice also ends after copying this many bytes of values. */
 const sliceBytesMax = 1024 * 1024;
-/** Requests of one command that may wait for other members. */
+/** Maximum number of in-flight requests per command. */
 const waitingMax = 4096;
 
 interface ManyRequests {
-  /** Of the reply, which was reserved for all requests. */
+  /** The ticket of the reply that all requests share. */
   readonly ticket: number;
-  /** From one key among the arguments to the next. */
+  /** The number of arguments from one key to the next. */
   readonly step: number;
-  /** Makes the request for the key that is this argument. */
+  /** Sends the request for the key in this argument. */
   readonly request: (command: CommandArguments, number: number) => void;
 }
 
-/** Makes all requests of the command that the client's reader has found: those of the first slice at once. */
+/** Sends all requests for the client's current command, starting with the first slice immediately. */
 export function requestMany(client: ClientSession, { ticket, step, request }: ManyRequests): void {
   const { replies, reader } = client;
   const { count } = reader;

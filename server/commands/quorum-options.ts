@@ -1,9 +1,9 @@
 /**
- * Reads the quorum options of a command:
+ * Parses a command's quorum options:
  *
  *   RKV.GET key [N n] [R r] [PR pr] [NODES m] [CONSISTENCY sloppy|strict|atomic] [TIMEOUT ms]
  *
- * and for writes W and PW. Impossible ones are refused with one sentence, before anything is done.
+ * Writes use W and PW instead. Impossible combinations are rejected before anything is sent.
  */
 import {
   type Consistency,
@@ -18,14 +18,17 @@ import type { CommandReader } from '../protocol/index.js';
 import { argument } from './command-arguments.js';
 
 export interface QuorumOptionsDefaults {
-  /** The cluster's quorum, not capped at its members: what counts here are vnodes. */
+  /** The cluster's quorum. It is not capped at the number of members, because these requests count vnodes. */
   readonly quorum: Quorum;
   readonly consistency: Consistency;
   readonly timeoutMs: number;
   readonly timeoutMsMax: number;
 }
 
-/** The quorum that the arguments from `first` on name, or an error line. Without R or W, the default is capped at n. */
+/**
+ * Parses the options starting at argument `first`, or returns an error reply. A default R or W is capped at
+ * n.
+ */
 export function readQuorumOptions(
   reader: CommandReader,
   first: number,
@@ -102,7 +105,7 @@ function tooMany(noun: string, count: number, n: number): string | undefined {
   return count > n ? `${noun} must be at most n (${n}), got ${count}.` : undefined;
 }
 
-/** All atomic requests for a key must go to the same members, and need replies of more than half of them. */
+/** All atomic requests for a key must go to the same members, and need replies from a majority of them. */
 function atomicMistake(
   counted: string,
   n: number,

@@ -1,6 +1,6 @@
 /**
- * Commands of Redis that a cluster of this kind does not have, with the reason. The error begins as for any unknown
- * command, since programs look for that, and goes on with what their authors need to know.
+ * Redis commands that rkv does not support, with the reasons. The error starts like any "unknown command"
+ * error, because clients look for that, and then explains the reason.
  */
 
 const reasons: readonly (readonly [names: string, reason: string])[] = [
@@ -59,10 +59,12 @@ const reasonOf = new Map(
   reasons.flatMap(([names, reason]) => names.split(' ').map((name) => [name, reason])),
 );
 
-/** The commands of the modules that come with newer versions of Redis. */
+/** Matches the commands of the modules bundled with newer Redis versions. */
 const ofModule = /^(json|ft|bf|cf|cms|topk|tdigest|ts)\./;
 
-/** Why a command of Redis is not here, by its name in lower case; undefined if Redis has no such command either. */
+/**
+ * Returns why a Redis command (in lower case) is unsupported, or undefined if Redis does not have it either.
+ */
 export function reasonForRefusal(name: string): string | undefined {
   return ofModule.test(name) ? 'rkv does not support Redis module commands' : reasonOf.get(name);
 }

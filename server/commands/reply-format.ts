@@ -1,7 +1,7 @@
 /**
- * Writes the outcomes of requests as replies. The coordinator knows only gets, puts and deletes; the form of a request,
- * a number that comes back with its outcome, says how to write the reply: the same get serves GET, EXISTS, RKV.GET and
- * RKV.PING. Also the error lines of failed requests, whose first word is for programs.
+ * Turns request outcomes into replies. The coordinator only knows gets, puts and deletes. Each request
+ * carries a *form*, a number that selects the reply format, so the same get serves GET, EXISTS, RKV.GET and
+ * RKV.PING. This file also formats errors, whose first word is a machine-readable code.
  */
 import type { FailureCode, QuorumOutcome, QuorumResult, RequestOutcome } from '../coordinator/index.js';
 import type { MemberRegistry } from '../peers/member-registry.js';
@@ -14,47 +14,53 @@ export const replyForm = {
   value: 0,
   /** OK. */
   ok: 1,
-  /** 1 if there is a value, or was one before a delete; else 0. */
+  /** 1 if the key has a value (or had one before a delete), otherwise 0. */
   existence: 2,
-  /** As `existence`, added to the sum under the ticket. */
+  /** Like `existence`, but added to the ticket's sum. */
   sum: 3,
   /** Value or null, node, partition. */
   valueAndVnode: 4,
   /** ok, node, partition. */
   okAndVnode: 5,
-  /** The length of the value, 0 without one. */
+  /** The value's length, or 0 if there is none. */
   length: 6,
-  /** The time to live in seconds, for TTL: -1 for a value that stays, -2 without one. */
+  /** The time to live in seconds: -1 without an expiry, -2 without a value. */
   secondsToLive: 7,
   /** The type: string, or none. */
   typeName: 8,
-  /** None of its own: one of the requests of a command over all keys. */
+  /** No reply. The request is part of a keyspace command. */
   part: 9,
-  /** As `secondsToLive`, in milliseconds. */
+  /** Like `secondsToLive`, in milliseconds. */
   millisecondsToLive: 10,
-  /** Value or null, and the record's version: that of the tombstone for a deleted key, null without a record. */
+  /**
+   * The value or null, and the record's version. A deleted key has its tombstone's version, and a missing key
+   * has null.
+   */
   valueAndVersion: 11,
   /** The version of the write. */
   version: 12,
-  /** When the value expires, in seconds since 1970, for EXPIRETIME: -1 for a value that stays, -2 without one. */
+  /** The expiry as Unix time in seconds: -1 without an expiry, -2 without a value. */
   expirySeconds: 13,
-  /** As `expirySeconds`, in milliseconds. */
+  /** Like `expirySeconds`, in milliseconds. */
   expiryMilliseconds: 14,
-  /** A part of the value, for GETRANGE: the ticket says which. */
+  /** A substring for GETRANGE. The range is stored with the ticket. */
   range: 15,
-  /** This and above, for RKV.PING: pong, the form less `pong` plus one, node, partition. */
+  /**
+   * This form and all higher ones are for RKV.PING, which replies with pong, `form - pong + 1`, node and
+   * partition.
+   */
   pong: 16,
 } as const;
 
-/** Forms below zero are the parts of a gathered reply (MGET): part i has the form `-1 - i`. */
+/** Negative forms are the parts of a gathered reply (MGET). Part i has the form `-1 - i`. */
 export function gatherForm(part: number): number {
   return -1 - part;
 }
 
-/** The largest number that RKV.PING takes: it is carried in the form. */
+/** The largest number that RKV.PING accepts, because it must fit into the form. */
 export const pingValueMax = 1_000_000_000;
 
-/** The names of the vnode that replied, for the forms that include it. */
+/** Names the vnode that replied, for the forms that include it. */
 export interface VnodeNames {
   nodeName(member: number): string;
   /** The index of the partition, in decimal. */
@@ -68,7 +74,7 @@ export function vnodeNames(registry: MemberRegistry): VnodeNames {
   };
 }
 
-/** Writes the reply of a request that succeeded, in any form but `sum`, `part` and `range`. */
+/** Writes the reply to a successful request, in any form except `sum`, `part` and `range`. */
 export function writeOutcome(
   writer: ReplyWriter,
   form: number,
@@ -129,7 +135,7 @@ export function writeOutcome(
   writer.text(names.partitionName(outcome.partition));
 }
 
-/** Rounded to the nearest unit, as in Redis. */
+/** Rounds to the nearest unit, as Redis does. */
 function timeToLive({ kind, record, nowMs }: RequestOutcome, unitMs: number): number {
   if (kind !== 'found') return -2;
   return record.expiresMs === neverExpires ? -1 : Math.round((record.expiresMs - nowMs) / unitMs);
@@ -145,7 +151,7 @@ export function existence(outcome: RequestOutcome): number {
   return outcome.kind === 'found' || (outcome.kind === 'stored' && outcome.existed) ? 1 : 0;
 }
 
-/** The part of the value from one position to another, both included; from the end where they are negative. */
+/** Writes the bytes from `from` to `to`, inclusive. Negative positions count from the end. */
 export function writeRange(
   writer: ReplyWriter,
   { kind, record }: RequestOutcome,
@@ -160,7 +166,7 @@ export function writeRange(
   writer.bulk(value, isEmpty ? 0 : valueStart + start, isEmpty ? 0 : valueStart + end + 1);
 }
 
-/** The error line of a request that failed. Of these only UNCERTAIN leaves open whether the write took effect. */
+/** Formats a failed request's error. Only after UNCERTAIN may the write have taken effect. */
 export function failureText({ code, message }: { code: FailureCode; message: string }): string {
   switch (code) {
     case 'busy':
@@ -175,9 +181,9 @@ export function failureText({ code, message }: { code: FailureCode; message: str
 }
 
 /**
- * Writes the reply of a request with quorum options: its reason, and for each vnode that replied its result, its node
- * and its partition. The result is `ok` for a write, [`ok`, value] for a get, and [`error`, why] for a failure and for
- * a missing value (`not_found`, which counts towards the quorum).
+ * Writes the reply to a request with quorum options: the outcome, then the result, node and partition of each
+ * vnode that replied. A result is `ok` for a write, [`ok`, value] for a get, or [`error`, reason]. A missing
+ * value is reported as the error `not_found`, but counts towards the quorum.
  */
 export function writeQuorumOutcome(writer: ReplyWriter, outcome: QuorumOutcome, names: VnodeNames): void {
   if (outcome.kind === 'failed') {

@@ -1,12 +1,15 @@
 /**
- * The replies of one client, in the order of its commands, whatever the order in which they become ready. A reply of many
- * or large parts is written a piece at a time, as the client reads it, so that it delays nobody and is never there twice.
+ * Keeps one client's replies in command order, whatever order they complete in. A large reply is written in
+ * pieces as the client reads it, so it neither delays other clients nor is held in memory twice.
  */
 import assert from 'node:assert/strict';
 import { immediateTicket } from '../coordinator/index.js';
 import { ReplyWriter } from '../protocol/index.js';
 
-/** Where several requests make one integer reply, as in DEL of several keys: the sum, or the first error. */
+/**
+ * Combines several requests into one integer reply, as for a multi-key DEL. The reply is the sum or the first
+ * error.
+ */
 interface Sum {
   left: number;
   total: number;
@@ -15,12 +18,12 @@ interface Sum {
 }
 
 /**
- * The reply of a sum: the count of a read or of a write, or OK. A write of several keys that failed for some may have
- * taken effect for others, whatever the first error says of its own key.
+ * How a sum is reported: as the count of a read, the count of a write, or OK. If a multi-key write fails, it
+ * may still have taken effect for other keys, whatever the first error says about its own key.
  */
 type SumReply = 'count' | 'countWritten' | 'ok';
 
-/** Where several requests make one array of values, as in MGET: all values, or the first error. */
+/** Combines several requests into one array, as for MGET. The reply is all values or the first error. */
 interface Gather {
   left: number;
   readonly values: (Buffer | undefined)[];
@@ -28,10 +31,10 @@ interface Gather {
   error: string | undefined;
 }
 
-/** Bytes that one gathered reply may hold: it is complete before any of it is sent. */
+/** Maximum size of a gathered reply, which is collected completely before it is sent. */
 const gatherBytesMax = 64 * 1024 * 1024;
 
-/** Writes a long reply: yields after each of its parts, which are small, or values. */
+/** Writes a long reply, yielding after each small part or value. */
 export type ReplyParts = (writer: ReplyWriter) => Generator<undefined, void>;
 
 interface LongReply {
@@ -39,25 +42,28 @@ interface LongReply {
   readonly bytes: number;
 }
 
-/** A reply with more bytes or parts than one piece has is written in pieces. */
+/** Replies that exceed either limit are written in pieces. */
 const pieceBytes = 256 * 1024;
 const piecePartsMax = 2048;
 
 const capacityInitial = 16;
 
 /**
- * The replies of one client, in the order of its commands. While nothing is outstanding a reply goes straight into the
- * output; otherwise each command has a ticket, and a reply that is ready before an earlier one is held until its turn.
+ * While nothing is outstanding, a reply goes straight to the output. Otherwise each command gets a ticket,
+ * and a reply that completes early is held until its turn.
  */
 export class ReplyQueue {
   readonly output = new ReplyWriter();
-  /** Bytes of replies that wait for their turn, or for other parts. */
+  /** The size of the replies that are waiting for their turn or for other parts. */
   waitingBytes = 0;
-  /** Values of gathered replies that have not come. */
+  /** The number of values that gathered replies are still waiting for. */
   partsAwaited = 0;
-  /** The protocol of the commands to come. */
+  /** The protocol version for subsequent commands. */
   protocol = 2;
-  /** Tickets first..next-1 are outstanding; ticket t lives at t modulo the capacity, a power of two. */
+  /**
+   * Tickets first..next-1 are outstanding. Ticket t is stored at t modulo the capacity, which is a power of
+   * two.
+   */
   #first = 0;
   #next = 0;
   #protocols = new Uint8Array(capacityInitial);
@@ -67,23 +73,26 @@ export class ReplyQueue {
   readonly #long = new Map<number, LongReply>();
   readonly #ranges = new Map<number, readonly [start: number, end: number]>();
 
-  /** Replies that are not in the output yet. */
+  /** The number of replies that are not in the output yet. */
   get outstanding(): number {
     return this.#next - this.#first;
   }
 
-  /** Long replies that are not written yet: no further command should run, since its reply would wait as well. */
+  /**
+   * The number of unfinished long replies. Further commands should wait, because their replies would only
+   * pile up.
+   */
   get longReplies(): number {
     return this.#long.size;
   }
 
-  /** Requests of a sum or a gathered reply whose outcomes have not come. */
+  /** Returns how many requests of a sum or gathered reply are still pending. */
   partsLeft(ticket: number): number {
     const { left } = this.#sums[ticket & (this.#held.length - 1)] ?? this.#gathers.get(ticket) ?? { left: 0 };
     return left;
   }
 
-  /** Takes the next place for a reply that will come later. */
+  /** Reserves the next position for a later reply, and returns its ticket. */
   reserve(): number {
     if (this.outstanding === this.#held.length) this.#grow();
     const ticket = this.#next++;
@@ -91,14 +100,14 @@ export class ReplyQueue {
     return ticket;
   }
 
-  /** As `reserve`, for a reply that is the sum of `count` requests. */
+  /** Like `reserve`, for the sum of `count` requests. */
   reserveSum(count: number, reply: SumReply): number {
     const ticket = this.reserve();
     this.#sums[ticket & (this.#held.length - 1)] = { left: count, total: 0, error: undefined, reply };
     return ticket;
   }
 
-  /** As `reserve`, for a reply that is the array of `count` values. */
+  /** Like `reserve`, for an array of `count` values. */
   reserveGather(count: number): number {
     const ticket = this.reserve();
     const values = new Array<Buffer | undefined>(count).fill(undefined);
@@ -107,7 +116,7 @@ export class ReplyQueue {
     return ticket;
   }
 
-  /** As `reserve`, for a reply that is a part of a value: `takeRange` returns it once. */
+  /** Like `reserve`, for a substring of a value. `takeRange` returns the range once. */
   reserveRange(start: number, end: number): number {
     const ticket = this.reserve();
     this.#ranges.set(ticket, [start, end]);
@@ -121,7 +130,7 @@ export class ReplyQueue {
     return range;
   }
 
-  /** Where to write the reply of a ticket; call `end` with the same ticket afterwards. */
+  /** Returns the writer for a ticket's reply. Call `end` with the same ticket afterwards. */
   begin(ticket: number): ReplyWriter {
     if (ticket === immediateTicket) {
       const writer = this.#next === this.#first ? this.output : scratch;
@@ -133,7 +142,7 @@ export class ReplyQueue {
     return writer;
   }
 
-  /** The reply of a ticket is written. */
+  /** Marks a ticket's reply as complete. */
   end(ticket: number): void {
     if (ticket === immediateTicket) {
       if (this.#next !== this.#first) this.#hold(this.reserve());
@@ -145,7 +154,7 @@ export class ReplyQueue {
     }
   }
 
-  /** Adds one of the requests of a sum; writes the reply with the last one. */
+  /** Adds one request's result to a sum, and writes the reply after the last one. */
   addToSum(ticket: number, count: number, error: string | undefined): void {
     const at = ticket & (this.#held.length - 1);
     const sum = this.#sums[at];
@@ -162,7 +171,7 @@ export class ReplyQueue {
     this.end(ticket);
   }
 
-  /** Copies one value of a gathered reply; writes the reply with the last one. */
+  /** Copies one value into a gathered reply, and writes the reply after the last one. */
   addToGather(ticket: number, part: number, value: Buffer | undefined, error: string | undefined): void {
     const gather = this.#gathers.get(ticket);
     assert(gather !== undefined, 'a gathered reply');
@@ -193,8 +202,8 @@ export class ReplyQueue {
   }
 
   /**
-   * The reply of a ticket is ready, and may be long: it has about so many bytes in so many parts. A short one is written
-   * at once, others by `writePiece`.
+   * Completes a ticket with a possibly long reply of roughly `bytes` and `parts`. A short reply is written
+   * immediately, and a long one by `writePiece`.
    */
   endLong(ticket: number, write: ReplyParts, { bytes, parts }: { bytes: number; parts: number }): void {
     if (bytes <= pieceBytes && parts <= piecePartsMax) {
@@ -211,7 +220,7 @@ export class ReplyQueue {
     return this.#long.size > 0 && this.#long.has(this.#first);
   }
 
-  /** Writes the next piece of the long reply whose turn it is. */
+  /** Writes the next piece of the long reply at the front of the queue. */
   writePiece(): void {
     const ticket = this.#first;
     const reply = this.#long.get(ticket);
@@ -263,7 +272,7 @@ export class ReplyQueue {
   }
 }
 
-/** An array of values; each is freed when it is written. */
+/** Writes an array of values, releasing each one as it is written. */
 function valuesReply(values: (Buffer | undefined)[]): ReplyParts {
   return function* (writer) {
     writer.array(values.length);
@@ -277,6 +286,6 @@ function valuesReply(values: (Buffer | undefined)[]): ReplyParts {
   };
 }
 
-// Replies out of turn are written here and copied at once: one for all clients.
+// Out-of-order replies are written here and copied immediately, so all clients can share this writer.
 const scratch = new ReplyWriter();
 const nothing = Buffer.alloc(0);

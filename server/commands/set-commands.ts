@@ -1,12 +1,12 @@
 /**
- * The commands that set a key to a value that the client gives, or to when its value expires:
+ * Commands that set a key to a client-supplied value or expiry:
  *
  *   SET key value [NX | XX] [GET] [EX seconds | PX ms | EXAT seconds | PXAT ms | KEEPTTL]
  *   SETEX key seconds value, PSETEX key ms value, SETNX key value, GETSET key value
  *   GETEX key [EX seconds | PX ms | EXAT seconds | PXAT ms | PERSIST]
  *
- * Each is read into a `ConditionalUpdate`, which runs at the member that coordinates the key. SET without conditions is a
- * plain put, and GETEX without options a plain get. Errors are those of Redis, in the same words.
+ * Each is parsed into a `ConditionalUpdate`, which runs on the member that coordinates the key. SET without
+ * conditions is a plain put, and GETEX without options is a plain get. Error messages match Redis.
  */
 import type { ConditionalUpdate } from '../coordinator/index.js';
 import type { CommandReader } from '../protocol/index.js';
@@ -21,10 +21,10 @@ import { type KeyUpdates, writeReturned } from './key-updates.js';
 import { replyForm } from './reply-format.js';
 
 interface SetCommandsOptions {
-  /** Runs those that are plain puts and gets. */
+  /** Runs the commands that turn out to be plain puts or gets. */
   readonly keys: Pick<KeyCommands, 'get' | 'put'>;
   readonly updates: KeyUpdates;
-  /** The wall clock, by which values expire. */
+  /** The wall clock, used for expiry. */
   readonly wallMs: () => number;
 }
 
@@ -101,7 +101,7 @@ export class SetCommands {
   }
 }
 
-/** The options of a SET, or an error line; `nowMs` is the wall clock's. */
+/** Parses the options of SET, or returns an error reply. `nowMs` is the wall clock time. */
 function readSetOptions(reader: CommandReader, nowMs: number): UpdateOptions | string {
   const read = readOptions(reader, 3, ['NX', 'XX', 'GET', 'KEEPTTL']);
   if (read === undefined) return syntaxErrorText;
@@ -117,11 +117,11 @@ function readSetOptions(reader: CommandReader, nowMs: number): UpdateOptions | s
 }
 
 interface GetexOptions extends UpdateOptions {
-  /** The error line for a wrong time: Redis looks for the value first, and reports this only if there is one. */
+  /** The error for an invalid time. Like Redis, rkv only reports it if the key exists. */
   readonly timeError: string | undefined;
 }
 
-/** The options of a GETEX, or an error line. */
+/** Parses the options of GETEX, or returns an error reply. */
 function readGetexOptions(reader: CommandReader, nowMs: number): GetexOptions | string {
   const read = readOptions(reader, 2, ['PERSIST']);
   if (read === undefined) return syntaxErrorText;
@@ -136,10 +136,10 @@ function readGetexOptions(reader: CommandReader, nowMs: number): GetexOptions | 
 }
 
 const timeOptions = ['EX', 'PX', 'EXAT', 'PXAT'];
-/** At most one of these, however often: the last counts. */
+/** Only one of these options is allowed. It may be repeated, and then the last one wins. */
 const expiryOptions = [...timeOptions, 'KEEPTTL', 'PERSIST'];
 
-/** The flags that are given, and the last time; undefined for a syntax error. */
+/** Returns the flags and the last time option, or undefined on a syntax error. */
 function readOptions(
   reader: CommandReader,
   first: number,

@@ -1,14 +1,14 @@
 /**
- * The keys that clients may have in caches of their own: who has read each, and when its value expires. A key is
- * forgotten as soon as it is taken to be invalidated. The table has a limit in bytes; beyond it, its user takes the
- * oldest keys, and invalidates them early.
+ * The keys that clients may have cached, with who has read each and when it expires. A key is dropped when it
+ * is taken for invalidation. The table has a size limit, above which the caller takes the oldest keys and
+ * invalidates them early.
  *
- * Keys are texts in Latin-1, which keeps every byte.
+ * Keys are Latin-1 strings, which preserve every byte.
  */
 import { neverExpires } from '../storage/index.js';
 
 interface TrackedKey {
-  /** The ids of the clients that have read it; none if it is here only to expire. */
+  /** The IDs of the clients that have read the key. It is empty if only the expiry is tracked. */
   readonly clients: Set<number>;
   readonly expiresMs: number;
 }
@@ -16,24 +16,26 @@ interface TrackedKey {
 /** About 200,000 short keys. A larger table invalidates fewer keys early, and costs memory. */
 export const trackedBytesMaxDefault = 64 * 1024 * 1024;
 
-/** What a key costs beside its bytes, and a client that has read it: measured roughly, and rounded up. */
+/** Estimated overhead per key and per reader, roughly measured and rounded up. */
 const keyBytes = 256;
 const clientBytes = 64;
 
-/** Keys that expire within this time are invalidated together. */
+/** Keys that expire within the same interval are invalidated together. */
 const expiryStepMs = 100;
 
 export class TrackedKeys {
   readonly #bytesMax: number;
   readonly #keys = new Map<string, TrackedKey>();
-  /** Goes on where it was: a new one would pass all places of keys that were taken since the map has grown. */
+  /**
+   * A persistent iterator, because a new one would have to skip every slot deleted since the map last grew.
+   */
   #oldest = this.#keys.keys();
-  /** By the time at which they are invalidated. */
+  /** Keys grouped by the time at which they are invalidated. */
   readonly #expiring = new Map<number, Set<string>>();
-  /** No key expires before. */
+  /** No key expires before this time. */
   #nextExpiryMs = Number.POSITIVE_INFINITY;
   #bytes = 0;
-  /** Clients of all keys: one that has read two keys counts twice. */
+  /** The number of (key, client) pairs. */
   readers = 0;
 
   constructor(bytesMax = trackedBytesMaxDefault) {
@@ -44,7 +46,7 @@ export class TrackedKeys {
     return this.#keys.size;
   }
 
-  /** A client has read a key; without a client, the key is only to be taken when it expires. */
+  /** Records that a client has read a key. Without a client, only the key's expiry is tracked. */
   add(key: string, client: number | undefined, expiresMs: number): void {
     let tracked = this.#keys.get(key);
     if (tracked === undefined) {
@@ -59,7 +61,7 @@ export class TrackedKeys {
     this.#bytes += clientBytes;
   }
 
-  /** Forgets a key, and returns the ids of the clients that have read it. */
+  /** Removes a key and returns the IDs of the clients that have read it. */
   take(key: string): Iterable<number> {
     const tracked = this.#keys.get(key);
     if (tracked === undefined) return [];
@@ -76,7 +78,7 @@ export class TrackedKeys {
     return clients;
   }
 
-  /** The key to take next because the table is too large; undefined if it is not. */
+  /** Returns the next key to evict if the table is over its limit, otherwise undefined. */
   surplus(): string | undefined {
     if (this.#bytes <= this.#bytesMax) return undefined;
     let next = this.#oldest.next();
@@ -87,7 +89,7 @@ export class TrackedKeys {
     return next.value;
   }
 
-  /** The keys whose values have expired: they are to be taken. */
+  /** Returns the keys whose values have expired. The caller must `take` them. */
   expired(nowMs: number): string[] {
     if (nowMs < this.#nextExpiryMs) return [];
     this.#nextExpiryMs = Number.POSITIVE_INFINITY;

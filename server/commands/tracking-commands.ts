@@ -1,10 +1,11 @@
 /**
- * The subcommands of CLIENT for keeping values in a cache at the client:
+ * The CLIENT subcommands for client-side caching:
  *
  *   CLIENT TRACKING (ON | OFF) [REDIRECT id] [BCAST] [PREFIX prefix ...] [OPTIN | OPTOUT] [NOLOOP]
  *   CLIENT CACHING (YES | NO), CLIENT GETREDIR, CLIENT TRACKINGINFO
  *
- * Options are checked in Redis' order, with its texts. What tracking does is in key-tracking.ts.
+ * Options are validated in the same order and with the same messages as in Redis. Tracking itself is
+ * implemented in key-tracking.ts.
  */
 import { notIntegerText, readInteger } from '../coordinator/index.js';
 import type { CommandReader, ReplyWriter } from '../protocol/index.js';
@@ -15,7 +16,6 @@ import { type KeyTracking, prefixesMax } from './key-tracking.js';
 /** Finds a connected client by its id. */
 type FindClient = (id: number) => ClientSession | undefined;
 
-/** CLIENT TRACKING. */
 export function runTracking(
   client: ClientSession,
   writer: ReplyWriter,
@@ -43,7 +43,7 @@ interface TrackingOptions {
   readonly redirect: ClientSession | undefined;
 }
 
-/** The options of a CLIENT TRACKING, or an error line. */
+/** Parses the options of CLIENT TRACKING, or returns an error reply. */
 function readOptions(reader: CommandReader, findClient: FindClient): TrackingOptions | string {
   const words = new Set<string>();
   const prefixes: string[] = [];
@@ -64,7 +64,7 @@ function readOptions(reader: CommandReader, findClient: FindClient): TrackingOpt
   return { words, prefixes, redirect };
 }
 
-/** What does not go together, in the options or with how the client tracks keys already. */
+/** Returns an error if the options conflict with each other or with the client's current tracking mode. */
 function mistakeIn({ words, prefixes }: TrackingOptions, { tracking }: ClientSession): string | undefined {
   const [isBroadcast, isIn, isOut] = ['bcast', 'optin', 'optout'].map((word) => words.has(word));
   if (!isBroadcast && prefixes.length > 0) return 'ERR PREFIX option requires BCAST mode to be enabled';
@@ -81,9 +81,9 @@ function cannotSwitch(what: string): string {
   return `ERR You can't switch ${what} before disabling tracking for this client, and then re-enabling it with a different mode.`;
 }
 
-/** A key that begins with two prefixes would be told twice. */
+/** Rejects overlapping prefixes, because a key that matches both would be invalidated twice. */
 function overlapOf(prefixes: readonly string[], existing: readonly string[]): string | undefined {
-  // A prefix more than there may be is refused anyway, and each is compared with all others.
+  // Check the count first, because the comparison below is quadratic.
   if (prefixes.length > prefixesMax) return tooManyPrefixesText;
   const overlaps = (a: string, b: string) => a.startsWith(b) || b.startsWith(a);
   for (const [i, prefix] of prefixes.entries()) {
@@ -96,13 +96,13 @@ function overlapOf(prefixes: readonly string[], existing: readonly string[]): st
   return undefined;
 }
 
-/** Why rkv cannot do what Redis would. */
+/** Returns an error for options that Redis supports but rkv does not. */
 function refusalOf(
   { words, prefixes, redirect }: TrackingOptions,
   { replies }: ClientSession,
   keys: KeyTracking,
 ): string | undefined {
-  // In RESP2 without REDIRECT nobody is told anything, in Redis as well: that needs no support.
+  // RESP2 without REDIRECT sends no invalidations, even in Redis, so it is always allowed.
   const hasEffect = words.size > 0 || redirect !== undefined || replies.protocol === 3;
   if (hasEffect && !keys.isPossible) return severalMembersText;
   if (redirect !== undefined && redirect.replies.protocol !== 3)
@@ -151,12 +151,11 @@ export function setCaching({ reader, tracking }: ClientSession, writer: ReplyWri
   }
 }
 
-/** CLIENT GETREDIR: 0 without REDIRECT, -1 without tracking. */
+/** CLIENT GETREDIR returns 0 without a redirect, and -1 if tracking is off. */
 export function redirectionOf({ tracking }: ClientSession): number {
   return tracking === undefined ? -1 : (tracking.redirect?.id ?? 0);
 }
 
-/** CLIENT TRACKINGINFO. */
 export function writeTrackingInfo(client: ClientSession, writer: ReplyWriter): void {
   const { tracking } = client;
   const flags = tracking === undefined ? ['off'] : flagsOf(tracking);

@@ -1,12 +1,12 @@
 /**
- * The commands that compute a key's new value from the one that it has:
+ * Commands that compute a key's new value from its current one, with their replies:
  *
  *   INCR key, DECR key, INCRBY key integer, DECRBY key integer     the new value
  *   INCRBYFLOAT key number                                         the new value, as a string
  *   APPEND key value, SETRANGE key offset value                    the new length
  *   GETDEL key                                                     the old value
  *
- * The computations are in coordinator/value-change.ts, and run at the member that coordinates the key.
+ * The computations are in coordinator/value-change.ts, and run on the member that coordinates the key.
  */
 import { emptyRange, rangeOf } from '../byte-range.js';
 import {
@@ -46,7 +46,7 @@ export function valueCommands({ updates, limits }: ValueCommandsOptions): Comman
     incrby: (client) => add(client, integerArgument(client.reader, 2)),
     decrby: (client) => {
       const amount = integerArgument(client.reader, 2);
-      // The one integer whose negative has more than 64 bits.
+      // This is the only 64-bit integer whose negation overflows.
       if (amount === -(2n ** 63n)) refuse(client, 'ERR decrement would overflow');
       else add(client, amount === undefined ? undefined : -amount);
     },

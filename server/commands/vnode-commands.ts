@@ -1,7 +1,7 @@
 /**
- * Runs the commands that users have defined for the vnodes, as changes of their key. Their names are not in
- * command-specs.ts, so `CommandRunner` asks here for a name that it does not know. Their numbers follow those of
- * `commandSpecs`, in the order of the definition.
+ * Runs custom commands as updates of their key. They are not in command-specs.ts, so `CommandRunner` tries
+ * them for any name it does not know. Their command numbers follow those of `commandSpecs`, in definition
+ * order.
  */
 import { emptyRange } from '../byte-range.js';
 import { changeKind } from '../coordinator/index.js';
@@ -30,11 +30,11 @@ export interface VnodeCommandRunnerOptions {
   readonly statistics: Pick<CommandStatistics, 'calls' | 'rejected'>;
 }
 
-/** The commands as COMMAND describes those of a module of Redis. */
+/** Describes custom commands the way COMMAND describes those of a Redis module. */
 export function vnodeCommandSpecs(commands: VnodeCommands): CommandSpec[] {
   return [...commands].map(([name, { arguments: counts = 0, isReadOnly = false }]) => ({
     name,
-    // With the name and the key.
+    // The arity includes the name and the key.
     arity: typeof counts === 'number' ? counts + 2 : -(counts[0] + 2),
     flags: [...(isReadOnly ? ['readonly'] : ['write', 'denyoom']), 'module'],
     keys: [1, 1, 1],
@@ -50,13 +50,13 @@ export class VnodeCommandRunner {
     this.#specs = vnodeCommandSpecs(options.vnodeCommands);
   }
 
-  /** Whether the command that the client's reader has found is one of these, and writes. */
+  /** Whether the client's current command is a custom command that writes. */
   isWrite({ reader }: ClientSession): boolean {
     const command = this.#find(reader);
     return command !== undefined && command.isReadOnly !== true;
   }
 
-  /** Runs or refuses the command that the client's reader has found; false if it is none of these. */
+  /** Runs or rejects the client's current command. Returns false if it is not a custom command. */
   run(client: ClientSession): boolean {
     const { reader } = client;
     const command = this.#find(reader);
@@ -92,7 +92,7 @@ export class VnodeCommandRunner {
     const given = reader.count - 2;
     if (given < fewest || given > most) return wrongArityText(nameIn(reader));
     if ((rights & right.known) === 0) return notLoggedInText;
-    // The reply of a writing command may tell the value, too.
+    // A write's reply may reveal the value, so it also needs read permission.
     const needed = isReadOnly ? right.read : right.read | right.write;
     if ((rights & needed) !== needed) return notPermittedText(nameIn(reader));
     const sizeBytes = argumentsBytes(reader);
@@ -103,7 +103,7 @@ export class VnodeCommandRunner {
   }
 }
 
-/** Of the arguments behind the key, as they travel: each with four bytes for its length. */
+/** Returns the encoded size of the arguments after the key, each with a four-byte length. */
 function argumentsBytes(reader: CommandReader): number {
   const range = emptyRange();
   let sizeBytes = 0;

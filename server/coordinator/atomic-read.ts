@@ -1,9 +1,10 @@
 /**
- * A linearizable get (the multi-writer register of Attiya, Bar-Noy and Dolev, 1995, as Lynch and Shvartsman
- * extended it): reads from all voting vnodes, takes the newest record of a majority and, unless a majority holds it,
- * writes it back until one does. It replies only then, so that no later get can return an older record.
+ * A linearizable get, using the ABD register (Attiya, Bar-Noy and Dolev, 1995) as extended to multiple
+ * writers by Lynch and Shvartsman. It reads from all voting vnodes and takes the newest record among a
+ * majority. If a majority does not hold that record yet, it writes it back before replying, so no later get
+ * can return an older one.
  *
- * Later replies of vnodes never change its own reply; a replica that they show to be behind is noted for read repair.
+ * Late replies never change the result, but a stale replica that they reveal is queued for read repair.
  */
 import type { RequestRef } from '../protocol/index.js';
 import { copyOfRecord, emptyRecordView, type RecordView } from '../storage/index.js';
@@ -19,13 +20,16 @@ export class AtomicRead implements OpenRequest {
   readonly #start: AtomicStart;
   readonly #ref: RequestRef;
   readonly #reads: ReplicaRound;
-  /** While the newest record is written back. */
+  /** Set during the write-back phase. */
   #writes: ReplicaRound | undefined;
   #hasReplied = false;
   #isClosed = false;
   #newest: RecordView | undefined;
   #newestBytes = 0;
-  /** Vnodes that hold the newest record, or a newer one; if there is none, those that have none. */
+  /**
+   * The vnodes that hold the newest record or a newer one. If no record was found, these are the vnodes
+   * without one.
+   */
   readonly #holders = new Set<ReplicaVnode>();
 
   constructor(parts: AtomicParts, start: AtomicStart) {
@@ -96,7 +100,7 @@ export class AtomicRead implements OpenRequest {
     if (order >= 0) this.#holders.add(vnode);
   }
 
-  /** Copies a record as the newest one; false if there is no room for it. */
+  /** Copies a record as the newest so far. Returns false if that would exceed the memory limit. */
   #keep(record: RecordView): boolean {
     const { held, clock } = this.#parts;
     const bytes = record.valueEnd - record.valueStart;
@@ -104,7 +108,7 @@ export class AtomicRead implements OpenRequest {
     held.give(this.#newestBytes);
     this.#newestBytes = bytes;
     this.#newest = copyOfRecord(record);
-    // So that this node's next write has a higher version than what it has read.
+    // This gives the node's next write a higher version than the one it has just read.
     clock.observe(this.#newest.version, 0);
     return true;
   }
@@ -123,7 +127,7 @@ export class AtomicRead implements OpenRequest {
     }
   }
 
-  /** Replies if a majority holds the newest record; else writes it back. */
+  /** Replies if a majority holds the newest record, and otherwise writes it back. */
   #decide(): void {
     const writes = new ReplicaRound(this.#start.groups);
     for (const vnode of this.#holders) writes.markReplied(vnode);
@@ -155,7 +159,7 @@ export class AtomicRead implements OpenRequest {
     this.#release();
   }
 
-  /** Without `withinMs`, too many replicas failed before the deadline. */
+  /** `withinMs` is set for a timeout, and omitted if too many replicas failed before the deadline. */
   #fail(withinMs?: number): void {
     const { received, needed } = (this.#writes ?? this.#reads).votes;
     this.#hasReplied = true;
@@ -169,7 +173,7 @@ export class AtomicRead implements OpenRequest {
     this.#parts.open.close(this.#ref);
   }
 
-  /** Frees the value. The version stays, to be compared with late replies. */
+  /** Releases the value, but keeps the version for comparison with late replies. */
   #release(): void {
     this.#parts.held.give(this.#newestBytes);
     this.#newestBytes = 0;

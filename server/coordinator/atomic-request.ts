@@ -1,4 +1,4 @@
-/** What atomic reads and writes have in common: the parts of the node that they use, their start and their reply. */
+/** Types shared by atomic reads and writes. */
 import type { ByteRange } from '../byte-range.js';
 import type { HybridClock, RecordView } from '../storage/index.js';
 import type { FullDisks } from './full-disks.js';
@@ -15,25 +15,31 @@ export interface AtomicParts extends MemberView {
   readonly clock: HybridClock;
   readonly repair: Pick<ReadRepair, 'note'>;
   readonly nowMs: () => number;
-  /** The wall clock, by which records expire. */
+  /** The wall clock, used for expiry. */
   readonly wallMs: () => number;
 }
 
 export interface AtomicStart {
-  /** Belongs to the request. */
+  /** A copy that the request owns. */
   readonly key: ByteRange;
   readonly groups: readonly ReplicaGroup[];
-  /** The key's primaries as this node knows them (see `viewOf`): a vnode that knows others refuses. */
+  /**
+   * A hash of the key's primaries as this node sees them (see `viewOf`). A vnode with a different view
+   * rejects the request.
+   */
   readonly view: number;
   readonly timeoutMs: number;
   readonly reply: AtomicReply;
 }
 
-/** How an atomic request ends: exactly once, by one of these calls. */
+/** An atomic request ends with exactly one call to one of these methods. */
 export interface AtomicReply {
-  /** A majority, these vnodes among it, holds this record; undefined if it holds none. */
+  /** A majority, including these vnodes, holds this record, or no record if it is undefined. */
   read(record: RecordView | undefined, vnodes: readonly ReplicaVnode[]): void;
-  /** A majority, these vnodes among it, holds this write; `existed` says whether the first phase found a value. */
+  /**
+   * A majority, including these vnodes, has stored the write. `existed` is true if the first phase found a
+   * value.
+   */
   stored(record: RecordView, existed: boolean, vnodes: readonly ReplicaVnode[]): void;
   failed(failure: RequestFailure): void;
 }

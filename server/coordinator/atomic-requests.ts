@@ -1,12 +1,13 @@
 /**
- * Starts atomic requests: finds the vnodes that vote on a key, and refuses a request that cannot succeed before
- * anything is sent. Also the adapters that turn an atomic reply into that of a plain request, or of one with a
- * quorum.
+ * Starts atomic requests. It finds the vnodes that vote on a key, and rejects a request that cannot succeed
+ * before sending anything. This file also has the adapters that convert an atomic reply for plain requests
+ * and for requests with quorum options.
  *
- * Invariant: two requests of a key that overlap have a voter in common, whatever their nodes know of the ring. All
- * must reach the same members, so a key has the cluster's n copies even where there are fewer members: then some hold
- * several. While ownership moves, a majority of the old primaries and one of the new must vote. Each message carries
- * its sender's view of the key's primaries, and a member with another view refuses it.
+ * Invariant: any two concurrent requests for a key share a voter, whatever their nodes know about the ring.
+ * All requests must reach the same members, so a key has the cluster's n replicas even if there are fewer
+ * members, some of which then hold several. While ownership moves, a majority of both the old and the new
+ * primaries must vote. Each message carries the sender's view of the key's primaries, and a member with a
+ * different view rejects it.
  */
 import type { ByteRange } from '../byte-range.js';
 import { PreferenceList } from '../ring/index.js';
@@ -32,9 +33,8 @@ export interface AtomicRequestsOptions extends AtomicParts {
   requestsMax: number;
 }
 
-/** Parameters of one request. */
 export interface AtomicOptions {
-  /** Members that must reply; in any case a majority must. */
+  /** The number of members that must reply. A majority is always required. */
   readonly needed: number;
   readonly timeoutMs: number;
 }
@@ -63,7 +63,7 @@ export class AtomicRequests {
     else reply.failed(tooManyHeldBytes(held.max));
   }
 
-  /** Undefined if the request was refused. */
+  /** Returns undefined if the request was rejected. */
   #admit(key: ByteRange, reply: AtomicReply, options: AtomicOptions | undefined): AtomicStart | undefined {
     const { open, requestsMax, rings, isUp } = this.#options;
     const { timeoutMs, needed } = options ?? { timeoutMs: this.#options.timeoutMs, needed: 1 };
@@ -94,12 +94,12 @@ export class AtomicRequests {
   }
 }
 
-/** Replies to an atomic request as to any other plain request. */
+/** Delivers an atomic result as the reply to a plain request. */
 export class PlainReplyAdapter<Client> implements AtomicReply {
   readonly #replies: RequestReplies<Client>;
   readonly #origin: RequestOrigin<Client>;
 
-  /** Copies the origin, which is filled in again for each request. */
+  /** Copies the origin, because the caller reuses it for each request. */
   constructor(replies: RequestReplies<Client>, origin: RequestOrigin<Client>) {
     this.#replies = replies;
     this.#origin = { client: origin.client, ticket: replies.defer(origin), form: origin.form };
@@ -121,8 +121,9 @@ export class PlainReplyAdapter<Client> implements AtomicReply {
 }
 
 /**
- * Replies to an atomic request as to one that names its quorum: with what each vnode that was counted holds, which is
- * the same for all. A failure is an error and no list, since only an error says whether a write may take effect.
+ * Delivers an atomic result as the reply to a request with quorum options, listing the same result for each
+ * vnode that counted. A failure is reported as an error instead of a list, because only an error says whether
+ * a write may still take effect.
  */
 export class QuorumReplyAdapter implements AtomicReply {
   readonly #wallMs: () => number;

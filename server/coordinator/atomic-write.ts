@@ -1,9 +1,9 @@
 /**
- * A linearizable put or delete, in two phases: reads the versions that the voting vnodes hold and, when a majority
- * has replied, writes under one version above all of these, until a majority holds it. The version is issued once: a
- * message that is sent again carries it again, and vnodes that have it already acknowledge it.
+ * A linearizable put or delete, in two phases. It reads the versions from a majority of the voting vnodes,
+ * then writes with a higher version until a majority has stored it. The version is issued only once, so
+ * resending the write is idempotent.
  *
- * Until the second phase begins nothing has been done, and a failure is definite.
+ * A failure before the second phase is definite, because nothing has been written.
  */
 import { flagVersionOnly, type RequestRef } from '../protocol/index.js';
 import { copyWithoutValue, isAlive, type RecordView, versionBytes } from '../storage/index.js';
@@ -17,7 +17,7 @@ export class AtomicWrite implements OpenRequest {
   readonly deadlineMs: number;
   readonly #parts: AtomicParts;
   readonly #start: AtomicStart;
-  /** Belongs to the request; its version is filled in when the second phase begins. */
+  /** A copy that the request owns. Its version is filled in when the second phase starts. */
   readonly #record: RecordView;
   readonly #heldBytes: number;
   readonly #ref: RequestRef;
@@ -27,7 +27,7 @@ export class AtomicWrite implements OpenRequest {
   #newest: RecordView | undefined;
   #isEnded = false;
 
-  /** The bytes of the record's value were taken from `held`. */
+  /** The caller has already charged the value's size to `held`. */
   constructor(parts: AtomicParts, start: AtomicStart, record: RecordView) {
     this.#parts = parts;
     this.#start = start;
@@ -125,7 +125,7 @@ export class AtomicWrite implements OpenRequest {
     if (!round.canReachQuorum) this.#fail(round);
   }
 
-  /** Without `withinMs`, too many replicas failed before the deadline. */
+  /** `withinMs` is set for a timeout, and omitted if too many replicas failed before the deadline. */
   #fail(round: ReplicaRound, withinMs?: number): void {
     const { received, needed } = round.votes;
     const cause = tooFewReplies(received, needed, 'primaries', withinMs);

@@ -1,8 +1,8 @@
 /**
- * Conditional updates: writes that depend on the value that a key has. Some set a value that the client gives, if a
- * condition is met (SET with NX, XX, GET or KEEPTTL, and GETEX); others compute the new value from the old one (INCR,
- * APPEND, EXPIRE; see value-change.ts, where a new kind belongs). Defines what an update makes of a record, and how it
- * is encoded for other nodes. `UpdateCoordinator` runs updates, whatever their kind.
+ * Conditional updates are writes that depend on a key's current value. Some set a client-supplied value if a
+ * condition holds (SET with NX, XX, GET or KEEPTTL, and GETEX). Others compute the new value from the old one
+ * (INCR, APPEND, EXPIRE; add new kinds to value-change.ts). This file defines how an update transforms a
+ * record and how it is encoded for other nodes. `UpdateCoordinator` runs them.
  */
 import { type ByteRange, rangeOf } from '../byte-range.js';
 import { flagExpires, flagTombstone, type LinkMessage } from '../protocol/index.js';
@@ -12,19 +12,21 @@ import { notDone, type RequestFailure } from './request-failure.js';
 import { changedValue, isKnownChange, type ValueChange } from './value-change.js';
 
 export interface ConditionalUpdate {
-  /** Whether the key must have a value. An update that keeps the value needs one in any case. */
+  /** Whether the key must exist. An update that keeps the value always needs the key to exist. */
   readonly condition: 'none' | 'absent' | 'present';
-  /** The new value; undefined keeps the old one and changes only its expiry. */
+  /** The new value. Undefined keeps the old value and only changes its expiry. */
   readonly value: ByteRange | undefined;
-  /** When the value expires, in milliseconds since 1970, or `neverExpires`; undefined keeps the old expiry. */
+  /** The new expiry as Unix time in milliseconds, or `neverExpires`. Undefined keeps the old expiry. */
   readonly expiresMs: number | undefined;
   /** Whether the outcome includes the old value. */
   readonly returnsOld: boolean;
-  /** The kind of a `ValueChange`, whose operand is then `value`; all other fields have no effect. */
+  /**
+   * If set, this is the kind of a `ValueChange`, `value` is its operand, and the other fields are ignored.
+   */
   readonly change?: number | undefined;
 }
 
-/** The update that applies a change to whatever the key has. */
+/** Wraps a value change as an update without conditions. */
 export function updateOf({ kind, operand }: ValueChange): ConditionalUpdate {
   return { condition: 'none', value: operand, expiresMs: undefined, returnsOld: false, change: kind };
 }
@@ -32,33 +34,34 @@ export function updateOf({ kind, operand }: ValueChange): ConditionalUpdate {
 export type UpdateOutcome =
   | {
       readonly kind: 'done';
-      /** A new record was written; false if the condition was not met, or there was nothing to change. */
+      /** False if nothing was written, because the condition failed or there was nothing to change. */
       readonly isStored: boolean;
       /**
-       * The old value, if the update returns it and there was one; of an update with a `change`, the result of that.
+       * The old value, if it was requested and existed. For an update with a `change`, this is the change's
+       * result.
        */
       readonly returned: Buffer | undefined;
-      /** Of the new record, if one was written. */
+      /** The version of the new record, if one was written. */
       readonly version?: Buffer;
     }
-  /** The old value does not allow the change, and nothing was written: an error line for the client. */
+  /** The change does not apply to the old value, so nothing was written. `text` is the error reply. */
   | { readonly kind: 'refused'; readonly text: string }
   | RequestFailure;
 
-/** What an update makes of a key. */
+/** The result of applying an update to a key's record. */
 export type UpdateResult =
   | {
       readonly kind: 'done';
       /**
-       * The record to write, as a view, without a version. Undefined if there is nothing to write: the condition is not
-       * met, or the value already expires when it should.
+       * The record to write, as a view without a version. Undefined if the condition failed or the expiry is
+       * already as requested.
        */
       readonly record: RecordView | undefined;
       readonly returned: Buffer | undefined;
     }
   | Extract<UpdateOutcome, { kind: 'refused' }>;
 
-/** `found` is the key's newest record, `commands` are those of the user. */
+/** `found` is the key's newest record, and `commands` are the custom commands. */
 export function applyUpdate(
   update: ConditionalUpdate,
   found: RecordView | undefined,
@@ -96,22 +99,23 @@ function updatedRecord(
 }
 
 /**
- * The flags of an update message, beside those of its record. The bits of `flagTombstone` (the value is kept) and
- * `flagExpires` are taken; 128 is free.
+ * Flags of an update message, in addition to its record's. `flagTombstone` (keep the value) and `flagExpires`
+ * are taken, and 128 is free.
  */
 const flagIfAbsent = 2;
 const flagIfPresent = 4;
 const flagReturnsOld = 8;
 const flagKeepsExpiry = 16;
 /**
- * The message's value is a `ValueChange`: its kind in one byte, and its operand. A member that does not know this bit
- * reads an update that keeps value and expiry, and so changes nothing; its reply is without `flagChanged`.
+ * The message's value is a `ValueChange`: one byte for the kind, then the operand. An older member that does
+ * not know this bit sees an update that keeps the value and expiry, so it changes nothing and replies without
+ * `flagChanged`.
  */
 const flagChange = 64;
 const flagsOfChange = flagChange | flagTombstone | flagKeepsExpiry;
 const flagsKnown = 127;
 
-/** An update as flags and a record, for `FrameWriter.update`. */
+/** Encodes an update as flags and a record for `FrameWriter.update`. */
 export function encodeUpdate(update: ConditionalUpdate): { flags: number; record: RecordView } {
   const { condition, value, expiresMs, returnsOld, change } = update;
   if (change !== undefined) {
@@ -129,8 +133,8 @@ export function encodeUpdate(update: ConditionalUpdate): { flags: number; record
 }
 
 /**
- * The update in a message; its value points into the frame. Undefined if this version does not know it, so that the
- * sender must be refused.
+ * Decodes an update whose value points into the frame. Returns undefined if this version does not support it,
+ * in which case it must be rejected.
  */
 export function decodeUpdate({ flags, record }: LinkMessage): ConditionalUpdate | undefined {
   const { value, valueStart, valueEnd } = record;
@@ -149,7 +153,7 @@ export function decodeUpdate({ flags, record }: LinkMessage): ConditionalUpdate 
   };
 }
 
-/** The reply for an update that the key's coordinator does not know, since it runs an older version. */
+/** The failure for an update that the key's coordinator is too old to support. */
 export function unknownUpdate(): RequestFailure {
   const cause = "the key's coordinator runs an older version of rkv that does not support this command";
   return notDone('unavailable', cause, 'Upgrade all members first.');

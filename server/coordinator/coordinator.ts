@@ -1,12 +1,14 @@
 /**
- * Coordinates plain requests: finds the vnodes of a key, reads and writes the local ones directly and the others over
- * links. PendingRequests counts the replies. A request that cannot succeed is refused before anything is sent.
+ * Coordinates plain requests, meaning gets, puts and deletes without quorum options. It finds a key's vnodes,
+ * accesses local ones directly and remote ones over links, and lets PendingRequests count the replies. A
+ * request that cannot succeed is rejected before anything is sent.
  *
- * Sloppy, fallbacks take the place of members whose links are down, and count; strict, only primaries do; atomic
- * requests go to AtomicRequests. Hinted handoff returns to the primaries the records that fallbacks took.
+ * With sloppy consistency, fallbacks stand in for members that are down and count towards the quorum, and
+ * hinted handoff later returns their records to the primaries. With strict consistency, only primaries count.
+ * Atomic requests go to AtomicRequests.
  *
- * A request for which local vnodes are enough ends at once, without a slot and without an allocation. Where writes
- * are durable only after a while, the replies of local vnodes come through the gate, as if from another member.
+ * A request that local vnodes can satisfy completes immediately, without a slot or an allocation. With
+ * durable storage, local replies pass through the ack gate as if they came from another member.
  */
 import type { ByteRange } from '../byte-range.js';
 import { flagExisted } from '../protocol/index.js';
@@ -39,15 +41,15 @@ import type { RequestOrigin, RequestReplies } from './request-outcome.js';
 import type { RingHolder } from './request-ring.js';
 
 export interface CoordinatorOptions<Client> {
-  /** The number of this member. */
+  /** This node's member number. */
   self: number;
   rings: RingHolder;
-  /** 1 for each member that can be reached now; kept up to date by the owner. */
+  /** 1 for each reachable member. The caller keeps it up to date. */
   isUp: Uint8Array;
   fullDisks: FullDisks;
-  /** Only primaries count. */
+  /** If true, only primaries count. */
   isStrict: boolean;
-  /** Takes all requests, if the cluster's consistency is atomic. */
+  /** Handles all requests if the cluster's consistency level is atomic. */
   atomic: AtomicRequests | undefined;
   vnodes: NodeVnodes;
   clock: HybridClock;
@@ -60,9 +62,9 @@ export interface CoordinatorOptions<Client> {
 export class Coordinator<Client> {
   readonly #options: CoordinatorOptions<Client>;
   readonly #list = new PreferenceList(replicasMax);
-  /** How many partitions the list is for, some of which may have nobody. */
+  /** How many partitions the current list covers. Some of them may have no reachable vnode. */
   #span = 0;
-  /** The record being written, and the one found in a local vnode. */
+  /** Reusable views for the record being written and the record read from a local vnode. */
   readonly #written = emptyRecordView();
   readonly #found: RecordView = emptyRecordView();
 
@@ -71,7 +73,7 @@ export class Coordinator<Client> {
     this.#written.version = Buffer.alloc(versionBytes);
   }
 
-  /** Gets the newest record of r members. */
+  /** Reads the newest record among r members. */
   get(origin: RequestOrigin<Client>, key: ByteRange): void {
     const { rings, atomic, replies } = this.#options;
     const { n, r } = rings.current.quorum;
@@ -79,12 +81,12 @@ export class Coordinator<Client> {
     else this.#get(origin, key, n, r);
   }
 
-  /** Gets the record of the key's first vnode. */
+  /** Reads from the key's first vnode only. */
   getFirst(origin: RequestOrigin<Client>, key: ByteRange): void {
     this.#get(origin, key, 1, 1);
   }
 
-  /** Stores a value under a new version. It expires at `expiresMs`, see storage/version.ts. */
+  /** Stores a value under a new version, expiring at `expiresMs` (see storage/version.ts). */
   put(origin: RequestOrigin<Client>, key: ByteRange, value: ByteRange, expiresMs: number): void {
     const { atomic, replies } = this.#options;
     if (atomic !== undefined) {
@@ -121,8 +123,8 @@ export class Coordinator<Client> {
     const list = this.#list;
     const needed = this.#select(key, n, r);
     if (needed === 1) {
-      // One reply is enough, so the first local vnode gives it, wherever it stands in the list. Primaries come first,
-      // and a fallback does not know what they have.
+      // One reply is enough, so use the first local vnode in the list. Skip a local fallback if a primary is
+      // up, because a fallback may lack the primary's data.
       for (let i = 0; i < list.count; i++) {
         if (list.members[i] !== self) continue;
         if (list.isPrimary[i] !== list.isPrimary[0]) break;
@@ -137,7 +139,9 @@ export class Coordinator<Client> {
     pending.check(slot);
   }
 
-  /** Replies from a local vnode; false if it cannot read the key, or not yet. */
+  /**
+   * Replies from a local vnode. Returns false if it cannot read the key, or the record is not durable yet.
+   */
   #getLocal(origin: RequestOrigin<Client>, key: ByteRange, partition: number): boolean {
     const { self, vnodes, replies } = this.#options;
     const record = this.#found;
@@ -223,13 +227,13 @@ export class Coordinator<Client> {
     const position = placement.position(key.bytes, key.start, key.end);
     this.#span = n < quorum.n ? n : spans[position]!;
     lists.select(position, this.#span, isUp, list);
-    // Primaries come first.
+    // Primaries come first, so this drops the fallbacks.
     if (isStrict) while (list.count > 0 && list.isPrimary[list.count - 1] === 0) list.count--;
     const possible = distinctOwners[position]!;
     return needed < possible ? needed : possible;
   }
 
-  /** Fails a request that cannot succeed now. */
+  /** Fails the request and returns true if it cannot succeed right now. */
   #isRefused(origin: RequestOrigin<Client>, needed: number): boolean {
     const { pending, replies } = this.#options;
     const members = distinctMembers(this.#list);

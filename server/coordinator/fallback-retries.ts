@@ -1,7 +1,7 @@
 /**
- * Retries of plain requests at fallbacks, if fallbacks count: in place of vnodes that are lost, and beside vnodes
- * that are slow. A fallback gets a write under the same version, so it does no harm if the first vnode has stored it
- * after all. The keys and values of recent requests are kept for this in `RequestBytes`.
+ * Retries plain requests on fallbacks under sloppy consistency: in place of vnodes that are down or full, and
+ * in addition to slow ones (hedging). A retried write keeps its version, so it is harmless if the original
+ * vnode stored it after all. `RequestBytes` keeps recent keys and values for these retries.
  */
 import { type ByteRange, emptyRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -21,21 +21,21 @@ interface FallbackRetriesOptions {
   isUp: Uint8Array;
   fullDisks: FullDisks;
   messages: ReplicaMessages;
-  /** Only primaries count: there are no retries. */
+  /** If true, only primaries count and nothing is retried. */
   isStrict: boolean;
-  /** A vnode is slow when it has not replied for so long, and no message of its member came either. */
+  /** A vnode counts as slow once both it and its member have been silent this long. */
   hedgeMs: number;
-  /** When the last message of a member came. */
+  /** Returns when the last message from a member arrived. */
   receivedMsOf(member: number): number;
   repair: Pick<ReadRepair, 'note'>;
 }
 
 export class FallbackRetries {
-  /** Vnodes that got a request in place of others, or beside them. */
+  /** Counts the requests sent to replacement or additional vnodes. */
   retried = 0;
   readonly #options: FallbackRetriesOptions;
   readonly #list = new PreferenceList(replicasMax);
-  /** Filled in again for each use. */
+  /** Scratch space, overwritten on each use. */
   #isAvailable: Uint8Array = new Uint8Array(0);
   readonly #key = emptyRange();
   readonly #value = emptyRange();
@@ -46,7 +46,7 @@ export class FallbackRetries {
     this.#options = options;
   }
 
-  /** Keeps what a retry needs. Call it when a request has its slot; a get has no record. */
+  /** Saves what a retry needs. Call this once the request has a slot. `record` is undefined for a get. */
   keep(slot: number, copies: number, key: ByteRange, record: RecordView | undefined): void {
     const { table, bytes } = this.#options;
     table.copies[slot] = copies;
@@ -64,7 +64,7 @@ export class FallbackRetries {
     table.bestExpiresMs[slot] = record.expiresMs;
   }
 
-  /** Notes the key of a slot for read repair. */
+  /** Queues a request's key for read repair. */
   repair(slot: number): void {
     const { table, bytes, repair } = this.#options;
     if (bytes.view(table.keptAt[slot]!, 0, table.keyBytes[slot]!, this.#key)) repair.note(this.#key);
@@ -96,9 +96,9 @@ export class FallbackRetries {
   }
 
   /**
-   * Sends the request to fallbacks on further members beside vnodes that are slow: once, and a get only when a vnode
-   * has replied, since a fallback without a record says nothing about a primary that may have one. From then on the
-   * replies of fallbacks to a get count as those of primaries do.
+   * Hedges a request by also sending it to fallbacks on other members when vnodes are slow. This happens at
+   * most once. A get is only hedged after some vnode has replied, because an empty fallback says nothing
+   * about what a primary has. After hedging, fallback replies count like those of primaries.
    */
   hedge(slot: number, nowMs: number, begunMs: number): void {
     const { table, isUp, isStrict, hedgeMs, receivedMsOf } = this.#options;
@@ -122,7 +122,7 @@ export class FallbackRetries {
     this.#retry(slot, isAvailable, true);
   }
 
-  /** Sends the request to vnodes of the current preference list that have not got it. */
+  /** Sends the request to the vnodes in the current preference list that have not received it yet. */
   #retry(slot: number, isAvailable: Uint8Array, onlyNewMembers: boolean, vnodesMax = replicasMax): void {
     const { table, rings, messages } = this.#options;
     if (!this.#view(slot)) return;
@@ -142,15 +142,16 @@ export class FallbackRetries {
       sent++;
       if (isWrite) messages.sendPut(member, ref, partition, this.#key, this.#record);
       else messages.sendGet(member, ref, partition, this.#key, 0);
-      // This node's own vnode replies at once, and that may have ended the request.
+      // A local vnode replies synchronously, which may have completed the request.
       if (!table.isCurrent(ref) || table.isLingering[slot] === 1) return;
     }
   }
 
-  /** Points at the key and the record that were kept for a request; false if they are gone. */
+  /** Points the views at a request's saved key and record. Returns false if they have been overwritten. */
   #view(slot: number): boolean {
     const { table, bytes } = this.#options;
-    // Not out of one array: with a fraction in it, V8 makes fractions of all, and so of the places in all requests.
+    // Do not destructure these from one array. A single float in it makes V8 store all of them as floats,
+    // which then spreads to the offsets of all requests.
     const at = table.keptAt[slot]!;
     const keyBytes = table.keyBytes[slot]!;
     if (!bytes.view(at, 0, keyBytes, this.#key)) return false;
@@ -166,7 +167,7 @@ export class FallbackRetries {
     return true;
   }
 
-  /** Whether a vnode has got the request, or with partition -1 any vnode of the member. */
+  /** Whether the request was sent to this vnode, or to any vnode of the member if `partition` is -1. */
   #hasEntry(slot: number, member: number, partition: number): boolean {
     const { table } = this.#options;
     const first = slot * replicasMax;
@@ -177,7 +178,9 @@ export class FallbackRetries {
     return false;
   }
 
-  /** Enters a vnode in place of one that has failed, or as a further one; false if there is no room. */
+  /**
+   * Adds a vnode to the request, reusing a failed entry if there is one. Returns false if the list is full.
+   */
   #enter(slot: number, member: number, partition: number, isPrimary: number): boolean {
     const { table } = this.#options;
     const first = slot * replicasMax;
@@ -194,29 +197,29 @@ export class FallbackRetries {
   }
 }
 
-/** A key and value that take more than this part of the buffer are not kept. */
+/** A key and value that exceed this fraction (1/8) of the buffer are not saved. */
 const shareMax = 8;
 
 const initialBytes = 64 * 1024;
 
 /**
- * A ring buffer with the keys and values of recent requests. Nothing is ever freed: old bytes are written over, and a
- * request whose bytes are gone is not retried. So keeping costs a copy, and no allocation.
+ * A ring buffer of the keys and values of recent requests. Old bytes are simply overwritten, and a request
+ * whose bytes are gone is not retried. Saving therefore costs one copy and no allocation.
  */
 export class RequestBytes {
   readonly #capacityMax: number;
   #buffer: Buffer = Buffer.alloc(0);
-  /** How many bytes were ever written, gaps included. */
+  /** Total number of bytes ever written, including skipped gaps. */
   #written = 0;
-  /** Where the next ones go. */
+  /** The offset of the next write. */
   #next = 0;
 
-  /** The buffer begins small, and grows to this size before anything is written over. */
+  /** The buffer starts small and grows to this size before anything is overwritten. */
   constructor(capacityMaxBytes: number) {
     this.#capacityMax = capacityMaxBytes;
   }
 
-  /** Copies a key and a value, one behind the other; returns their place, or -1 if they are too long. */
+  /** Copies a key followed by a value. Returns their position, or -1 if they are too large. */
   keep(key: ByteRange, value: Buffer, valueStart: number, valueEnd: number): number {
     const bytes = key.end - key.start + valueEnd - valueStart;
     if (bytes * shareMax > this.#capacityMax) return -1;
@@ -228,18 +231,22 @@ export class RequestBytes {
     return at;
   }
 
-  /** Points `range` at so many bytes, `offset` behind the place that `keep` returned; false if they are gone. */
+  /**
+   * Points `range` at `bytes` bytes, starting `offset` after a position returned by `keep`. Returns false if
+   * they have been overwritten.
+   */
   view(at: number, offset: number, bytes: number, range: ByteRange): boolean {
     const capacity = this.#buffer.length;
     if (at < 0 || this.#written - at > capacity) return false;
     range.bytes = this.#buffer;
-    // An integer to V8 as well: one fraction among the places of keys makes all code slower that reads such places.
+    // `| 0` keeps this a small integer for V8. A single float offset would deoptimize all code that reads key
+    // ranges.
     range.start = ((at % capacity) | 0) + offset;
     range.end = range.start + bytes;
     return true;
   }
 
-  /** Moves the bytes to the same places of a larger buffer; in the largest one, goes on at the beginning. */
+  /** Grows the buffer, keeping all offsets. At the maximum size, wraps around to the start instead. */
   #makeRoom(bytes: number): void {
     const smaller = this.#buffer;
     if (smaller.length < this.#capacityMax) {

@@ -1,5 +1,5 @@
 /**
- * Requests for one key: quorums, and the coordinator that sends requests to the key's vnodes and counts their
+ * Single-key requests: quorums, and the coordinator that sends requests to a key's vnodes and counts their
  * replies.
  */
 

@@ -1,9 +1,9 @@
 /**
- * Sums of decimal numbers as INCRBYFLOAT of Redis computes them: in the 80-bit floating point of x86 processors
- * (`long double`: 64 bits of precision), printed with 17 decimals less the zeros at the end. JavaScript's numbers have
- * 53 bits, and would show 0.30000000000000004 where Redis shows 0.3.
+ * Adds decimal numbers exactly as Redis's INCRBYFLOAT does: in x86 80-bit floating point (`long double`, with
+ * 64 bits of precision), printed with 17 decimals and no trailing zeroes. JavaScript numbers have 53 bits,
+ * and would give 0.30000000000000004 where Redis gives 0.3.
  *
- * A number is exact here: an integer times a power of two. Rounding is to the nearest, and to even between two.
+ * A number is represented exactly, as an integer times a power of two. Rounding is to nearest, ties to even.
  */
 
 export type LongDouble =
@@ -11,16 +11,16 @@ export type LongDouble =
   | { readonly kind: 'infinite' };
 
 const precisionBits = 64;
-/** Of the lowest bit: below it, numbers lose precision and then become zero. */
+/** The smallest exponent of the lowest bit. Smaller numbers lose precision and eventually become zero. */
 const exponentMin = -16_445;
-/** Numbers from 2 to this power on are infinite. */
+/** Numbers of at least 2 to this power are infinite. */
 const magnitudeBitsMax = 16_384;
-/** As Redis: longer texts are no numbers. */
+/** Like Redis, reject longer strings. */
 const textLengthMax = 5 * 1024;
 /** Decimal exponents beyond this are out of range, however many digits the number has. */
 const decimalExponentMax = 12_000;
 
-/** Reads a number as C's strtold does, in decimal or hexadecimal; undefined if Redis would refuse it. */
+/** Parses a decimal or hexadecimal number like C's strtold. Returns undefined if Redis would reject it. */
 export function readFloat(text: string): LongDouble | undefined {
   if (text.length >= textLengthMax) return undefined;
   if (/^[+-]?inf(inity)?$/i.test(text)) return { kind: 'infinite' };
@@ -34,12 +34,12 @@ export function readFloat(text: string): LongDouble | undefined {
   if (Math.abs(exponent) > (hexadecimal === null ? 1 : 4) * decimalExponentMax) return undefined;
   const scale = (hexadecimal === null ? 10n : 2n) ** BigInt(Math.abs(exponent));
   const read = exponent < 0 ? rounded(digits, scale, 0) : rounded(digits * scale, 1n, 0);
-  // What is too large, or so small that nothing is left of it, is out of range.
+  // Reject both overflow and underflow to zero.
   if (read.kind === 'infinite' || read.mantissa === 0n) return undefined;
   return sign === '-' ? { ...read, mantissa: -read.mantissa } : read;
 }
 
-/** The sum as text; undefined if it is infinite. */
+/** Returns the sum as a string, or undefined if it is infinite. */
 export function addFloats(a: LongDouble, b: LongDouble): string | undefined {
   if (a.kind === 'infinite' || b.kind === 'infinite') return undefined;
   const exponent = Math.min(a.exponent, b.exponent);
@@ -50,10 +50,13 @@ export function addFloats(a: LongDouble, b: LongDouble): string | undefined {
   return exact < 0n && text !== '0' ? `-${text}` : text;
 }
 
-/** `numerator / denominator * 2^exponent`, rounded to what a long double holds; none of them is negative. */
+/**
+ * Rounds `numerator / denominator * 2^exponent` to a long double. The numerator and denominator must not be
+ * negative.
+ */
 function rounded(numerator: bigint, denominator: bigint, exponent: number): LongDouble {
   if (numerator === 0n) return { kind: 'finite', mantissa: 0n, exponent: 0 };
-  // The quotient has one bit more or less than the difference of the lengths.
+  // The quotient's bit length is within one of the difference between the operands' lengths.
   const shift = Math.max(
     bitLength(numerator) - bitLength(denominator) - precisionBits,
     exponentMin - exponent,
@@ -61,7 +64,7 @@ function rounded(numerator: bigint, denominator: bigint, exponent: number): Long
   const [over, under] =
     shift < 0 ? [numerator << BigInt(-shift), denominator] : [numerator, denominator << BigInt(shift)];
   const mantissa = nearest(over, under);
-  // With one bit too many, round once, from the exact value.
+  // If there is one bit too many, round again from the exact value to avoid double rounding.
   if (bitLength(mantissa) > precisionBits && shift + exponent >= exponentMin)
     return finite(nearest(over, under * 2n), exponent + shift + 1);
   return finite(mantissa, exponent + shift);
@@ -73,7 +76,7 @@ function finite(mantissa: bigint, exponent: number): LongDouble {
     : { kind: 'finite', mantissa, exponent };
 }
 
-/** The integer nearest to a quotient; the even one of two that are as near. */
+/** Rounds a quotient to the nearest integer, with ties to even. */
 function nearest(over: bigint, under: bigint): bigint {
   const quotient = over / under;
   const twice = (over % under) * 2n;
@@ -87,7 +90,7 @@ function bitLength(value: bigint): number {
 
 const decimals = 17;
 
-/** As printf's `%.17Lf`, without zeros at the end. */
+/** Formats like printf's `%.17Lf`, without trailing zeroes. */
 function decimalText(mantissa: bigint, exponent: number): string {
   const scaled = mantissa * 10n ** BigInt(decimals);
   const integer = exponent < 0 ? nearest(scaled, 1n << BigInt(-exponent)) : scaled << BigInt(exponent);

@@ -1,19 +1,19 @@
 /**
- * Requests that are objects: those that name their own quorum, atomic requests, conditional updates and read repairs.
- * Gives each a slot on the wire, hands it the replies of vnodes, and calls it at its deadline. Plain requests, of
- * which there are many more, are in RequestTable, whose slots lie below.
+ * Tracks the requests that are represented as objects: those with quorum options, atomic requests,
+ * conditional updates and read repairs. It assigns each a wire slot, routes replies to it and enforces its
+ * deadline. The far more numerous plain requests use the lower slots, in RequestTable.
  *
- * Invariant: a request gets only replies to itself. Each slot has a generation, which begins at random and is raised
- * when its request closes, so that replies to former requests, or to a former incarnation of this node, match
+ * Invariant: a request only receives its own replies. Each slot has a generation that starts at a random
+ * value and increases when its request closes, so replies to earlier requests or an earlier incarnation match
  * nothing.
  */
 import assert from 'node:assert/strict';
 import type { RequestRef } from '../protocol/index.js';
 import type { RecordView } from '../storage/index.js';
 
-/** A request that waits. `onPutAck` and `onGetReply` return false if it did not wait for that reply. */
+/** A pending request. `onPutAck` and `onGetReply` return false for a reply that it was not expecting. */
 export interface OpenRequest {
-  /** When `deadline` is called; it may move. */
+  /** When `deadline` will be called. The request may change it. */
   readonly deadlineMs: number;
   onPutAck(member: number, partition: number, isOk: boolean, existed: boolean): boolean;
   /** `record` is undefined if the vnode could not read the key. */
@@ -22,22 +22,22 @@ export interface OpenRequest {
   memberUp(member: number): void;
   /** Called regularly before the deadline. */
   tick(nowMs: number): void;
-  /** Must close the request. */
+  /** Called at the deadline. It must close the request. */
   deadline(): void;
 }
 
 interface OpenRequestsOptions {
-  /** Slots on the wire begin here. */
+  /** The first wire slot for these requests. */
   firstSlot: number;
-  /** Requests that may linger after their reply, to compare late replies of vnodes. */
+  /** Maximum number of requests that linger after replying, in order to compare late replies. */
   lingeringMax: number;
-  /** How long each lingers. */
+  /** How long a request lingers. */
   lingerMs: number;
   random: () => number;
 }
 
 export class OpenRequests {
-  /** Replies that came when no request waited for them. */
+  /** Counts replies that no request was waiting for. */
   lateReplies = 0;
   readonly #options: OpenRequestsOptions;
   readonly #requests: (OpenRequest | undefined)[] = [];
@@ -49,7 +49,7 @@ export class OpenRequests {
     this.#options = options;
   }
 
-  /** Open requests, but for those that linger. */
+  /** The number of open requests, not counting lingering ones. */
   get waiting(): number {
     return this.#requests.length - this.#free.length - this.#lingering.size;
   }
@@ -58,13 +58,13 @@ export class OpenRequests {
     return this.#lingering.size < this.#options.lingeringMax;
   }
 
-  /** A request that has ended lingers until its new deadline, which is returned. */
+  /** Keeps a finished request open for late replies, and returns its new deadline. */
   linger({ slot }: RequestRef, nowMs: number): number {
     this.#lingering.add(slot - this.#options.firstSlot);
     return nowMs + this.#options.lingerMs;
   }
 
-  /** Returns the reference that replies to the request carry. */
+  /** Registers a request, and returns the reference that its replies will carry. */
   open(request: OpenRequest): RequestRef {
     const { random, firstSlot } = this.#options;
     const place = this.#free.pop() ?? this.#requests.length;
@@ -82,12 +82,12 @@ export class OpenRequests {
     this.#free.push(place);
   }
 
-  /** A vnode has stored a write or refused it. */
+  /** Handles a vnode's acknowledgement or rejection of a write. */
   onPutAck(member: number, ref: RequestRef, partition: number, isOk: boolean, existed: boolean): void {
     if (this.#find(ref)?.onPutAck(member, partition, isOk, existed) !== true) this.lateReplies++;
   }
 
-  /** A vnode has replied to a get; `record` is undefined if it could not read the key. */
+  /** Handles a vnode's reply to a get. `record` is undefined if it could not read the key. */
   onGetReply(
     member: number,
     ref: RequestRef,
@@ -119,7 +119,7 @@ export class OpenRequests {
     return this.#generations[place] === generation ? this.#requests[place] : undefined;
   }
 
-  /** One of them may close or open others meanwhile. */
+  /** Iterates safely even if a request opens or closes others along the way. */
   *#open(): Generator<OpenRequest> {
     const end = this.#requests.length;
     for (let place = 0; place < end; place++) {
@@ -129,7 +129,7 @@ export class OpenRequests {
   }
 }
 
-/** The bytes of values that waiting requests hold together, and their limit. */
+/** Tracks and limits the total size of the values held by pending requests. */
 export class HeldBytes {
   readonly max: number;
   #held = 0;
@@ -138,7 +138,7 @@ export class HeldBytes {
     this.max = max;
   }
 
-  /** Returns false if there is no room for so many bytes. */
+  /** Reserves bytes, or returns false if that would exceed the limit. */
   take(bytes: number): boolean {
     if (this.#held + bytes > this.max) return false;
     this.#held += bytes;

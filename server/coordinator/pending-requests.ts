@@ -1,11 +1,11 @@
 /**
- * Plain requests that wait for other members: counts the replies of distinct members, keeps the newest record, and
- * ends each request exactly once: when enough members have replied, when too many have failed, or at its deadline.
- * Errors and duplicates never count as successes. The reply of a fallback to a get counts when no primary is left to
- * reply, or after `hedgeMs` if one has.
+ * Tracks plain requests that wait for other members. It counts replies from distinct members, keeps the
+ * newest record, and completes each request exactly once: on quorum, when too many members have failed, or at
+ * the deadline. Errors and duplicates never count as successes. A fallback's reply to a get only counts once
+ * no primary is left to reply, or after `hedgeMs` if one primary has replied.
  *
- * A get may linger after its own reply, for the replies of vnodes that are left: they never change it, but may show
- * that replicas differ. `FallbackRetries` finds other vnodes for those that are lost or slow.
+ * A get may linger after replying, to collect the remaining replies. These never change its result, but may
+ * show that replicas differ. `FallbackRetries` finds replacements for vnodes that are down, slow or full.
  */
 import type { RequestRef } from '../protocol/index.js';
 import { compareVersions, emptyRecordView, type RecordView, versionBytes } from '../storage/index.js';
@@ -38,13 +38,13 @@ interface PendingRequestsOptions<Client> {
   /** A monotonic clock. */
   nowMs: () => number;
   timeoutMs: number;
-  /** Gets that may linger at once, and how long each does. */
+  /** How many gets may linger at once, and for how long. */
   lingeringMax: number;
   lingerMs: number;
 }
 
 export class PendingRequests<Client> {
-  /** Replies that came when their request had ended, or came twice. */
+  /** Counts duplicate replies and those that arrived after their request had finished. */
   lateReplies = 0;
   readonly #options: PendingRequestsOptions<Client>;
   readonly #ref: RequestRef = { slot: 0, generation: 0 };
@@ -64,7 +64,7 @@ export class PendingRequests<Client> {
     return this.#options.table.isFull;
   }
 
-  /** Requests that have not ended. */
+  /** The number of unfinished requests. */
   get waiting(): number {
     return this.#options.table.count - this.#lingering;
   }
@@ -73,7 +73,7 @@ export class PendingRequests<Client> {
     return this.#options.table.capacity;
   }
 
-  /** Takes a slot for a request that needs so many distinct members; the table must not be full. */
+  /** Allocates a slot for a request that needs `needed` distinct members. The table must not be full. */
   begin(origin: RequestOrigin<Client>, needed: number, isWrite: boolean): number {
     const { table, nowMs, timeoutMs, replies } = this.#options;
     const slot = table.take(origin.client);
@@ -85,19 +85,19 @@ export class PendingRequests<Client> {
     return slot;
   }
 
-  /** The reference that replies of other members carry; valid until the next call. */
+  /** Returns the reference that replies will carry. It is valid until the next call. */
   refOf(slot: number): RequestRef {
     this.#ref.slot = slot;
     this.#ref.generation = this.#options.table.generation[slot]!;
     return this.#ref;
   }
 
-  /** Enters a vnode that gets the request; returns its entry. */
+  /** Registers a vnode that the request is sent to, and returns its entry. */
   expect(slot: number, member: number, partition: number, isPrimary: number): number {
     return this.#options.table.addEntry(slot, member, partition, isPrimary);
   }
 
-  /** A vnode has stored the write. The outcome names the first that did. */
+  /** Records that a vnode has stored the write. The outcome names the first one that did. */
   noteStored(slot: number, entry: number, existed: boolean): void {
     const { table } = this.#options;
     table.markOk(slot, entry);
@@ -105,20 +105,22 @@ export class PendingRequests<Client> {
     if (table.best[slot] === bestNone) this.#setBest(slot, entry, bestRecord);
   }
 
-  /** A vnode has failed. A write has certainly changed nothing there, unless `isUncertain`. */
+  /** Records a vnode's failure. Unless `isUncertain` is set, a write definitely changed nothing there. */
   noteFailed(entry: number, isUncertain = false): void {
     this.#options.table.entryState[entry] = isUncertain ? entryFailed : entryRefused;
   }
 
-  /** A vnode could not read its record, which may be damaged: read repair will find out. */
+  /**
+   * Records that a vnode could not read its record. It may be corrupt, so the key is queued for read repair.
+   */
   noteUnreadable(slot: number, entry: number): void {
     this.noteFailed(entry);
     this.#options.table.replicasDiffer[slot] = 1;
   }
 
   /**
-   * A vnode has replied to a get. Copies the record if it is the newest so far, but for that of the last reply, which
-   * it returns: the outcome can use it from where it lies. Call `check` next, with the result.
+   * Records a vnode's reply to a get, copying the record if it is the newest so far. If this reply completes
+   * the quorum, the record is returned instead of copied. Pass the result to `check` next.
    */
   noteRead(slot: number, entry: number, isFound: boolean, record: RecordView): RecordView | undefined {
     const { table } = this.#options;
@@ -136,13 +138,16 @@ export class PendingRequests<Client> {
     return undefined;
   }
 
-  /** As `noteRead`, where other vnodes are read before the next `check`: copies even the last reply. */
+  /** Like `noteRead`, but always copies. Use it when other vnodes are read before the next `check`. */
   keepRead(slot: number, entry: number, isFound: boolean, record: RecordView): void {
     const best = this.noteRead(slot, entry, isFound, record);
     if (best !== undefined) this.#options.table.keepBest(slot, best);
   }
 
-  /** Ends the request if enough members have replied, or too many have failed. `best` is the result of `noteRead`. */
+  /**
+   * Completes the request if enough members have replied or too many have failed. `best` is the result of
+   * `noteRead`.
+   */
   check(slot: number, best?: RecordView): void {
     const { table } = this.#options;
     if (table.waitingReplies[slot]! > 0 && !table.awaitsPrimary(slot)) table.countWaiting(slot);
@@ -162,7 +167,10 @@ export class PendingRequests<Client> {
     else if (table.generation[slot] === generation) this.check(slot);
   }
 
-  /** A vnode has stored a write or refused it; nothing was changed there, unless `isUncertain`. */
+  /**
+   * Handles a vnode's acknowledgement or rejection of a write. A rejection changed nothing, unless
+   * `isUncertain` is set.
+   */
   onPutAck(
     member: number,
     ref: RequestRef,
@@ -178,7 +186,7 @@ export class PendingRequests<Client> {
     this.check(ref.slot);
   }
 
-  /** A vnode has replied to a get; `record` is undefined if it could not read the key. */
+  /** Handles a vnode's reply to a get. `record` is undefined if it could not read the key. */
   onGetReply(
     member: number,
     ref: RequestRef,
@@ -200,7 +208,7 @@ export class PendingRequests<Client> {
     }
   }
 
-  /** A member cannot be reached any more: its vnodes have failed, and fallbacks may get their requests. */
+  /** Fails the vnodes of a member that has become unreachable, and retries their requests on fallbacks. */
   memberDown(member: number): void {
     const { table, fallbackRetries } = this.#options;
     for (let slot = 0; slot < table.usedEnd; slot++) {
@@ -209,13 +217,13 @@ export class PendingRequests<Client> {
       } else if (table.client[slot] !== undefined && table.failEntries(slot, member)) {
         const generation = table.generation[slot]!;
         fallbackRetries.replaceLost(slot);
-        // The reply of a vnode of this node may have ended it already.
+        // A local vnode's reply may already have completed the request.
         if (table.client[slot] !== undefined && table.generation[slot] === generation) this.check(slot);
       }
     }
   }
 
-  /** Ends the requests whose deadline has come. */
+  /** Hedges slow requests and times out expired ones. */
   tick(nowMs: number): void {
     const { table, timeoutMs, fallbackRetries } = this.#options;
     for (let slot = 0; slot < table.usedEnd; slot++) {
@@ -226,7 +234,7 @@ export class PendingRequests<Client> {
       if (table.client[slot] === undefined) continue;
       if (table.deadlineMs[slot]! > nowMs) {
         fallbackRetries.hedge(slot, nowMs, table.deadlineMs[slot]! - timeoutMs);
-        // It may have counted replies that waited, or have ended the request.
+        // Hedging may have counted deferred replies, or completed the request.
         if (table.client[slot] !== undefined && table.replied[slot]! >= table.needed[slot]!) this.check(slot);
         continue;
       }
@@ -234,7 +242,7 @@ export class PendingRequests<Client> {
     }
   }
 
-  /** The pending entry that a reply belongs to, or -1. */
+  /** Returns the pending entry that a reply belongs to, or -1. */
   #entryOf(member: number, ref: RequestRef, partition: number, isWrite: number): number {
     const { table } = this.#options;
     const isAwaited = table.isCurrent(ref) && table.isWrite[ref.slot] === isWrite;
@@ -243,7 +251,7 @@ export class PendingRequests<Client> {
     return entry;
   }
 
-  /** A reply to a get that lingers: its only use is to show that replicas differ. */
+  /** Handles a reply to a lingering get, which only serves to detect diverged replicas. */
   #noteLate(slot: number, entry: number, isFound: boolean, record: RecordView | undefined): void {
     const { table } = this.#options;
     table.entryState[entry] = entryOk;
@@ -261,7 +269,7 @@ export class PendingRequests<Client> {
     this.#free(slot);
   }
 
-  /** Frees the slot of a request that has ended. */
+  /** Frees a finished request's slot. */
   #free(slot: number): void {
     const { table, fallbackRetries } = this.#options;
     if (table.replicasDiffer[slot] === 1) fallbackRetries.repair(slot);
@@ -275,7 +283,7 @@ export class PendingRequests<Client> {
     table.bestPartition[slot] = table.entryPartition[entry]!;
   }
 
-  /** Positive, zero or negative, as a get's reply is newer than, the same as or older than the newest so far. */
+  /** Compares a reply with the newest so far: positive if it is newer, negative if older, and 0 if equal. */
   #order(slot: number, isFound: boolean, record: RecordView): number {
     const { table } = this.#options;
     const best = table.best[slot]!;
@@ -302,8 +310,8 @@ export class PendingRequests<Client> {
   }
 
   /**
-   * A get has changed nothing, so its failure is definite; a write may be stored at some member, unless every vnode
-   * refused it. Without `withinMs`, too many vnodes failed before the deadline.
+   * A failed get is always definite. A failed write may have been stored somewhere, unless every vnode
+   * rejected it. `withinMs` is set for a timeout.
    */
   #fail(slot: number, withinMs?: number): void {
     const { table, replies } = this.#options;
@@ -326,7 +334,7 @@ export class PendingRequests<Client> {
     return notDone('unavailable', fullDisks.explain('every replica refused the write', failed), advice);
   }
 
-  /** Frees the slot, or lets it linger, before the outcome is reported; returns the origin to report it to. */
+  /** Frees the slot, or lets it linger, before the outcome is reported. Returns the origin to report to. */
   #release(slot: number, mayLinger = false): RequestOrigin<Client> {
     const { table } = this.#options;
     const origin = this.#origin;

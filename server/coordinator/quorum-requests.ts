@@ -1,13 +1,14 @@
 /**
- * Requests that name their own quorum and report what each vnode replied, as the tutorial's put_quorum, get_quorum
- * and delete_quorum do.
+ * Requests that specify their own quorum and report each vnode's reply, like the tutorial's put_quorum,
+ * get_quorum and delete_quorum.
  *
- * Sloppy, vnodes count and not members: on one node, three copies are three replies, each of another partition.
- * Strict, members count, each with its first vnode, and only as primaries. Errors are reported and never count.
+ * Sloppy requests count vnodes, not members, so three replicas on one node are three replies. Strict requests
+ * count only primaries, and each member once. Errors are reported but never count.
  *
- * A request ends once: when enough vnodes have replied, when too many have failed, or at its deadline. If fallbacks
- * count, one takes the place of a vnode that goes down or is slow, and gets the same write under the same version. The
- * reply of a fallback to a get counts when no primary is left to reply, or after `hedgeMs` if one has.
+ * A request completes once: on quorum, when too many vnodes have failed, or at the deadline. In a sloppy
+ * request, a fallback stands in for a vnode that is down or slow, and gets the same write with the same
+ * version. A fallback's reply to a get only counts once no primary is left to reply, or after `hedgeMs` if
+ * one primary has replied.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -37,22 +38,23 @@ export interface QuorumRequestsOptions<Client>
   held: HeldBytes;
   repair: Pick<ReadRepair, 'note'>;
   requestsMax: number;
-  /** A vnode is slow when it has not replied for so long, and no message of its member came either. */
+  /** A vnode counts as slow once both it and its member have been silent this long. */
   hedgeMs: number;
   receivedMsOf(member: number): number;
   nowMs: () => number;
-  /** The wall clock, by which records expire. */
+  /** The wall clock, used for expiry. */
   wallMs: () => number;
   finish(client: Client, ticket: number, outcome: QuorumOutcome): void;
 }
 
 /**
- * Finds the vnodes of requests, refuses what cannot succeed before anything is sent, and issues versions of writes.
+ * Selects each request's vnodes, rejects impossible requests before sending anything, and issues versions for
+ * writes.
  */
 export class QuorumRequests<Client> {
   readonly #options: QuorumRequestsOptions<Client>;
   readonly #list = new PreferenceList(replicasMax);
-  /** Filled in again for each use. */
+  /** Scratch space, overwritten on each use. */
   #isAvailable: Uint8Array | undefined;
 
   constructor(options: QuorumRequestsOptions<Client>) {
@@ -63,7 +65,7 @@ export class QuorumRequests<Client> {
     this.#start(client, ticket, key, quorum, undefined);
   }
 
-  /** Stores a value under a new version; without a value, a tombstone. */
+  /** Stores a value under a new version, or a tombstone if `value` is undefined. */
   write(
     client: Client,
     ticket: number,
@@ -102,7 +104,7 @@ export class QuorumRequests<Client> {
     });
   }
 
-  /** Takes room for a request; returns a failure if there is none. */
+  /** Reserves capacity for a request. Returns a failure if a limit is reached. */
   #admit(write: RecordView | undefined): RequestFailure | undefined {
     const { open, requestsMax, held } = this.#options;
     if (open.waiting >= requestsMax) return tooManyRequests(requestsMax);
@@ -111,7 +113,10 @@ export class QuorumRequests<Client> {
     return undefined;
   }
 
-  /** Strict: the primaries that are up, each member counted once. Sloppy: with fallbacks, each vnode counted. */
+  /**
+   * A strict request uses the reachable primaries and counts each member once. A sloppy one adds fallbacks
+   * and counts each vnode.
+   */
   #vnodes(key: ByteRange, quorum: QuorumParameters, isUp: Uint8Array, isWrite: boolean): RequestedVnode[] {
     const { placement, lists } = this.#options.rings.current;
     const list = this.#list;
@@ -127,7 +132,7 @@ export class QuorumRequests<Client> {
     return vnodes;
   }
 
-  /** Where a key has fewer distinct primaries than a strict request needs by default, these are enough. */
+  /** Caps a strict request's default quorum at the key's number of distinct primaries. */
   #needed(key: ByteRange, quorum: QuorumParameters): number {
     if (quorum.consistency === 'sloppy' || quorum.isNeededNamed) return quorum.needed;
     const { placement, owners } = this.#options.rings.current;
@@ -151,7 +156,7 @@ export class QuorumRequests<Client> {
   }
 }
 
-/** The failure of a request for which too few vnodes can be reached; undefined if there are enough. */
+/** Returns a failure if too few vnodes are reachable, otherwise undefined. */
 function unmetQuorum(
   { consistency, needed, primaries, nodes }: QuorumParameters,
   vnodes: readonly RequestedVnode[],
@@ -172,18 +177,21 @@ interface RequestedVnode {
   readonly member: number;
   readonly partition: number;
   readonly isPrimary: boolean;
-  /** Whether its reply can count; if not, it only gets the write, so that every copy is there. */
+  /**
+   * Whether its reply counts towards the quorum. If not, it only receives the write so that every replica
+   * exists.
+   */
   readonly isCounted: boolean;
 }
 
 interface QuorumRequestStart {
   readonly quorum: QuorumParameters;
-  /** Belongs to the request. */
+  /** A copy that the request owns. */
   readonly key: ByteRange;
-  /** The write, with its version; undefined for a get. The bytes of its value were taken from `held`. */
+  /** The versioned record to write, or undefined for a get. Its value has already been charged to `held`. */
   readonly record: RecordView | undefined;
   readonly vnodes: readonly RequestedVnode[];
-  /** Vnodes that may take the place of those of unavailable members; none if only primaries count. */
+  /** Returns the vnodes that may stand in for unavailable members. There are none if only primaries count. */
   fallbacks(isUnavailable: (member: number) => boolean): readonly RequestedVnode[];
   finish(reason: QuorumReason, results: readonly QuorumResult[]): void;
 }
@@ -194,16 +202,16 @@ class QuorumRequest implements OpenRequest {
   readonly #start: QuorumRequestStart;
   readonly #ref: RequestRef;
   readonly #pending: RequestedVnode[] = [];
-  /** All vnodes that the request was ever sent to: each gets it once. */
+  /** Every vnode that the request has been sent to, so that none gets it twice. */
   readonly #sent: RequestedVnode[] = [];
   readonly #results: QuorumResult[] = [];
-  /** Replies of fallbacks that do not count yet. */
+  /** Fallback replies that do not count yet. */
   #waiting: { vnode: RequestedVnode; result: QuorumResult }[] = [];
   readonly #comparison = new ReplicaComparison();
   readonly #hedgeAtMs: number;
   #heldBytes: number;
   #isHedged = false;
-  /** A primary could not read the key. */
+  /** True if a primary could not read the key. */
   #isPrimaryUnread = false;
   #hasReplied = false;
   #isClosed = false;
@@ -262,9 +270,9 @@ class QuorumRequest implements OpenRequest {
   memberUp(): void {}
 
   /**
-   * Sends the request to fallbacks on further members beside vnodes that are slow: once, and a get only when a
-   * primary has replied, since a fallback without a record says nothing about a primary that may have one. From then
-   * on the replies of fallbacks to a get count as those of primaries do.
+   * Hedges the request by also sending it to fallbacks on other members when vnodes are slow. This happens at
+   * most once. A get is only hedged after a primary has replied, because an empty fallback says nothing about
+   * what a primary has. After hedging, fallback replies count like those of primaries.
    */
   tick(nowMs: number): void {
     if (this.#isHedged || this.#hasReplied || nowMs < this.#hedgeAtMs) return;
@@ -287,7 +295,7 @@ class QuorumRequest implements OpenRequest {
     else this.#finish('timeout');
   }
 
-  /** This node's own vnodes come last, since they reply at once. */
+  /** Local vnodes go last, because they reply synchronously. */
   #send(vnodes: readonly RequestedVnode[]): void {
     const { messages, self } = this.#options;
     const { key, record } = this.#start;
@@ -304,7 +312,7 @@ class QuorumRequest implements OpenRequest {
     }
   }
 
-  /** The pending vnode that has replied, which is pending no more; undefined if no reply of it is awaited. */
+  /** Removes and returns the pending vnode that sent a reply, or undefined if the reply is unexpected. */
   #takePending(member: number, partition: number): RequestedVnode | undefined {
     const at = this.#pending.findIndex((vnode) => vnode.member === member && vnode.partition === partition);
     return at < 0 ? undefined : this.#pending.splice(at, 1)[0];
@@ -337,7 +345,7 @@ class QuorumRequest implements OpenRequest {
     return this.#pending.some(({ isPrimary }) => isPrimary);
   }
 
-  /** Counts the replies of fallbacks that have waited. */
+  /** Counts the deferred fallback replies. */
   #countWaiting(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -376,13 +384,16 @@ class QuorumRequest implements OpenRequest {
     if (!isPossible) this.#finish('insufficient');
   }
 
-  /** No fallback has a value, and the only primaries that replied could not read the key: they may have one. */
+  /**
+   * True if only fallbacks report "not found", while the primaries that replied could not read the key and so
+   * may have a value.
+   */
   #isDeniedByFallbacks(): boolean {
     if (!this.#isPrimaryUnread || this.#primaries > 0) return false;
     return !this.#results.some(({ kind }) => kind === 'value');
   }
 
-  /** A get lingers after its reply, to see whether the replicas agree. */
+  /** A get lingers after replying, to check whether the replicas agree. */
   #finish(reason: QuorumReason): void {
     const { open, held, nowMs } = this.#options;
     if (reason !== 'finished') this.#countWaiting();
@@ -410,7 +421,7 @@ function failed(
   return { kind: 'error', error, member, partition };
 }
 
-/** Whether a primary that replied to a get lacks a record that another replica has, or cannot read its own. */
+/** Detects whether a primary that replied to a get is stale or cannot read its record. */
 class ReplicaComparison {
   #newest: RecordView | undefined;
   #hasReply = false;
@@ -418,7 +429,9 @@ class ReplicaComparison {
   #isPrimaryBehind = false;
   #isUnreadable = false;
 
-  /** `record` is undefined if the replica has none. A fallback may be behind; a primary should not. */
+  /**
+   * `record` is undefined if the replica has none. A stale fallback is normal, but a stale primary is not.
+   */
   note(record: RecordView | undefined, isPrimary: boolean): void {
     const order = this.#hasReply ? compareRecords(record, this.#newest) : 1;
     if (order > 0) {
@@ -431,7 +444,7 @@ class ReplicaComparison {
     if (isPrimary) this.#hasPrimary = true;
   }
 
-  /** A replica could not read its record, which may be damaged. */
+  /** Records that a replica could not read its record, which may be corrupt. */
   noteUnreadable(): void {
     this.#isUnreadable = true;
   }

@@ -1,14 +1,16 @@
 /**
- * Quorums: how many replicas a request needs (n copies of a value, the replies of r members for a get and of w for a
- * write), what consistency it has, and the parameters and outcome of a request that names its own quorum.
+ * Quorums (n replicas, r replies per read, w per write), consistency levels, and the parameters and outcome
+ * of a request with its own quorum.
  */
 import type { RequestFailure } from './request-failure.js';
 
-/** Distinct members count: two copies on one machine are one reply. */
+/** Quorums count distinct members, so two replicas on one machine are one reply. */
 export interface Quorum {
-  /** Copies of a value. More survive more failures, and each costs a write. */
+  /** Replicas per value. More replicas survive more failures, but each costs a write. */
   readonly n: number;
-  /** Members that must reply to a get. With r + w > n a get sees the last acknowledged write, while nobody fails. */
+  /**
+   * Members that must reply to a get. With r + w > n and no failures, a get sees the last acknowledged write.
+   */
   readonly r: number;
   /** Members that must have stored a write before it is acknowledged. */
   readonly w: number;
@@ -16,10 +18,10 @@ export interface Quorum {
 
 export const quorumDefault: Quorum = { n: 3, r: 2, w: 2 };
 
-/** The most copies of a value: a preference list of a request has this many places. */
+/** The maximum number of replicas, which is also the capacity of a request's preference list. */
 export const replicasMax = 8;
 
-/** What is wrong with a quorum, as a sentence; undefined if nothing is. */
+/** Returns an error message if the quorum is invalid, otherwise undefined. */
 export function quorumMistake({ n, r, w }: Quorum): string | undefined {
   if (!Number.isInteger(n) || n < 1 || n > replicasMax)
     return `n must be an integer from 1 to ${replicasMax}, got ${n}.`;
@@ -28,14 +30,15 @@ export function quorumMistake({ n, r, w }: Quorum): string | undefined {
   return undefined;
 }
 
-/** The quorum that a cluster of so few members can meet. */
+/** Caps a quorum at the number of members. */
 export function cappedQuorum({ n, r, w }: Quorum, members: number): Quorum {
   return { n: Math.min(n, members), r: Math.min(r, members), w: Math.min(w, members) };
 }
 
 /**
- * How many distinct members the primaries of each position are, n partitions or n of its position: fewer than n around the wrap of a ring whose size the
- * members do not divide. No request can need more replies than these.
+ * For each position, counts the distinct members that own its n primaries (`n` may vary by position). The
+ * count is below n where the ring wraps, if the members do not divide the ring size evenly. No request can
+ * require more replies than this.
  */
 export function distinctOwners(owners: Int16Array, n: number | Uint8Array): Uint8Array {
   return Uint8Array.from(owners, (_, position) =>
@@ -44,9 +47,10 @@ export function distinctOwners(owners: Int16Array, n: number | Uint8Array): Uint
 }
 
 /**
- * By position, how many partitions a request of its keys goes to: n, which is capped at the members, or up to `copies`,
- * the configured n, where these n are fewer members than there are. That is so while partitions move in a cluster that
- * has shrunk below `copies` members: without the further ones, a write would be acknowledged by one member of two.
+ * For each position, returns how many partitions a request goes to. That is normally n, which is capped at
+ * the number of members. If those partitions cover fewer members than they could, the span grows up to
+ * `copies`, the configured n. This happens while partitions move in a cluster that has shrunk below `copies`
+ * members. Without it, one member of two could acknowledge a write alone.
  */
 export function primarySpans(owners: Int16Array, n: number, copies: number): Uint8Array {
   return Uint8Array.from(owners, (_, position) => {
@@ -64,11 +68,11 @@ function distinctFrom(owners: Int16Array, position: number, n: number): number {
 }
 
 /**
- * The consistency of a request; server/ARCHITECTURE.md says what each one promises.
+ * The consistency levels. The architecture documentation describes their guarantees.
  *
- * sloppy   fallbacks take the place of members that are down, and count
- * strict   only primaries count, each member once: a minority side fails requests rather than diverges
- * atomic   as strict, by majorities: a write reads first, a read writes back; linearizable per key
+ * sloppy   fallbacks stand in for members that are down, and count towards the quorum
+ * strict   only primaries count, each member once, so a minority partition fails instead of diverging
+ * atomic   majorities of primaries; writes read first and reads write back; linearizable per key
  */
 export const consistencies = ['sloppy', 'strict', 'atomic'] as const;
 
@@ -80,18 +84,23 @@ export function isConsistency(text: string): text is Consistency {
   return (consistencies as readonly string[]).includes(text);
 }
 
-/** Parameters of a request that names its own quorum. */
+/** Parameters of a request with its own quorum. */
 export interface QuorumParameters {
   readonly consistency: Consistency;
-  /** Copies. */
+  /** Number of replicas. */
   readonly n: number;
-  /** Vnodes that must reply: r of a get, w of a write. Strict and atomic, these are distinct members. */
+  /**
+   * Vnodes that must reply: r for a get, w for a write. Strict and atomic requests count distinct members.
+   */
   readonly needed: number;
-  /** `needed` was given. If not, a strict request needs no more members than the key has distinct primaries. */
+  /**
+   * Whether the client set `needed`. If not, a strict request is capped at the key's number of distinct
+   * primaries.
+   */
   readonly isNeededNamed: boolean;
-  /** How many of them must be primaries: pr, pw. */
+  /** How many of the replies must come from primaries (pr or pw). */
   readonly primaries: number;
-  /** How many distinct members must be among them: node confirms. */
+  /** How many distinct members must reply (Riak's node_confirms). */
   readonly nodes: number;
   readonly timeoutMs: number;
 }
@@ -101,17 +110,20 @@ export type QuorumOutcome =
   | RequestFailure;
 
 /**
- * `finished`: enough vnodes replied. `timeout`: too few did in time. `insufficient`: too many failed. A write that
- * did not finish may take effect all the same.
+ * `finished` means that enough vnodes replied, `timeout` that too few did in time, and `insufficient` that
+ * too many failed. A write that did not finish may still take effect.
  */
 export type QuorumReason = 'finished' | 'timeout' | 'insufficient';
 
 /** The reply of one vnode. */
 export interface QuorumResult {
   readonly kind: 'stored' | 'value' | 'not_found' | 'error';
-  /** Of `value`. */
+  /** Set if `kind` is `value`. */
   readonly value?: Buffer;
-  /** Of `error`: `down`, `failed` (the storage refused), or `overloaded` (no room to hold the value). */
+  /**
+   * Set if `kind` is `error`: `down`, `failed` (the storage rejected the request) or `overloaded` (no memory
+   * for the value).
+   */
   readonly error?: 'down' | 'failed' | 'overloaded';
   readonly member: number;
   readonly partition: number;

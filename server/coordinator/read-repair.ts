@@ -1,11 +1,11 @@
 /**
- * Read repair: brings replicas that were seen to differ to the newest record, after and apart from the request that
- * saw it. A request only notes the key. A little later, when writes under way have arrived, a repair reads the key
- * from all vnodes of its preference list, and sends the newest record to the primaries that lack it or hold it
- * damaged. If all agree by then, as they mostly do where writes are frequent, nothing is written.
+ * Read repair updates stale replicas in the background. A request that sees replicas differ only queues the
+ * key. After a short delay for in-flight writes to land, a repair reads the key from its whole preference
+ * list and sends the newest record to the primaries that lack it or have a corrupt copy. If the replicas
+ * agree by then, which is common for hot keys, nothing is written.
  *
- * Fallbacks are read, since they may hold what no primary has, but not written, since nobody reads them once the
- * primaries are up. A key for which there is no room is left for the next read of it.
+ * Fallbacks are read, because they may have what no primary has. They are not written, because nobody reads
+ * them once the primaries are up. If the queue is full, the key is dropped until it is read again.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -18,15 +18,15 @@ import type { ReplicaMessages } from './replica-round.js';
 import type { RingHolder } from './request-ring.js';
 
 export interface ReadRepairLimits {
-  /** Keys that may wait for their repair. */
+  /** Maximum number of queued keys. */
   readonly queueMax: number;
-  /** Repairs that run at once. */
+  /** Maximum number of concurrent repairs. */
   readonly runningMax: number;
-  /** Repairs that begin within a second. */
+  /** Maximum number of repairs started per second. */
   readonly perSecondMax: number;
-  /** How long a key waits at least, so that the writes under way arrive first. */
+  /** Minimum time that a key stays queued, so that in-flight writes can land first. */
   readonly delayMs: number;
-  /** A repair ends after this time, whatever it has achieved. */
+  /** A repair is abandoned after this time. */
   readonly timeoutMs: number;
 }
 
@@ -46,23 +46,26 @@ interface ReadRepairOptions {
   limits: ReadRepairLimits;
   nowMs: () => number;
   rings: RingHolder;
-  /** 1 for each member that can be reached now; kept up to date by the owner. */
+  /** 1 for each reachable member. The caller keeps it up to date. */
   isUp: Uint8Array;
-  /** Of plain requests: atomic ones keep all n copies of a key, however few members there are. */
+  /**
+   * The cluster's consistency level. Atomic clusters keep all n replicas of a key, however few members there
+   * are.
+   */
   consistency: Consistency;
 }
 
 export class ReadRepair {
-  /** Replicas that were behind and have the newest record now. */
+  /** Counts stale replicas that were updated. */
   repaired = 0;
-  /** Keys for which the queue had no room. */
+  /** Counts keys dropped because the queue was full. */
   dropped = 0;
   readonly #options: ReadRepairOptions;
-  /** Keys that wait, oldest first, with the time when they may begin. */
+  /** The queued keys, oldest first, each with the earliest time to start its repair. */
   readonly #queue = new Map<string, { readonly key: ByteRange; readonly fromMs: number }>();
   readonly #list = new PreferenceList(replicasMax);
   #running = 0;
-  /** Repairs that may begin now, with a fraction; grows with time. */
+  /** A token bucket that limits how many repairs may start. */
   #allowance = 0;
   #tickedMs = 0;
 
@@ -71,7 +74,6 @@ export class ReadRepair {
     this.#tickedMs = options.nowMs();
   }
 
-  /** Keys that wait. */
   get queued(): number {
     return this.#queue.size;
   }
@@ -121,12 +123,12 @@ export class ReadRepair {
 
 interface KeyRepairStart {
   readonly key: ByteRange;
-  /** Read within the constructor, and not kept. */
+  /** Only read by the constructor, and not retained. */
   readonly list: PreferenceList;
-  /** How many primaries the key has, up or not. */
+  /** The key's number of primaries, including those that are down. */
   readonly primaries: number;
   readonly deadlineMs: number;
-  /** A replica that was behind has the newest record now. */
+  /** Called when a stale replica has stored the newest record. */
   onRepaired(): void;
   onEnd(): void;
 }
@@ -135,7 +137,7 @@ interface Replica {
   readonly member: number;
   readonly partition: number;
   readonly isPrimary: boolean;
-  /** `damaged`: it replied that it cannot read its record. `failed`: it did not reply. */
+  /** `damaged` means that the replica reported an unreadable record, and `failed` that it did not reply. */
   state: 'reading' | 'current' | 'behind' | 'damaged' | 'failed' | 'writing';
 }
 
@@ -202,13 +204,16 @@ class KeyRepair implements OpenRequest {
 
   tick(): void {}
 
-  /** Some did not reply: the others are repaired all the same. */
+  /** If some replicas did not reply, the others are still repaired. */
   deadline(): void {
     if (!this.#isWriting) this.#write();
     if (!this.#isEnded) this.#end();
   }
 
-  /** Copies the newest record; false if there is no room, or if its version is too far in the future. */
+  /**
+   * Copies the newest record. Returns false if that exceeds the memory limit or its version is too far in the
+   * future.
+   */
   #keep(record: RecordView): boolean {
     const { held, clock } = this.#options;
     const bytes = record.valueEnd - record.valueStart;
@@ -229,8 +234,8 @@ class KeyRepair implements OpenRequest {
     this.#isWriting = true;
     const newest = this.#newest;
     if (newest === undefined) return;
-    // The record of a damaged replica may have been the newest: it is replaced only if all other primaries have
-    // replied, by the newest of theirs.
+    // A corrupt record may have been the newest. Replace it only once all other primaries have replied, using
+    // the newest of theirs.
     const intact = this.#replicas.filter(
       ({ state, isPrimary }) => isPrimary && (state === 'current' || state === 'behind'),
     );

@@ -1,17 +1,18 @@
 /**
- * One message to all vnodes that vote on a key, and their replies. Enough members must vote in each group: one group
- * of the key's primaries or, while the ring changes, two, the old primaries and the new ones.
+ * One round of a request: a message to all vnodes that vote on a key, and their replies. Each group needs its
+ * own quorum. There is normally one group, the key's primaries, but during a ring change there are two, the
+ * old and the new primaries.
  *
- * Invariant: a vnode counts once, however often it replies. A member that is primary twice, as happens where the ring
- * wraps, has one vote, and has given it when all its vnodes of the key have replied: so a vote is worth all the
- * copies that it stands for, also when one of them moves to another member.
+ * Invariant: a vnode counts once, however often it replies. A member that is a primary twice, as happens
+ * where the ring wraps, has one vote, which counts once all its vnodes have replied. A vote therefore covers
+ * every replica that it stands for, even if one of them moves to another member.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
 import type { PreferenceList } from '../ring/index.js';
 import type { RecordView } from '../storage/index.js';
 
-/** One object per vnode of a request: compared by identity. */
+/** Each vnode in a request is represented by one object, and compared by identity. */
 export interface ReplicaVnode {
   readonly member: number;
   readonly partition: number;
@@ -19,21 +20,23 @@ export interface ReplicaVnode {
 }
 
 export interface ReplicaGroup {
-  /** By member: its vnodes. */
+  /** The vnodes, grouped by member. */
   readonly voters: readonly (readonly ReplicaVnode[])[];
-  /** How many members must have voted. */
+  /** The number of members that must vote. */
   readonly needed: number;
 }
 
-/** The members as this node sees them. */
+/** This node's view of the members. */
 export interface MemberView {
-  /** The number of this member. */
+  /** This node's member number. */
   readonly self: number;
-  /** 1 for each member that can be reached now; kept up to date by the owner. */
+  /** 1 for each reachable member. The caller keeps it up to date. */
   readonly isUp: Uint8Array;
 }
 
-/** `failed`: it has not been sent the message, could not do it, or its member is down. */
+/**
+ * `failed` means that the vnode has not been sent the message, rejected it, or is on a member that is down.
+ */
 type VnodeState = 'pending' | 'replied' | 'failed';
 
 export class ReplicaRound {
@@ -45,14 +48,14 @@ export class ReplicaRound {
     this.#states = new Map(groups.flatMap(({ voters }) => voters.flat()).map((vnode) => [vnode, 'failed']));
   }
 
-  /** The vnodes in a state; at first all are `failed`. */
+  /** Returns the vnodes in a state. Initially all are `failed`. */
   in(state: VnodeState): ReplicaVnode[] {
     return [...this.#states].filter(([, found]) => found === state).map(([vnode]) => vnode);
   }
 
   /**
-   * Sends the message to those of the vnodes that can be reached, for the first time or again. This node's own vnodes
-   * come last: they may reply within `send`, and by then all others are pending.
+   * Sends or resends the message to those of `vnodes` that are reachable. Local vnodes go last, because they
+   * may reply within `send`, and all others must be pending by then.
    */
   send(
     vnodes: readonly ReplicaVnode[],
@@ -67,8 +70,8 @@ export class ReplicaRound {
   }
 
   /**
-   * The vnode that a reply came from; undefined if it is none of these, or has replied before. The reply of a vnode
-   * that was given up counts all the same.
+   * Returns the vnode that sent a reply, or undefined if it is unknown or has already replied. A reply still
+   * counts if the vnode was marked as failed.
    */
   awaited(member: number, partition: number): ReplicaVnode | undefined {
     for (const [vnode, state] of this.#states)
@@ -84,7 +87,9 @@ export class ReplicaRound {
     this.#states.set(vnode, 'failed');
   }
 
-  /** Counts the acknowledgement of a write, or its refusal; false if none was awaited from this vnode. */
+  /**
+   * Records a write's acknowledgement or rejection. Returns false if no reply was expected from this vnode.
+   */
   onPutAck(member: number, partition: number, isOk: boolean): boolean {
     const vnode = this.awaited(member, partition);
     if (vnode === undefined) return false;
@@ -92,7 +97,7 @@ export class ReplicaRound {
     return true;
   }
 
-  /** Marks the pending vnodes of a member as failed; returns whether there were any. */
+  /** Marks a member's pending vnodes as failed, and returns whether there were any. */
   memberDown(member: number): boolean {
     const lost = this.in('pending').filter((vnode) => vnode.member === member);
     for (const vnode of lost) this.markFailed(vnode);
@@ -104,8 +109,8 @@ export class ReplicaRound {
   }
 
   /**
-   * Whether the quorum needs a fallback's vote while a primary has yet to reply: without a record, or with an old one,
-   * the fallback says nothing about what the primary has. Never true if no primary can be reached.
+   * Whether the quorum depends on a fallback's vote while a primary has yet to reply. An empty or stale
+   * fallback says nothing about what the primary has. This is never true if no primary is reachable.
    */
   get restsOnFallbacks(): boolean {
     if (!this.in('pending').some(({ isPrimary }) => isPrimary)) return false;
@@ -116,17 +121,18 @@ export class ReplicaRound {
     );
   }
 
-  /** Whether a primary has failed, and none has replied: it may have what fallbacks lack. */
+  /**
+   * Whether a primary has failed and none has replied, so that it may have a record that the fallbacks lack.
+   */
   get isPrimaryUnread(): boolean {
     return !this.hasPrimary && this.in('failed').some(({ isPrimary }) => isPrimary);
   }
 
-  /** Whether a primary has replied. */
   get hasPrimary(): boolean {
     return this.in('replied').some(({ isPrimary }) => isPrimary);
   }
 
-  /** False when too many vnodes of a group have failed. */
+  /** False once too many vnodes in any group have failed. */
   get canReachQuorum(): boolean {
     return this.#groups.every(({ voters, needed }) => {
       const possible = voters.filter((voter) => voter.every((vnode) => this.#states.get(vnode) !== 'failed'));
@@ -134,7 +140,7 @@ export class ReplicaRound {
     });
   }
 
-  /** The votes of the group that lacks most, and how many it needs. */
+  /** The votes received and needed in the group that is furthest from its quorum. */
   get votes(): { readonly received: number; readonly needed: number } {
     const votes = this.#groups.map((group) => ({ received: this.#votes(group), needed: group.needed }));
     return votes.reduce((a, b) => (b.needed - b.received > a.needed - a.received ? b : a));
@@ -146,8 +152,8 @@ export class ReplicaRound {
 }
 
 /**
- * The voters of one list or, while the ring changes, of two. `needed` returns how many of so many members must vote.
- * A vnode that is in both lists is one object.
+ * Builds the voting groups from one preference list, or two during a ring change. `needed` maps a group's
+ * size to its quorum. A vnode that is in both lists is represented by one object.
  */
 export function votingGroups(
   lists: readonly PreferenceList[],
@@ -178,22 +184,24 @@ function vnodeOf(known: ReplicaVnode[], vnode: ReplicaVnode): ReplicaVnode {
   return vnode;
 }
 
-/** More than half. Any two majorities of the same members have one in common. */
+/** More than half, so that any two majorities of the same members overlap. */
 export function majority(members: number): number {
   return Math.floor(members / 2) + 1;
 }
 
-/** Sends requests to vnodes. This node's own reply at once; a message to another member may be lost. */
+/**
+ * Sends requests to vnodes. Local vnodes may reply synchronously, and messages to other members may be lost.
+ */
 export interface ReplicaMessages {
   sendPut(member: number, ref: RequestRef, partition: number, key: ByteRange, record: RecordView): void;
   /** `flags` is 0, or `flagVersionOnly`. */
   sendGet(member: number, ref: RequestRef, partition: number, key: ByteRange, flags: number): void;
-  /** As sendPut, but a member refuses it if it knows other primaries of the key than `view` stands for. */
+  /** Like `sendPut`, but the member rejects it if its view of the key's primaries differs from `view`. */
   sendVotePut(vote: Vote, key: ByteRange, record: RecordView): void;
   sendVoteGet(vote: Vote, key: ByteRange, flags: number): void;
 }
 
-/** The vnode and the request of a vote, and the key's primaries as the request knows them (see `viewOf`). */
+/** Identifies a vote's vnode and request, with the request's view of the key's primaries (see `viewOf`). */
 export interface Vote {
   readonly member: number;
   readonly partition: number;

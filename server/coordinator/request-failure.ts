@@ -1,19 +1,19 @@
 /**
- * Why a request failed: a code for programs, and a sentence for people that says what happened, whether the write may
- * have taken effect, and what to do. Sentences that several kinds of requests share stand here.
+ * Request failures, and the messages that several kinds of request share. A failure has a machine-readable
+ * code and a message that says what happened, whether the write may have taken effect, and what to do.
  */
 
-/** All but `uncertain` are definite: the request certainly had no effect. */
+/** Every code except `uncertain` means that the request definitely had no effect. */
 export type FailureCode = 'busy' | 'unavailable' | 'storage-full' | 'uncertain';
 
 export interface RequestFailure {
   readonly kind: 'failed';
   readonly code: FailureCode;
-  /** Without the first word of the reply, which follows from the code. */
+  /** The reply without its first word, which is derived from the code. */
   readonly message: string;
 }
 
-/** A failure that certainly had no effect; `cause` is the beginning of its sentence. */
+/** Creates a definite failure. `cause` starts the message. */
 export function notDone(
   code: Exclude<FailureCode, 'uncertain'>,
   cause: string,
@@ -22,12 +22,12 @@ export function notDone(
   return { kind: 'failed', code, message: `${cause}; nothing was done. ${advice}` };
 }
 
-/** A get, which changes nothing. */
+/** Creates the failure of a get, which never has an effect. */
 export function notRead(cause: string): RequestFailure {
   return { kind: 'failed', code: 'unavailable', message: `${cause}. Retry later.` };
 }
 
-/** A write that reached some replicas, or may have. */
+/** Creates the failure of a write that may have reached some replicas. */
 export function maybeDone(cause: string): RequestFailure {
   const message = `${cause}; the write may still take effect. Read the key before you retry.`;
   return { kind: 'failed', code: 'uncertain', message };
@@ -47,30 +47,33 @@ export const storageFull = notDone(
   'Free space, or add a node to the cluster.',
 );
 
-/** For any other cause than a lack of room. */
+/** The storage rejected the write for a reason other than lack of space. */
 export const storageRefused = notDone(
   'unavailable',
   "this node's storage refused the write",
   "Check the node's log.",
 );
 
-/** `voters` names what is counted: members, primaries, vnodes. */
+/** `voters` names what is counted, such as members, primaries or vnodes. */
 export function tooFewReachable(reachable: number, needed: number, voters: string): RequestFailure {
   const cause = `only ${reachable} of the ${needed} required ${voters} can be reached`;
   return notDone('unavailable', cause, 'Retry when more members are up.');
 }
 
-/** A write whose version would have to be above one that this node's clock must not follow. */
+/** The write needs a version above one that is too far in the future for this node's clock to accept. */
 export function clockBehind(): RequestFailure {
   const cause = "the key's version is ahead of this node's clock by more than the maximum clock skew";
   return notDone('unavailable', cause, "Check the members' clocks.");
 }
 
-/** The cause of a failure for want of replies; without `withinMs`, too many members failed before the deadline. */
+/**
+ * Describes a missed quorum. `withinMs` is set for a timeout, and omitted if too many members failed before
+ * the deadline.
+ */
 export function tooFewReplies(replied: number, needed: number, voters: string, withinMs?: number): string {
   const end = withinMs === undefined ? ', and too many others failed' : ` within ${withinMs} ms`;
   return `only ${replied} of the ${needed} required ${voters} replied${end}`;
 }
 
-/** The cause of a failure where only fallbacks could be read, which have no value. */
+/** The cause when only fallbacks could be read and none of them has a value. */
 export const primaryUnread = 'the only members that may have the value could not read it';

@@ -1,47 +1,47 @@
 /**
- * Outcomes of plain requests, on their way to the clients: `RequestReplies` gives each to its receiver in an object
- * that is filled in again for the next one, so that a request allocates nothing for its reply.
+ * Delivers the outcomes of plain requests to clients. `RequestReplies` reuses one outcome object, so replying
+ * allocates nothing.
  */
 import { emptyRecordView, isAlive, type RecordView } from '../storage/index.js';
 import type { FailureCode, RequestFailure } from './request-failure.js';
 
-/** `ended`: the key has a record, but no value: it was deleted, or has expired. */
+/** `ended` means that the key has a record but no value, because it was deleted or has expired. */
 export type OutcomeKind = 'found' | 'ended' | 'missing' | 'stored' | 'failed';
 
-/** Valid only until the receiver returns. */
+/** An outcome is only valid until the receiver returns. */
 export class RequestOutcome {
   kind: OutcomeKind = 'missing';
-  /** Of `found` and `ended`: the newest record that was seen. Of `stored`: its version is that of the write. */
+  /** For `found` and `ended`, the newest record seen. For `stored`, its version is that of the write. */
   record: RecordView = emptyRecordView();
-  /** Of `found`, `ended` and `missing`: the wall clock, in milliseconds, by which the record is alive or not. */
+  /** For reads, the wall clock time used to decide whether the record has expired. */
   nowMs = 0;
-  /** Of `stored`, for deletes: a member that replied had a value. */
+  /** For a stored delete, whether any member that replied had a value. */
   existed = false;
-  /** The vnode that replied with the newest version, or first. */
+  /** The vnode that replied with the newest version, or that replied first. */
   member = 0;
   partition = 0;
-  /** Of `failed`. */
+  /** Set if `kind` is `failed`. */
   code: FailureCode = 'unavailable';
-  /** Of `failed`: see RequestFailure. */
+  /** Set if `kind` is `failed`; see RequestFailure. */
   message = '';
 }
 
-/** Where a request comes from. `Client` is the receiver's own object for a client. */
+/** Identifies who made a request. `Client` is the receiver's own client type. */
 export interface RequestOrigin<Client> {
   client: Client;
-  /** The place among the client's replies, or `immediateTicket`. */
+  /** The request's position among the client's replies, or `immediateTicket`. */
   ticket: number;
-  /** The format of the reply. The coordinator hands it back with the outcome, and does not read it. */
+  /** The reply format. The coordinator passes it back with the outcome without interpreting it. */
   form: number;
 }
 
-/** The ticket of a request that has no place among the client's replies yet. */
+/** The ticket of a request that has no reserved reply position yet. */
 export const immediateTicket = -1;
 
 export interface ReplyReceiver<Client> {
-  /** The request has to wait for other members: returns the ticket for its outcome. */
+  /** Called when a request has to wait for other members. Returns the ticket for its outcome. */
   defer(client: Client, ticket: number): number;
-  /** The request has ended. Called once for each, with the ticket that it came with or was deferred to. */
+  /** Called exactly once per request, with its original or deferred ticket. */
   finish(client: Client, ticket: number, form: number, outcome: RequestOutcome): void;
 }
 
@@ -50,7 +50,7 @@ export class RequestReplies<Client> {
   readonly #outcome = new RequestOutcome();
   readonly #wallMs: () => number;
 
-  /** `wallMs` is the wall clock, by which records expire. */
+  /** `wallMs` is the wall clock, used for expiry. */
   constructor(receiver: ReplyReceiver<Client>, wallMs: () => number) {
     this.#receiver = receiver;
     this.#wallMs = wallMs;
@@ -60,7 +60,7 @@ export class RequestReplies<Client> {
     return this.#receiver.defer(origin.client, origin.ticket);
   }
 
-  /** A get has ended, with the newest record or with none. */
+  /** Completes a get with the newest record, or with none. */
   read(
     origin: RequestOrigin<Client>,
     isFound: boolean,
@@ -78,7 +78,7 @@ export class RequestReplies<Client> {
     this.#receiver.finish(origin.client, origin.ticket, origin.form, outcome);
   }
 
-  /** Enough members have stored a put or a delete, under the version of `record`. */
+  /** Completes a put or delete that enough members have stored under the version of `record`. */
   stored(
     origin: RequestOrigin<Client>,
     record: RecordView,

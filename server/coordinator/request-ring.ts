@@ -1,9 +1,9 @@
 /**
- * The ring as requests use it: owners by the numbers that this node gives to members, the preference lists over them,
- * and the quorum that so many members can meet.
+ * The ring in the form that requests use: owners as this node's member numbers, their preference lists, and
+ * the quorum capped at the number of members.
  *
- * Invariant: it never changes. When the cluster decides on another ring, the node replaces it in one assignment, so a
- * request sees one ring from beginning to end.
+ * Invariant: it is immutable. When the ring changes, the node replaces it in one assignment, so a request
+ * sees one ring from start to finish.
  */
 import type { ByteRange } from '../byte-range.js';
 import { KeyPlacement, type PreferenceList, PreferenceLists, partitionId } from '../ring/index.js';
@@ -11,24 +11,24 @@ import { cappedQuorum, distinctOwners, primarySpans, type Quorum } from './quoru
 
 interface Primaries {
   readonly placement: KeyPlacement;
-  /** By position: the number of the owner. Numbers are this node's own, and mean nothing to others. */
+  /** The owner's member number for each position. These numbers are local to this node. */
   readonly owners: Int16Array;
-  /** By position: a hash of the primaries of its keys, of 32 bits, which is the same on every node. */
+  /** A 32-bit hash of each position's primaries, which is the same on every node. */
   readonly views: Uint32Array;
 }
 
 export interface RequestRing extends Primaries {
-  /** Counts decisions: of two rings of one cluster the higher is the newer. */
+  /** Increases with each decision, so the newer of two rings in a cluster has the higher epoch. */
   readonly epoch: number;
   readonly ringSize: number;
-  /** The primaries when all partitions under way have been handed over; undefined if none is. */
+  /** The primaries after all pending handoffs complete, or undefined if there are none. */
   readonly next: Primaries | undefined;
   readonly lists: PreferenceLists;
-  /** The cluster's quorum, capped at its members. */
+  /** The cluster's quorum, capped at the number of members. */
   readonly quorum: Quorum;
-  /** The cluster's n, not capped. */
+  /** The configured n, without the cap. */
   readonly copies: number;
-  /** By position: how many partitions a request of its keys goes to, and how many distinct members own these. */
+  /** For each position, how many partitions a request goes to and how many distinct members own them. */
   readonly spans: Uint8Array;
   readonly distinctOwners: Uint8Array;
 }
@@ -41,13 +41,12 @@ export interface RingHolder {
 export function requestRing(options: {
   epoch: number;
   owners: Int16Array;
-  /** By position; of another ring size while the ring is resized. */
+  /** The future owner of each position. It has a different length during a resize. */
   nextOwners: Int16Array;
-  /** A number of 32 bits for each member's number, the same on every node. */
+  /** Maps a member number to a 32-bit ID that is the same on every node. */
   idOf: (member: number) => number;
-  /** How many members the cluster has. */
   members: number;
-  /** As configured, not capped. */
+  /** The configured quorum, without the cap. */
   quorum: Quorum;
 }): RequestRing {
   const { epoch, members, owners, nextOwners } = options;
@@ -61,7 +60,7 @@ export function requestRing(options: {
     views: viewsOf(of, options.quorum.n, options.idOf),
   });
   const { placement, views } = primaries(owners);
-  // Written out: all rings have one shape then, and no request's code is compiled anew when the ring changes.
+  // Listing every field gives all rings the same V8 shape, so a ring change does not deoptimize request code.
   return {
     placement,
     owners,
@@ -77,7 +76,7 @@ export function requestRing(options: {
   };
 }
 
-/** By position, a hash (FNV-1a over words) of the ring's size, n and the primaries. */
+/** Hashes the ring size, n and each position's primaries, using FNV-1a over 32-bit words. */
 function viewsOf(owners: Int16Array, n: number, idOf: (member: number) => number): Uint32Array {
   const ids = new Map([...new Set(owners)].map((owner) => [owner, idOf(owner)]));
   return Uint32Array.from(owners, (_, position) => {
@@ -94,8 +93,8 @@ function mixed(hash: number, word: number): number {
 }
 
 /**
- * A hash of a key's primaries, now and next: nodes that compute the same one know the same voters. Atomic requests
- * carry it, and a member that computes another refuses them.
+ * Hashes a key's current and next primaries. Nodes that compute the same hash agree on the voters. Atomic
+ * requests carry it, and a member that computes a different one rejects them.
  */
 export function viewOf({ placement, views, next }: RequestRing, { bytes, start, end }: ByteRange): number {
   const view = views[placement.position(bytes, start, end)]!;

@@ -1,9 +1,9 @@
 /**
- * Plain requests that wait for other members, as a struct of arrays: a request is a slot, and nothing is allocated
- * for it.
+ * The plain requests that wait for other members, stored as a struct of arrays. A request is just a slot
+ * index, so it allocates nothing.
  *
- * Invariant: a reply matches only the request that it belongs to. Each request of a slot has a generation of its own,
- * and generations begin at random, so that replies to a former incarnation of the node match nothing either.
+ * Invariant: a reply only matches its own request. Each use of a slot has a new generation, and generations
+ * start at random values, so replies to an earlier incarnation of the node match nothing either.
  */
 import assert from 'node:assert/strict';
 import type { RequestRef } from '../protocol/index.js';
@@ -13,52 +13,54 @@ import { replicasMax } from './quorum.js';
 export const entryPending = 0;
 export const entryOk = 1;
 export const entryFailed = 2;
-/** Failed, and a write has certainly changed nothing there. */
+/** The vnode failed, and a write definitely changed nothing there. */
 export const entryRefused = 3;
-/** A fallback has replied to a get while a primary has not: see `countWaiting`. */
+/** A fallback has replied to a get while a primary is still pending; see `countWaiting`. */
 export const entryWaiting = 4;
 
-/** The best reply to a get so far, worst first. */
+/** The possible states of a get's best reply so far, from worst to best. */
 export const bestNone = 0;
 export const bestMissing = 1;
 export const bestRecord = 2;
 
 export class RequestTable<Client> {
   readonly capacity: number;
-  /** The client of a slot; undefined marks a slot that is free, or lingers. */
+  /** Each slot's client. Undefined marks a free or lingering slot. */
   readonly client: (Client | undefined)[];
   readonly generation: Uint32Array;
   readonly ticket: Int32Array;
   readonly form: Int32Array;
   readonly isWrite: Uint8Array;
   readonly deadlineMs: Float64Array;
-  /** Distinct members that must reply, and that have. */
+  /** How many distinct members must reply, and how many have. */
   readonly needed: Uint8Array;
   readonly replied: Uint8Array;
-  /** Entries whose replies do not count yet. */
+  /** The number of entries whose replies do not count yet. */
   readonly waitingReplies: Uint8Array;
-  /** A delete found a value. */
+  /** 1 if a delete found a value. */
   readonly existed: Uint8Array;
-  /** The preference list: entries `slot * replicasMax` and on, `entries[slot]` of them. */
+  /** A slot's preference list has `entries[slot]` entries, starting at `slot * replicasMax`. */
   readonly entries: Uint8Array;
   readonly entryMember: Int16Array;
   readonly entryPartition: Int16Array;
   readonly entryState: Uint8Array;
   readonly entryIsPrimary: Uint8Array;
-  /** For retries: the n of the request, and the place of its bytes in RequestBytes. */
+  /** Saved for retries: the request's n, and where its key and value are in RequestBytes. */
   readonly copies: Uint8Array;
   readonly keptAt: Float64Array;
   readonly keyBytes: Uint32Array;
   readonly valueBytes: Uint32Array;
-  /** The request was sent to fallbacks beside slow vnodes. */
+  /** 1 if the request was also sent to fallbacks because vnodes were slow. */
   readonly isHedged: Uint8Array;
-  /** A vnode that may have stored the write was replaced by a fallback in the list. */
+  /** 1 if a vnode that may have stored the write was replaced in the list by a fallback. */
   readonly mayBeStored: Uint8Array;
-  /** The get has ended, and waits for late replies. */
+  /** 1 if the get has finished and is waiting for late replies. */
   readonly isLingering: Uint8Array;
-  /** Replicas that replied to a get differ. */
+  /** 1 if the replicas that replied to a get differ. */
   readonly replicasDiffer: Uint8Array;
-  /** The newest reply so far, and who sent it; of a write, the version, whether it is a tombstone, and its expiry. */
+  /**
+   * The newest reply so far and its sender. For a write, these hold its version, tombstone flag and expiry.
+   */
   readonly best: Uint8Array;
   readonly bestMember: Int16Array;
   readonly bestPartition: Int16Array;
@@ -69,7 +71,7 @@ export class RequestTable<Client> {
 
   readonly #free: Int32Array;
   #freeCount: number;
-  /** No slot from here on was ever used, so loops end here. */
+  /** Slots from this index up have never been used, so loops can stop here. */
   #usedEnd = 0;
 
   constructor(capacity: number, random: () => number) {
@@ -104,7 +106,7 @@ export class RequestTable<Client> {
     this.bestExpiresMs = new Float64Array(capacity);
     this.bestVersion = Buffer.alloc(capacity * versionBytes);
     this.bestValue = new Array<Buffer | undefined>(capacity).fill(undefined);
-    // The lowest slot is used first, so that loops are short at a quiet node.
+    // Use the lowest slots first, so that loops stay short on a quiet node.
     this.#free = Int32Array.from({ length: capacity }, (_, i) => capacity - 1 - i);
     this.#freeCount = capacity;
   }
@@ -113,7 +115,7 @@ export class RequestTable<Client> {
     return this.#freeCount === 0;
   }
 
-  /** Requests that wait, and those that linger. */
+  /** The number of pending and lingering requests. */
   get count(): number {
     return this.capacity - this.#freeCount;
   }
@@ -123,7 +125,9 @@ export class RequestTable<Client> {
     return this.#usedEnd;
   }
 
-  /** Takes a slot for a client; the table must not be full. The caller fills in the rest. */
+  /**
+   * Allocates a slot for a client. The table must not be full, and the caller fills in the remaining fields.
+   */
   take(client: Client): number {
     assert(this.#freeCount > 0, 'the request table is full');
     const slot = this.#free[--this.#freeCount]!;
@@ -148,7 +152,7 @@ export class RequestTable<Client> {
     this.#free[this.#freeCount++] = slot;
   }
 
-  /** Whether the reference of a reply is that of a request that still waits, or lingers. */
+  /** Whether a reply's reference belongs to a pending or lingering request. */
   isCurrent(ref: RequestRef): boolean {
     return (
       ref.slot < this.capacity &&
@@ -157,7 +161,7 @@ export class RequestTable<Client> {
     );
   }
 
-  /** Adds a pending vnode, and returns its entry; there must be room. */
+  /** Adds a pending vnode and returns its entry. The list must not be full. */
   addEntry(slot: number, member: number, partition: number, isPrimary: number): number {
     const entry = slot * replicasMax + this.entries[slot]!++;
     this.setEntry(entry, member, partition, isPrimary);
@@ -171,7 +175,7 @@ export class RequestTable<Client> {
     this.entryIsPrimary[entry] = isPrimary;
   }
 
-  /** Whether some vnode has not replied. */
+  /** Whether any vnode has yet to reply. */
   isPending(slot: number): boolean {
     const first = slot * replicasMax;
     for (let entry = first; entry < first + this.entries[slot]!; entry++)
@@ -179,14 +183,14 @@ export class RequestTable<Client> {
     return false;
   }
 
-  /** Copies a version as that of the newest reply, or of the write. */
+  /** Saves the version of the newest reply, or of the write. */
   setVersion(slot: number, version: Buffer, offset: number): void {
     const target = this.bestVersion;
     const at = slot * versionBytes;
     for (let i = 0; i < versionBytes; i++) target[at + i] = version[offset + i]!;
   }
 
-  /** The pending entry of a vnode, or -1: it never got the request, or has replied already. */
+  /** Returns a vnode's pending entry, or -1 if it never got the request or has already replied. */
   pendingEntry(slot: number, member: number, partition: number): number {
     const first = slot * replicasMax;
     const end = first + this.entries[slot]!;
@@ -222,7 +226,7 @@ export class RequestTable<Client> {
     return [...members];
   }
 
-  /** Notes an entry's success; it counts if no other entry of its member has counted. */
+  /** Marks an entry as successful. It only counts if no other entry of the same member has. */
   markOk(slot: number, entry: number): void {
     const member = this.entryMember[entry]!;
     if (!this.#hasEntry(slot, member, entryOk)) this.replied[slot]!++;
@@ -230,8 +234,8 @@ export class RequestTable<Client> {
   }
 
   /**
-   * Notes the reply of an entry to a get. That of a fallback waits while a primary may still reply: without a record,
-   * or with an old one, it says nothing about what the primary has.
+   * Records an entry's reply to a get. A fallback's reply is deferred while a primary may still reply,
+   * because an empty or stale fallback says nothing about what the primary has.
    */
   markRead(slot: number, entry: number): void {
     if (this.entryIsPrimary[entry] === 1 || this.isHedged[slot] === 1 || !this.awaitsPrimary(slot)) {
@@ -242,7 +246,7 @@ export class RequestTable<Client> {
     this.waitingReplies[slot]!++;
   }
 
-  /** Counts the replies of fallbacks that have waited: no primary is left to reply, or those that are left are slow. */
+  /** Counts the deferred fallback replies. Call this when the remaining primaries have failed or are slow. */
   countWaiting(slot: number): void {
     this.waitingReplies[slot] = 0;
     const first = slot * replicasMax;
@@ -250,7 +254,7 @@ export class RequestTable<Client> {
       if (this.entryState[entry] === entryWaiting) this.markOk(slot, entry);
   }
 
-  /** Whether a primary has not replied. */
+  /** Whether any primary has yet to reply. */
   awaitsPrimary(slot: number): boolean {
     const first = slot * replicasMax;
     for (let entry = first; entry < first + this.entries[slot]!; entry++)
@@ -258,7 +262,10 @@ export class RequestTable<Client> {
     return false;
   }
 
-  /** Whether a primary could not read the key, and none has replied: it may have what fallbacks lack. */
+  /**
+   * Whether a primary could not read the key and none has succeeded, so that it may have a record that the
+   * fallbacks lack.
+   */
   isPrimaryUnread(slot: number): boolean {
     let isUnread = false;
     const first = slot * replicasMax;
@@ -270,7 +277,7 @@ export class RequestTable<Client> {
     return isUnread;
   }
 
-  /** Fails a member's pending entries; returns whether there were any. */
+  /** Marks a member's pending entries as failed, and returns whether there were any. */
   failEntries(slot: number, member: number): boolean {
     let changed = false;
     const first = slot * replicasMax;
@@ -282,7 +289,7 @@ export class RequestTable<Client> {
     return changed;
   }
 
-  /** Copies the record as the newest so far, but for its version. */
+  /** Saves the record as the newest so far, except for its version. */
   keepBest(slot: number, record: RecordView): void {
     const { value, valueStart, valueEnd } = record;
     this.bestTombstone[slot] = record.tombstone ? 1 : 0;
@@ -292,7 +299,7 @@ export class RequestTable<Client> {
     this.bestValue[slot] = copy;
   }
 
-  /** Points the version of `out` at that of the newest reply, or of the write. */
+  /** Points the version of `out` at the saved version. */
   viewVersion(slot: number, out: RecordView): void {
     out.version = this.bestVersion;
     out.versionOffset = slot * versionBytes;
@@ -309,7 +316,7 @@ export class RequestTable<Client> {
     out.valueEnd = value.length;
   }
 
-  /** How many distinct members have replied, or still may. */
+  /** Counts the distinct members that have replied or still can. */
   reachable(slot: number): number {
     let members = this.replied[slot]!;
     const first = slot * replicasMax;

@@ -1,7 +1,7 @@
 /**
- * All requests that a node coordinates: puts their parts together, and hands each reply of a vnode to the request
- * that waits for it. Plain requests are slots of RequestTable; those that are objects are OpenRequests, and their
- * slots on the wire lie above those of the table.
+ * Wires together all the kinds of request that a node coordinates, and routes each vnode reply to the request
+ * that waits for it. Plain requests use the slots of RequestTable, and all others use the higher slots of
+ * OpenRequests.
  */
 import type { ByteRange } from '../byte-range.js';
 import { flagDiskFull, flagExisted, flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
@@ -23,33 +23,38 @@ import { UpdateForwarder, type UpdateForwarderOptions } from './update-forwarder
 
 export interface RequestLimits {
   /**
-   * Plain requests that may wait for other members at once; one more fails as BUSY. Each takes about 150 bytes, and a
-   * get its value.
+   * Maximum number of pending plain requests; further ones fail with BUSY. Each takes about 150 bytes, plus
+   * the value for a get.
    */
   readonly requestsMax: number;
-  /** A request that waits for other members fails after this time. */
+  /** Timeout for a request that waits for other members. */
   readonly requestTimeoutMs: number;
   /**
-   * Requests with a quorum of their own, atomic requests and updates that may wait at once; one more fails as BUSY.
+   * Maximum number of pending atomic requests, updates and requests with quorum options; further ones fail
+   * with BUSY.
    */
   readonly quorumRequestsMax: number;
-  /** The longest timeout that a request may have of its own. */
+  /** The longest timeout that a request may specify. */
   readonly quorumTimeoutMsMax: number;
-  /** Bytes of values that such requests and read repairs may hold together; beyond, a vnode's value is an error. */
+  /**
+   * Limit on the values held by those requests and by read repairs. A vnode's reply that exceeds it counts as
+   * an error.
+   */
   readonly quorumValueBytesMax: number;
   /**
-   * A vnode that has not replied after this time is slow: if fallbacks count, one gets the request as well. A lower
-   * delay gives faster replies while a member hangs; a higher one leaves fewer copies with fallbacks.
+   * After this delay, a sloppy request is also sent to a fallback for each slow vnode. A lower value gives
+   * faster replies while a member hangs, and a higher one leaves fewer records on fallbacks.
    */
   readonly hedgeMs: number;
   /**
-   * Bytes of keys and values of recent plain requests, kept to retry them at fallbacks. More covers busier times. A
-   * request of more than an eighth is not kept: if a member that it needs goes down, a write ends as UNCERTAIN.
+   * Size of the buffer that keeps recent keys and values for retries on fallbacks. A larger one covers busier
+   * periods. A request larger than an eighth of it is not kept, so such a write ends as UNCERTAIN if a member
+   * that it needs goes down.
    */
   readonly keptBytesMax: number;
   /**
-   * Gets that may linger after their reply, to find replicas that differ; of plain gets at most an eighth of
-   * `requestsMax`. Beyond, gets do not linger.
+   * Maximum number of gets that linger after replying to detect diverged replicas. Plain gets are also
+   * limited to an eighth of `requestsMax`.
    */
   readonly lingeringMax: number;
   /** How long a get lingers. */
@@ -75,19 +80,19 @@ interface RequestsOptions<Client>
     CoordinatorOptions<Client>,
     'self' | 'rings' | 'isUp' | 'fullDisks' | 'vnodes' | 'clock' | 'messages'
   > {
-  /** Of plain requests. */
+  /** The cluster's default consistency level. */
   consistency: Consistency;
   limits: RequestLimits;
   /** A monotonic clock. */
   nowMs: () => number;
-  /** The wall clock, by which records expire. */
+  /** The wall clock, used for expiry. */
   wallMs: () => number;
-  /** When the last message of a member came. */
+  /** Returns when the last message from a member arrived. */
   receivedMsOf(member: number): number;
   random: () => number;
   /** Receives the outcomes of plain requests. */
   replies: ReplyReceiver<Client>;
-  /** Receives the outcomes of requests that name their own quorum. */
+  /** Receives the outcomes of requests with their own quorum. */
   finishQuorumRequest: QuorumRequestsOptions<Client>['finish'];
   framesTo: UpdateForwarderOptions['framesTo'];
   writesWait: UpdateCoordinatorOptions['writesWait'];
@@ -96,7 +101,7 @@ interface RequestsOptions<Client>
 
 export class Requests<Client> {
   readonly coordinator: Coordinator<Client>;
-  /** Takes the messages of other members about conditional updates. */
+  /** Handles other members' messages about conditional updates. */
   readonly updateForwarder: UpdateForwarder;
   readonly #options: RequestsOptions<Client>;
   readonly #fallbackRetries: FallbackRetries;
@@ -106,7 +111,7 @@ export class Requests<Client> {
   readonly #quorumRequests: QuorumRequests<Client>;
   readonly #atomic: AtomicRequests;
   readonly #updates: UpdateCoordinator;
-  /** Slots from here on are those of OpenRequests. */
+  /** Slots from this index up belong to OpenRequests. */
   readonly #firstOpenSlot: number;
 
   constructor(options: RequestsOptions<Client>) {
@@ -166,13 +171,13 @@ export class Requests<Client> {
     });
   }
 
-  /** A get that names its own quorum. */
+  /** Runs a get with its own quorum. */
   get(client: Client, ticket: number, key: ByteRange, quorum: QuorumParameters): void {
     if (quorum.consistency !== 'atomic') this.#quorumRequests.get(client, ticket, key, quorum);
     else this.#atomic.get(key, this.#replyAdapter(client, ticket), atomicOptions(quorum));
   }
 
-  /** A put that names its own quorum; without a value, a delete. */
+  /** Runs a put with its own quorum, or a delete if `value` is undefined. */
   write(
     client: Client,
     ticket: number,
@@ -190,8 +195,7 @@ export class Requests<Client> {
   }
 
   /**
-   * Runs a conditional update at the member that coordinates the key. Not for clusters whose plain requests are
-   * atomic.
+   * Runs a conditional update on the member that coordinates the key. Not supported with atomic consistency.
    */
   update(key: ByteRange, update: ConditionalUpdate, done: (outcome: UpdateOutcome) => void): void {
     const { self } = this.#options;
@@ -200,12 +204,12 @@ export class Requests<Client> {
     else this.updateForwarder.forward(member, key, update, done);
   }
 
-  /** Notes a key for read repair: its replicas differ, or one of them is damaged. */
+  /** Queues a key for read repair, because its replicas differ or one is corrupt. */
   repair(key: ByteRange): void {
     this.#repair.note(key);
   }
 
-  /** A vnode has stored a write or refused it, as the message's flags say. */
+  /** Handles a vnode's acknowledgement or rejection of a write. */
   onPutAck(member: number, ref: RequestRef, partition: number, flags: number): void {
     if ((flags & flagDiskFull) !== 0) this.#options.fullDisks.add(member);
     const isOk = (flags & flagFailed) === 0;
@@ -214,7 +218,7 @@ export class Requests<Client> {
     else this.#pending.onPutAck(member, ref, partition, isOk, existed, (flags & flagUncertain) !== 0);
   }
 
-  /** A vnode has replied to a get; `record` is undefined if it could not read the key. */
+  /** Handles a vnode's reply to a get. `record` is undefined if it could not read the key. */
   onGetReply(
     member: number,
     ref: RequestRef,
@@ -244,12 +248,12 @@ export class Requests<Client> {
     this.#repair.tick(nowMs);
   }
 
-  /** Requests that wait for replies. */
+  /** The number of pending requests. */
   get waiting(): number {
     return this.#pending.waiting + this.#open.waiting + this.updateForwarder.waiting;
   }
 
-  /** For INFO and metrics, as name and value. */
+  /** Returns name-value pairs for INFO and metrics. */
   counters(): readonly (readonly [name: string, value: number])[] {
     return [
       ['requests_waiting', this.waiting],
@@ -262,7 +266,10 @@ export class Requests<Client> {
   }
 }
 
-/** The replicas that reply to an atomic request are distinct members and primaries: the highest number covers all. */
+/**
+ * Every replica that replies to an atomic request is a distinct primary, so the highest requirement implies
+ * the others.
+ */
 function atomicOptions({
   needed,
   isNeededNamed,

@@ -1,12 +1,12 @@
 /**
- * Runs conditional updates of the keys that this node coordinates. Updates of one key run one after the other, in the
- * order in which they came; those of different keys run at the same time. Each reads the newest record that r members
- * know, and writes what the update makes of it, under a higher version, to w members. A fallback counts among the r
- * when no primary is left to reply, or after `hedgeMs` if one has.
+ * Runs conditional updates for the keys that this node coordinates. Updates of one key run in arrival order,
+ * and those of different keys run concurrently. Each reads the newest record from r members, applies the
+ * update, and writes the result with a higher version to w members. A fallback only counts towards r once no
+ * primary is left to reply, or after `hedgeMs` if one primary has replied.
  *
- * Another node's plain put may come between the read and the write: versions decide then, as between any two puts. No
- * fallback takes the place of a member that is lost on the way. Until the write begins nothing has been done, and a
- * failure is definite.
+ * A plain put through another node may land between the read and the write. Their versions then decide, as
+ * for any two puts. A fallback can stand in for a member whose disk is full, but not for one that goes down
+ * during the update. A failure before the write starts is definite.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -44,19 +44,18 @@ export interface UpdateCoordinatorOptions extends MemberView {
   readonly fullDisks: FullDisks;
   readonly clock: HybridClock;
   readonly rings: RingHolder;
-  /** Only primaries count. */
+  /** If true, only primaries count. */
   readonly isStrict: boolean;
   readonly nowMs: () => number;
-  /** The wall clock, by which records expire. */
+  /** The wall clock, used for expiry. */
   readonly wallMs: () => number;
   readonly timeoutMs: number;
-  /** A primary that has not replied for so long is slow. */
+  /** A primary counts as slow if it has not replied within this time. */
   readonly hedgeMs: number;
-  /** The most updates that may wait or run at once. */
+  /** Maximum number of queued and running updates. */
   readonly updatesMax: number;
-  /** Whether the clock may issue no versions for now. */
+  /** Whether the clock is currently unable to issue versions. */
   readonly writesWait: () => boolean;
-  /** The commands that users have defined. */
   readonly vnodeCommands: VnodeCommands;
 }
 
@@ -84,15 +83,15 @@ export class UpdateCoordinator {
   }
 
   /**
-   * The member that coordinates the updates of a key; undefined if none can be reached. Nodes that agree on who is up
-   * find the same member.
+   * Returns the member that coordinates a key's updates, or undefined if none is reachable. Nodes that agree
+   * on who is up choose the same member.
    */
   coordinatorOf(key: ByteRange): number | undefined {
     this.#select(key);
     return this.#list.count === 0 ? undefined : this.#list.members[0];
   }
 
-  /** Runs an update after those of its key that came before. Calls `done` once, perhaps before it returns. */
+  /** Runs an update after all earlier ones for its key. Calls `done` exactly once, possibly synchronously. */
   run(key: ByteRange, update: ConditionalUpdate, done: (outcome: UpdateOutcome) => void): void {
     const { held, updatesMax, nowMs, timeoutMs } = this.#options;
     const { value } = update;
@@ -114,7 +113,7 @@ export class UpdateCoordinator {
     }
   }
 
-  /** Ends updates whose turn did not come before their deadline, and begins those that waited for the clock. */
+  /** Times out queued updates, and starts those that were waiting for the clock. */
   tick(nowMs: number): void {
     if (this.#count === 0) return;
     for (const [name, queue] of this.#queues) {
@@ -136,7 +135,7 @@ export class UpdateCoordinator {
     this.#advance(name, queue);
   }
 
-  /** A loop and no recursion: many updates in a row may end as soon as they begin. */
+  /** Uses a loop instead of recursion, because many updates in a row may complete synchronously. */
   #advance(name: string, queue: KeyQueue): void {
     if (queue.isAdvancing) return;
     queue.isAdvancing = true;
@@ -197,7 +196,7 @@ export class UpdateCoordinator {
     const list = this.#list;
     const position = placement.position(key.bytes, key.start, key.end);
     lists.select(position, spans[position]!, isUp, list);
-    // Primaries come first.
+    // Primaries come first, so this drops the fallbacks.
     if (isStrict) while (list.count > 0 && list.isPrimary[list.count - 1] === 0) list.count--;
     return position;
   }
@@ -216,12 +215,12 @@ class RunningUpdate implements OpenRequest {
   readonly #ref: RequestRef;
   readonly #reads: ReplicaRound;
   readonly #hedgeAtMs: number;
-  /** Primaries that have not replied are slow: the read does without them. */
+  /** True once the read has stopped waiting for slow primaries. */
   #isHedged = false;
-  /** From the moment when the write begins. */
+  /** Set when the write phase starts. */
   #writes: ReplicaRound | undefined;
   #newest: RecordView | undefined;
-  /** Bytes of values that this update holds: of the newest record, and of one that is computed from it. */
+  /** The size of the values that this update holds: the newest record, and the one computed from it. */
   #heldBytes = 0;
   #record: RecordView | undefined;
   #returned: Buffer | undefined;
@@ -283,7 +282,7 @@ class RunningUpdate implements OpenRequest {
     );
   }
 
-  /** Copies a record if it is the newest so far; false if there is no room for it. */
+  /** Copies a record if it is the newest so far. Returns false if that would exceed the memory limit. */
   #keep(record: RecordView): boolean {
     if (compareRecords(record, this.#newest) <= 0) return true;
     const { held } = this.#options;
@@ -369,7 +368,7 @@ class RunningUpdate implements OpenRequest {
     );
   }
 
-  /** Without `withinMs`, too many replicas failed before the deadline. */
+  /** `withinMs` is set for a timeout, and omitted if too many replicas failed before the deadline. */
   #fail(withinMs?: number): void {
     const { received, needed } = (this.#writes ?? this.#reads).votes;
     const cause = tooFewReplies(received, needed, 'members', withinMs);

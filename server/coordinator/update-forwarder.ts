@@ -1,9 +1,9 @@
 /**
- * Passes conditional updates on to the member that coordinates their key, and receives those that other members pass
- * on to this one: the update goes in one message, its outcome comes back in another.
+ * Forwards conditional updates to the member that coordinates their key, and runs those that other members
+ * forward here. The update and its outcome are one message each.
  *
- * Invariant: an update is forwarded once at most. The member that receives it runs it, whatever its own view of the
- * ring. An update whose coordinator goes down, or does not reply in time, may have been made.
+ * Invariant: an update is forwarded at most once. The receiver runs it regardless of its own view of the
+ * ring. If the coordinator goes down or times out, the update may have been applied.
  */
 import type { ByteRange } from '../byte-range.js';
 import {
@@ -26,20 +26,20 @@ import { type FailureCode, maybeDone, tooManyRequests } from './request-failure.
 
 export interface UpdateForwarderOptions {
   framesTo(member: number): FrameWriter;
-  /** Runs an update at this node. */
+  /** Runs an update on this node. */
   run(key: ByteRange, update: ConditionalUpdate, done: (outcome: UpdateOutcome) => void): void;
-  /** Learns the versions of changes, so that the next write through this node is newer. */
+  /** Observes the versions of forwarded updates, so that the next write through this node is newer. */
   readonly clock: Pick<HybridClock, 'observe'>;
   readonly nowMs: () => number;
   readonly random: () => number;
   readonly timeoutMs: number;
-  /** The most updates that may wait for other members at once. */
+  /** Maximum number of updates waiting for other members. */
   readonly updatesMax: number;
 }
 
 interface ForwardedUpdate {
   readonly member: number;
-  /** It has a `change`, which members of an older version do not know. */
+  /** Whether the update has a `change`, which older members do not support. */
   readonly isChange: boolean;
   readonly deadlineMs: number;
   readonly done: (outcome: UpdateOutcome) => void;
@@ -47,9 +47,9 @@ interface ForwardedUpdate {
 
 export class UpdateForwarder {
   readonly #options: UpdateForwarderOptions;
-  /** By slot, in the order of their deadlines. */
+  /** Keyed by slot, in deadline order. */
   readonly #waiting = new Map<number, ForwardedUpdate>();
-  /** Drawn by chance, so that replies to a former incarnation of this node match nothing. */
+  /** Random, so that replies to an earlier incarnation of this node match nothing. */
   readonly #generation: number;
   #nextSlot = 0;
 
@@ -58,7 +58,7 @@ export class UpdateForwarder {
     this.#generation = Math.floor(options.random() * 0x1_0000_0000);
   }
 
-  /** Updates that wait for the reply of another member. */
+  /** The number of updates waiting for another member's reply. */
   get waiting(): number {
     return this.#waiting.size;
   }
@@ -75,7 +75,7 @@ export class UpdateForwarder {
       return;
     }
     const slot = this.#nextSlot;
-    // 31 bits: LinkMessage reads slots as signed numbers.
+    // Slots are limited to 31 bits, because LinkMessage reads them as signed numbers.
     this.#nextSlot = (slot + 1) & 0x7fff_ffff;
     this.#waiting.set(slot, {
       member,
@@ -87,7 +87,7 @@ export class UpdateForwarder {
     framesTo(member).update({ slot, generation: this.#generation }, flags, key, record);
   }
 
-  /** Takes an update of another member, or its reply to one; false if the message is of another kind. */
+  /** Handles a forwarded update or the reply to one. Returns false for any other message. */
   onMessage(member: number, message: LinkMessage): boolean {
     if (message.kind === messageKind.updateReply) this.#onReply(member, message);
     else if (message.kind === messageKind.update) this.#onUpdate(member, message);
@@ -156,13 +156,13 @@ export class UpdateForwarder {
 
 /** In updateReply: a new record was written. */
 const flagStored = 1;
-/** In updateReply: the old value did not allow the change, and the content is an error line. */
+/** In updateReply: the change does not apply to the old value, and the content is an error reply. */
 const flagRefused = 32;
-/** In updateReply: the member knows updates with a `change`. */
+/** In updateReply: the member supports updates with a `change`. */
 const flagChanged = 64;
-/** In updateReply: the content begins with the version of the new record. */
+/** In updateReply: the content starts with the new record's version. */
 const flagVersioned = 128;
-/** In updateReply, with `flagFailed`: the two bits from here on are the place of its code in `failureCodes`. */
+/** In updateReply with `flagFailed`: the two bits at this offset are an index into `failureCodes`. */
 const failureCodeShift = 3;
 const failureCodes = ['busy', 'unavailable', 'storage-full', 'uncertain'] as const satisfies FailureCode[];
 

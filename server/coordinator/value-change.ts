@@ -1,17 +1,16 @@
 /**
- * What an update makes of the value that a key has, where the new value depends on the old one: INCR, APPEND, GETDEL,
- * EXPIRE and their like. Each kind of change is a row in `valueChanges`: a pure function that runs at the member that
- * coordinates the key, with an operand that travels there as bytes. The functions that make the operands stand beside
- * them.
+ * The read-modify-write operations, such as INCR, APPEND, GETDEL and EXPIRE. Each kind is a pure function in
+ * `valueChanges`. It runs on the member that coordinates the key, with an operand sent there as bytes. The
+ * function that encodes each operand is next to it.
  *
- * Results and errors are those of Redis, in the same words.
+ * Results and error messages match Redis.
  */
 import { type ByteRange, rangeOf } from '../byte-range.js';
 import { neverExpires, type RecordView, recordOf } from '../storage/index.js';
 import { runCall, type VnodeCommands } from '../vnode/index.js';
 import { addFloats, readFloat } from './long-double.js';
 
-/** The kinds by their numbers on the wire. A member that does not know a number refuses the update. */
+/** The wire number of each kind. A member rejects an update with a number that it does not know. */
 export const changeKind = {
   delete: 1,
   increment: 2,
@@ -30,15 +29,17 @@ export interface ValueChange {
 
 export type ChangedValue =
   | {
-      /** The record to write, without a version; undefined if nothing changes. */
+      /** The record to write, without a version, or undefined if nothing changes. */
       readonly record?: RecordView | undefined;
-      /** For the client, in the form that the command expects; undefined for a key without a value. */
+      /**
+       * The result for the client, in the form that the command expects. Undefined if the key has no value.
+       */
       readonly result: Buffer | undefined;
     }
-  /** The old value does not allow the change, so nothing is written: an error line. */
+  /** The change does not apply to the old value, so nothing is written. `refusal` is the error reply. */
   | { readonly refusal: string };
 
-/** `old` is the key's record if clients see its value; `nowMs` is the wall clock. */
+/** `old` is the key's record, if it has a live value. `nowMs` is the wall clock time. */
 type ChangeFunction = (
   operand: ByteRange,
   old: RecordView | undefined,
@@ -56,7 +57,7 @@ const valueChanges: ReadonlyMap<number, ChangeFunction> = new Map<number, Change
   [changeKind.call, called],
 ]);
 
-/** Whether this version knows the kind of a change that another member sent. */
+/** Whether this version supports a kind of change sent by another member. */
 export function isKnownChange(kind: number): boolean {
   return valueChanges.has(kind);
 }
@@ -79,7 +80,10 @@ function deleted(_: ByteRange, old: RecordView | undefined): ChangedValue {
 export const notIntegerText = 'ERR value is not an integer or out of range';
 export const notFloatText = 'ERR value is not a valid float';
 
-/** An integer as Redis reads it: no blank, no plus, no leading zero, and 64 bits; undefined if it is none. */
+/**
+ * Parses a 64-bit integer as strictly as Redis: no spaces, plus sign or leading zeroes. Returns undefined if
+ * it is invalid.
+ */
 export function readInteger(text: string): bigint | undefined {
   if (!/^(0|-?[1-9][0-9]{0,18})$/.test(text)) return undefined;
   const value = BigInt(text);
@@ -106,7 +110,7 @@ function incrementedFloat(operand: ByteRange, old: RecordView | undefined): Chan
   return withValue(Buffer.from(sum), old);
 }
 
-/** The operand of `append`: the most bytes that a value may have, and the bytes to append. */
+/** Encodes the operand of `append`: the maximum value size, then the bytes to append. */
 export function appendOperand(valueBytesMax: number, { bytes, start, end }: ByteRange): ByteRange {
   return numberAndBytes(valueBytesMax, bytes.subarray(start, end));
 }
@@ -120,15 +124,15 @@ function appended(operand: ByteRange, old: RecordView | undefined): ChangedValue
   return { record: recordOf(rangeOf(value), old?.expiresMs), result: lengthOf(value) };
 }
 
-/** The longest string of Redis. The member that sends an update has checked its own limit, which is lower. */
+/** Redis's maximum string size. The sending member has already checked its own, lower limit. */
 const stringBytesMax = 512 * 1024 * 1024;
 
-/** The operand of `overwrite`: where the bytes go, and the bytes. */
+/** Encodes the operand of `overwrite`: the offset, then the bytes. */
 export function overwriteOperand(offset: number, { bytes, start, end }: ByteRange): ByteRange {
   return numberAndBytes(offset, bytes.subarray(start, end));
 }
 
-/** The result is the length of the value; zero bytes fill a gap before the new bytes. */
+/** The result is the new length. Any gap before the new bytes is filled with zeroes. */
 function overwritten(operand: ByteRange, old: RecordView | undefined): ChangedValue {
   const [offset, bytes] = readNumberAndBytes(operand);
   const before = old === undefined ? nothing : old.value.subarray(old.valueStart, old.valueEnd);
@@ -144,15 +148,21 @@ export function valueTooLargeText(valueBytesMax: number): string {
   return `ERR string exceeds maximum allowed size (proto-max-bulk-len): at most ${valueBytesMax} bytes`;
 }
 
-/** Conditions of `expire`, as bits: on the expiry that the key has. Without one, a key never expires. */
+/**
+ * Bits for conditions on the key's current expiry. A key without an expiry counts as expiring infinitely
+ * late.
+ */
 export const expireIf = { absent: 1, present: 2, later: 4, earlier: 8 } as const;
 
-/** The operand of `expire`: `conditions` are bits of `expireIf`, and `neverExpires` removes the expiry. */
+/**
+ * Encodes the operand of `expire`. `conditions` is a mask of `expireIf` bits, and `neverExpires` removes the
+ * expiry.
+ */
 export function expireOperand(expiresMs: number, conditions: number): ByteRange {
   return numberAndBytes(expiresMs, Buffer.from([conditions]));
 }
 
-/** The result is 1 if the expiry was changed, else 0. A time that is past deletes the key. */
+/** The result is 1 if the expiry changed, otherwise 0. A time in the past deletes the key. */
 function expiring(operand: ByteRange, old: RecordView | undefined, nowMs: number): ChangedValue {
   const [expiresMs, [conditions = 0]] = readNumberAndBytes(operand);
   if (old === undefined || !mayExpire(old.expiresMs, expiresMs, conditions)) return { result: no };
@@ -170,7 +180,7 @@ function mayExpire(oldMs: number, newMs: number, conditions: number): boolean {
   return (conditions & expireIf.earlier) === 0 || !isExpiring || newMs < oldMs;
 }
 
-/** The operand is a call of a user's command; the result is its reply, encoded. */
+/** The operand is a call to a custom command, and the result is its encoded reply. */
 function called(
   operand: ByteRange,
   old: RecordView | undefined,
@@ -195,7 +205,7 @@ function withValue(value: Buffer, old: RecordView | undefined): ChangedValue {
   return { record: recordOf(rangeOf(value), old?.expiresMs), result: value };
 }
 
-/** Numbers have the longest texts, which Redis reads up to 5 KiB. */
+/** Redis parses numbers of up to 5 KiB. */
 const numberBytesMax = 5 * 1024;
 
 function textOf({ value, valueStart, valueEnd }: RecordView): string {

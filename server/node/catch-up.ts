@@ -1,9 +1,9 @@
 /**
- * Whether this node has what it should serve: the records that other members took for it while it was away. It asks each
- * of them for the transfers that wait there, until none is for this node. Reads need no such wait while all others are
- * up; but if the next member is restarted before, its copy may have been the newest.
+ * Tracks whether this node has received the records that other members stored for it while it was away. It
+ * polls each of them until none has a pending transfer for this node. Reads do not need this while all other
+ * members are up, but if another member restarts first, it may hold the only up-to-date replica.
  *
- * A node was away when it has just begun, and when it has reached no other member.
+ * A node counts as having been away when it has just started, or when it could not reach any other member.
  */
 import { resultDataOf, type SendRequest } from '../admin/peer-requests.js';
 import { transferReportsSchema } from '../admin/transfer-verbs.js';
@@ -11,15 +11,18 @@ import type { NodeName } from '../ring/index.js';
 
 interface CatchUpOptions {
   self: NodeName;
-  /** The other members, without those that are marked as down. */
+  /** Returns the other members, except those marked as down. */
   others(): readonly NodeName[];
   isUp(name: NodeName): boolean;
   request: SendRequest;
 }
 
-/** Lower finds the end sooner, and costs each member a look at its partitions. */
+/** A shorter interval finishes sooner, but each poll makes a member inspect its partitions. */
 const askEveryMs = 100;
-/** A request that was under way when a member saw this node again may still leave a record at a fallback. */
+/**
+ * One clean round is not enough, because a request that was in flight when this node returned may still write
+ * to a fallback.
+ */
 const cleanRoundsMin = 2;
 
 export class CatchUp {
@@ -32,7 +35,7 @@ export class CatchUp {
     this.#options = options;
   }
 
-  /** Why records may be missing here; undefined if none are. */
+  /** Why records may be missing from this node, or undefined if it has caught up. */
   get missingBecause(): string | undefined {
     const { others, isUp } = this.#options;
     if (this.#cleanRounds >= cleanRoundsMin || others().length === 0) return undefined;

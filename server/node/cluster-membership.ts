@@ -1,13 +1,14 @@
 /**
- * Membership of a running node: keeps the cluster's state, makes the steps that are this node's, gossips the state and
- * saves it. The rules of the state are in membership/; here is when they are applied, and the effect on the links.
+ * Runs membership on a live node: it holds the cluster state, takes this node's steps, and gossips and saves
+ * the result. The rules are in membership/. This file decides when they run and keeps the links in sync.
  *
- * A new state is gossiped at once, as a digest, to a few members drawn at random. A receiver that knows something else
- * replies with the parts that differ, and gets those of this node back. Now and then a digest is sent without news,
- * which makes up for lost messages.
+ * A new state is immediately gossiped as a digest to a few random members. A receiver whose state differs
+ * replies with the differing parts, and gets this node's parts in return. Periodic digests make up for lost
+ * messages.
  *
- * A node that was removed, or whose join was cleared, is a cluster of one again, under a new cluster id; its data is
- * not touched. If it has been a member, it serves no clients then: they would take it for a member still.
+ * A node that was removed, or whose join was cleared, becomes a single-node cluster with a new ID and keeps
+ * its data. A former member does not serve clients, because they would assume that it is still in the
+ * cluster.
  */
 import { hash } from 'node:crypto';
 import type { Environment, JoinPlace, SavedCluster } from '../environment.js';
@@ -53,21 +54,23 @@ interface ClusterMembershipOptions {
   registry: MemberRegistry;
   links: PeerLinks;
   environment: Environment;
-  /** Whether this node's vnodes hold no record that another member should have. */
+  /** Whether this node's vnodes have handed off every record that belongs to another member. */
   isDrained(): boolean;
-  /** Whether the state may be sent to others: not while a crash would take it back. */
+  /** Whether the state may be sent to others, which is only safe once it would survive a crash. */
   maySend(): boolean;
-  /** Joins the cluster of a server; what comes of it is in the state. */
+  /** Joins a server's cluster. The result shows up in the state. */
   rejoin(place: JoinPlace): void;
-  /** This node waits until the cluster with this id takes it back. */
+  /** Called when this node starts waiting to rejoin the cluster with this ID. */
   onFormerCluster(clusterId: string): void;
-  /** The state has changed; the links follow it already. */
+  /** Called after the state has changed and the links have been updated. */
   onChange(state: ClusterState): void;
 }
 
-/** A new state is sent to so many members at once: of 64, all have it after a few rounds. */
+/** How many members a new state is sent to. In a cluster of 64, it reaches everyone within a few rounds. */
 const fanout = 3;
-/** Steps that one event may take: more than any needs, so that a mistake cannot block the node. */
+/**
+ * Maximum number of steps per event. It is more than any event needs, and stops a bug from hanging the node.
+ */
 const stepsMax = 16;
 
 export class ClusterMembership {
@@ -75,19 +78,22 @@ export class ClusterMembership {
   #state: ClusterState;
   #stepAtMs = 0;
   #gossipAtMs = 0;
-  /** Since when this node knows the present decision. */
+  /** When this node learned of the current decision. */
   #decidedMs: number;
   #hasNews = true;
-  /** The state in which no step was left, and all members were up. */
+  /** The last state in which no step was due and all members were up. */
   #resting: ClusterState | undefined;
-  /** It served clients as a cluster of one before its join, and does so again if the join is cleared. */
+  /**
+   * Whether the node served clients on its own before joining. If so, it does again when the join is cleared.
+   */
   #servedAlone: boolean;
 
   constructor(options: ClusterMembershipOptions) {
     this.#options = options;
     this.#state = options.state;
     this.#decidedMs = options.environment.nowMs();
-    // A node that starts as a joining one was alone before; one that starts alone and does not serve was removed.
+    // A node that starts as joining was previously alone. One that starts alone but does not serve was
+    // removed.
     this.#servedAlone = isAlone(options.state) === mayServe(options.state, options.self);
     this.linkPeers();
   }
@@ -96,7 +102,7 @@ export class ClusterMembership {
     return this.#state;
   }
 
-  /** Takes a new state, which is above the one before or of another cluster, and makes the steps that follow. */
+  /** Adopts a state that is newer or belongs to another cluster, and takes the steps that follow from it. */
   apply(next: ClusterState): void {
     const before = this.#state;
     this.#state = next;
@@ -121,7 +127,7 @@ export class ClusterMembership {
     }
   }
 
-  /** Takes gossip of another node; either text may be empty. */
+  /** Handles gossip from another node. Either text may be empty. */
   onGossip(from: NodeName, digest: string, delta: string): void {
     this.#readGossip(from, () => {
       if (delta !== '') this.apply(mergeDelta(this.#state, decodeDelta(delta)));
@@ -130,9 +136,9 @@ export class ClusterMembership {
   }
 
   /**
-   * Takes the state of another cluster while this node is alone. If that cluster has it as a member, this node has lost
-   * its data, or was started beside them by mistake: what it would tell clients is not what the cluster has. So it serves
-   * nobody, and becomes that member again. The cluster lets it in without a commit, and refills it.
+   * Handles another cluster's state while this node is alone. If that cluster lists this node, then the node
+   * has lost its data or was started by mistake, and its answers would contradict the cluster's. It therefore
+   * stops serving and rejoins as that member. The cluster readmits it without a commit and restores its data.
    */
   onForeignGossip(from: NodeName, text: string): ForeignState {
     const { self, environment, rejoin, onFormerCluster } = this.#options;
@@ -165,7 +171,7 @@ export class ClusterMembership {
     return 'asked';
   }
 
-  /** Logs a text that cannot be read. */
+  /** Runs `read`, and logs the error if the gossip is malformed. */
   #readGossip<Result>(from: NodeName, read: () => Result): Result | undefined {
     try {
       return read();
@@ -177,19 +183,22 @@ export class ClusterMembership {
     }
   }
 
-  /** All records of a partition of this node are at its next owner, which may become the owner now. */
+  /** Called when a partition has been fully transferred, so that its next owner can take over. */
   handedOver(position: number): void {
     this.apply(completeTransition(this.#state, position, this.#options.self));
   }
 
-  /** Another node has announced its ring. If that differs from this node's, one of the two has an old state. */
+  /**
+   * Called when another node announces its ring epoch. If it differs from this node's, one of them has a
+   * stale state.
+   */
   onRingEpoch(from: NodeName, isSame: boolean): void {
     if (!isSame) this.#send(from, encodeDigest(digestOf(this.#state)), '');
   }
 
   /**
-   * A link has opened: the node at its other end needs the members before anything else, and all of the state if it has
-   * lost its own.
+   * Called when a link opens. The other node needs the member list first, and the whole state if it has lost
+   * its own.
    */
   onOpened(member: number): void {
     const name = this.#options.registry.nameOf(member);
@@ -198,7 +207,8 @@ export class ClusterMembership {
   }
 
   /**
-   * Links with all members, and with removed ones for as long as their links to this node stay: they must learn of it.
+   * Links to all members, and to removed members that are still connected, so that they learn of their
+   * removal.
    */
   linkPeers(): void {
     const { self, links, registry } = this.#options;
@@ -211,7 +221,7 @@ export class ClusterMembership {
     links.setPeers(targets);
   }
 
-  /** Makes the steps that are due with time, unless there were none the last time and nothing has changed. */
+  /** Takes time-based steps, unless none was due last time and nothing has changed since. */
   #stepWhereDue(): void {
     if (this.#resting === this.#state && this.#areAllUp()) return;
     this.linkPeers();
@@ -224,7 +234,7 @@ export class ClusterMembership {
     return voters(this.#state).every((name) => links.downMs(registry.numberOf(name)) === 0);
   }
 
-  /** Makes steps, by the rules of membership/, until none is left. */
+  /** Applies the rules in membership/ until no step is left. */
   #step(): void {
     const { self, links, registry, times, isDrained, environment } = this.#options;
     for (let i = 0; i < stepsMax; i++) {
@@ -243,7 +253,7 @@ export class ClusterMembership {
     }
   }
 
-  /** A cluster of this node alone, with a new id. */
+  /** Creates a single-node cluster with a new ID. */
   #alone(): ClusterState {
     const { self, environment } = this.#options;
     const { ringSize, members, clusterId } = this.#state;
@@ -278,7 +288,7 @@ export class ClusterMembership {
   #replyTo(from: NodeName, text: string, wantsBack: boolean): void {
     const state = this.#state;
     const own = digestOf(state);
-    // Nearly always both nodes have the same state: then the text need not be decoded.
+    // Both nodes usually have the same state, and then the text does not need decoding.
     const digest = text === encodeDigest(own) ? own : decodeDigest(text);
     const reply = replyToDigest(state, from, digest);
     if (reply.kind === 'delta') {
@@ -288,7 +298,7 @@ export class ClusterMembership {
     }
   }
 
-  /** Sends a digest to some members that can be reached, drawn at random. */
+  /** Sends a digest to `count` random reachable members. */
   #gossip(count: number): void {
     const { self, links, registry, environment } = this.#options;
     const all = membersWith(this.#state, 'joining', 'valid', 'leaving', 'exiting', 'down', 'invalid');
@@ -300,7 +310,9 @@ export class ClusterMembership {
     }
   }
 
-  /** A digest alone reveals no state, and brings the news of others, so it may always be sent. */
+  /**
+   * A digest alone may always be sent, because it reveals no state and only prompts the receiver for news.
+   */
   #send(to: NodeName, digest: string, delta: string): void {
     const { links, registry, maySend } = this.#options;
     if (delta !== '' && !maySend()) return;
@@ -310,8 +322,9 @@ export class ClusterMembership {
 }
 
 /**
- * An id for a new cluster: 64 random bits. That of a node which has left a cluster, or was made alone by its operator,
- * ends with a mark of that cluster instead: so it stays alone when that one comes, also after a restart.
+ * Generates a cluster ID from 64 random bits. If the node has left a cluster or an operator cancelled its
+ * join, the ID ends with a marker for that cluster instead. The node then stays alone when that cluster
+ * contacts it, even after a restart.
  */
 export function freshClusterId(random: () => number, left?: string): string {
   const word = () =>
@@ -325,18 +338,18 @@ function markOf(clusterId: string): string {
   return hash('sha256', clusterId, 'hex').slice(0, 8);
 }
 
-/** Members and their statuses in one line, for the log. */
+/** Formats the members and their statuses as one line for the log. */
 function statuses({ members }: ClusterState): string {
   return [...members].map(([name, { status }]) => `${name} ${status}`).join(', ');
 }
 
-/** The wait before a failed save is tried again. */
+/** Delay before retrying a failed save. */
 const retryMs = 1000;
 
 /**
- * Saves the cluster for the node's next start: all that matters of the state, whenever it has changed, and before it is
- * sent to others. After a failure it tries again. Until then the node goes on with the new state, and sends it to no
- * other node (`isBehind`): a vote or a decision that was sent and forgotten could be made twice.
+ * Saves the cluster state for the node's next start whenever a relevant part changes, and before it is sent
+ * to others. A failed save is retried. Until then, the node uses the new state but does not send it
+ * (`isBehind`), because a vote or decision that was sent and then lost in a crash could be made twice.
  */
 export class ClusterSaver {
   readonly #environment: Environment;
@@ -345,13 +358,13 @@ export class ClusterSaver {
   #wanted: SavedCluster | undefined;
   #retryAtMs = 0;
 
-  /** `found` is the state with which the node has started, and would start again. */
+  /** `found` is the state that the node started with, and would start with again. */
   constructor(environment: Environment, found: ClusterState) {
     this.#environment = environment;
     this.#found = found;
   }
 
-  /** The present state could not be saved: a crash would take it back. */
+  /** True while the current state is unsaved and would be lost in a crash. */
   get isBehind(): boolean {
     return this.#wanted !== undefined;
   }

@@ -1,4 +1,4 @@
-/** A node, composed of the pure parts, and the environment that it needs. */
+/** A node assembled from the pure components, and the environment that it needs. */
 
 export { type AdminVerb, adminVerbs } from '../admin/admin-verbs.js';
 export { type JoinContext, type JoinResult, joinResult, parseJoinPlace } from '../admin/join.js';

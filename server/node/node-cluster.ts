@@ -1,7 +1,6 @@
 /**
- * A node's view of its cluster, put together: the links to the other members, the cluster's state and its gossip, the
- * ring that follows from the state, and the commands of operators. Requests and handoff take the member numbers, the
- * members that are up, and the ring from here.
+ * Assembles a node's view of its cluster: the links to other members, the gossiped state, the ring derived
+ * from it, and the admin commands. Requests and handoff get member numbers, liveness and the ring from here.
  */
 import { AdminService } from '../admin/admin-service.js';
 import { type JoinResult, joinOfferText, joinResult } from '../admin/join.js';
@@ -37,15 +36,15 @@ interface NodeClusterOptions {
   node: NodeOptions;
   limits: NodeLimits;
   environment: Environment;
-  /** Saves the state when the owner hears of `onChange`. */
+  /** The caller uses this to save the state in `onChange`. */
   saver: ClusterSaver;
-  /** Takes a member's request for a vnode, or its reply to one of this node; false if it is invalid. */
+  /** Handles a member's vnode request, or its reply to one. Returns false if the message is invalid. */
   onMessage(peer: Peer, message: LinkMessage): boolean;
   onUp(member: number): void;
   onDown(member: number): void;
-  /** The ring that serves, or something else about the cluster, has changed. */
+  /** Called when the served ring or any other part of the cluster state has changed. */
   onChange(): void;
-  /** Not called before the node is complete. */
+  /** Only called after the node has been fully constructed. */
   handoff(): Handoff;
 }
 
@@ -189,12 +188,14 @@ export class NodeCluster {
     });
   }
 
-  /** The cluster as this node knows it. */
+  /** This node's view of the cluster. */
   get state(): ClusterState {
     return this.#membership.state;
   }
 
-  /** Why clients should use another node; undefined while this one can answer, and has what it should serve. */
+  /**
+   * Why clients should use another node, or undefined if this one can serve requests and has all its data.
+   */
   get unreadyBecause(): string | undefined {
     if (this.served.closedBecause !== undefined) return this.served.closedBecause;
     if (this.state.members.get(this.name)?.status === 'leaving') return 'the node is leaving its cluster';
@@ -207,13 +208,13 @@ export class NodeCluster {
     return isNew ? 'the node has not received its partitions yet' : this.#catchUp.missingBecause;
   }
 
-  /** Whether enough members can be reached for requests, this node included. */
+  /** Whether enough members, including this node, are reachable to form a quorum. */
   get canAnswer(): boolean {
     const { up, needed } = this.#reach;
     return this.served.closedBecause === undefined && up >= needed;
   }
 
-  /** Before that, its own empty copies and those of fallbacks could be all that a read finds. */
+  /** Until this is true, a read might only find this node's empty replicas and those of fallbacks. */
   get #isRefilled(): boolean {
     const { up, needed } = this.#reach;
     return up >= needed && !this.#options.handoff().isRefilling;
@@ -225,7 +226,7 @@ export class NodeCluster {
     return { up, needed: Math.max(current.quorum.r, current.quorum.w) };
   }
 
-  /** Whether this node serves, and sees all other members. */
+  /** Whether this node is serving and is linked to all other members. */
   get isLinked(): boolean {
     const { closedBecause, ring } = this.served;
     const isLeaving = this.state.members.get(this.name)?.status === 'leaving';
@@ -236,19 +237,19 @@ export class NodeCluster {
     return this.registry.isUp[this.registry.numberOf(name)] === 1;
   }
 
-  /** As ClusterMembership.apply. */
+  /** See ClusterMembership.apply. */
   apply(next: ClusterState): void {
     this.#membership.apply(next);
   }
 
-  /** As ClusterMembership.handedOver. */
+  /** See ClusterMembership.handedOver. */
   handedOver(position: number): void {
     this.#membership.handedOver(position);
   }
 
   /**
-   * Becomes a joining member of the cluster of the server that serves clients at `place`, unless it is a member of one
-   * already; calls back once, with the result. What the cluster decides then comes by gossip.
+   * Joins the cluster of the server at `place`, unless this node is already in a cluster, and calls `done`
+   * once with the result. The cluster's decision arrives later by gossip.
    */
   join(place: JoinPlace, done: (result: JoinResult) => void, isStarting = false): void {
     const { environment, node } = this.#options;
@@ -268,7 +269,10 @@ export class NodeCluster {
     });
   }
 
-  /** Becomes the member again that it was before it lost its data: one try at a time, as often as the others link. */
+  /**
+   * Rejoins as the member that this node was before it lost its data. One attempt runs at a time, triggered
+   * whenever another member connects.
+   */
   #rejoin(place: JoinPlace): void {
     if (this.#isRejoining) return;
     this.#isRejoining = true;
@@ -283,8 +287,9 @@ export class NodeCluster {
   }
 
   /**
-   * A member knows this start of this node already, or a later one, so the data directory is an older copy. In memory
-   * incarnations have no order, and a new directory begins with 1: these are refilled.
+   * A member has already seen this incarnation or a later one, so the data directory must be an old copy.
+   * This does not apply to in-memory nodes, whose incarnations are random, or to a new directory, which
+   * starts at 1. Those get their data restored.
    */
   #onLaterIncarnation(from: NodeName, later: number): void {
     const { environment, node } = this.#options;
@@ -302,7 +307,10 @@ export class NodeCluster {
     });
   }
 
-  /** The same for another member. A joining one may have forgotten this node without a new start. */
+  /**
+   * Warns when another member has restarted from an old copy. A joining member is exempt, because it may have
+   * forgotten this node without restarting.
+   */
   #onRepeatedIncarnation(member: NodeName, start: number): void {
     const { environment } = this.#options;
     if (environment.store === undefined || start === 1) return;

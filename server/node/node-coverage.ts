@@ -1,6 +1,6 @@
 /**
- * Reads over all keys, at one node: those that it coordinates, the ranges that it serves to others, and the messages
- * between the two. The rules for reading a range are in coverage/.
+ * Connects keyspace scans to a node: the scans that it coordinates, the ranges that it serves to others, and
+ * the messages between them. The rules for reading a range are in coverage/.
  */
 import { rangeOf } from '../byte-range.js';
 import type { RingHolder } from '../coordinator/index.js';
@@ -34,7 +34,7 @@ import type { NodeVnodes, Vnode } from '../vnode/index.js';
 
 interface NodeCoverageOptions {
   readonly rings: RingHolder;
-  /** The members that are up, this node included. */
+  /** Returns the members that are up, including this node. */
   readonly membersUp: () => number[];
   readonly vnodes: NodeVnodes;
   readonly limits: Partial<CoverageLimits>;
@@ -75,7 +75,7 @@ export class NodeCoverage {
     });
   }
 
-  /** Takes a request or a reply of another member; false if it is invalid. */
+  /** Handles another member's request or reply. Returns false if it is invalid. */
   onMessage(member: number, message: LinkMessage): boolean {
     if (message.kind === messageKind.scan) return this.#onScan(member, message);
     const reply = replyOf(message);
@@ -88,7 +88,8 @@ export class NodeCoverage {
     const { from, to, visitedMax, pattern } = message.range;
     const { partition } = message;
     if (!isPartitionId(partition)) return false;
-    // By the sender's ring: during a resize some members still serve by the old ring, and some by the next one.
+    // Use the sender's ring size, because during a resize some members serve the old ring and some the new
+    // one.
     const ringSize = ringSizeOf(partition);
     const { placement } = this.#options.vnodes.of(ringSize);
     if (from >= pointMax || to < from || to > placement.lastPointOfPartition(from)) return false;
@@ -108,7 +109,7 @@ export class NodeCoverage {
     return true;
   }
 
-  /** Does a slice of the work for ranges that were requested here. */
+  /** Does one slice of the work on requested ranges. */
   work(): void {
     this.#server.work();
   }
@@ -122,7 +123,7 @@ export class NodeCoverage {
     this.#server.tick(nowMs);
   }
 
-  /** Where copies of the keys of a range may be: the responsible partition and those behind it. */
+  /** Returns the vnodes that may hold a range's keys: the responsible partition and those that follow it. */
   #vnodesOf({ from, ringSize }: RangeRequest): Vnode[] {
     const { quorum } = this.#options.rings.current;
     const vnodes = this.#options.vnodes.of(ringSize);
@@ -135,7 +136,9 @@ export class NodeCoverage {
     return near;
   }
 
-  /** The primaries of a point, and how many must reply so that every acknowledged write is known to one of them. */
+  /**
+   * Returns a point's primaries, and how many must reply so that at least one has every acknowledged write.
+   */
   #primariesOf(point: number): { members: Set<number>; needed: number } {
     const { placement, owners, ringSize, quorum } = this.#options.rings.current;
     const position = placement.positionOfPoint(point);
@@ -181,7 +184,7 @@ export class NodeCoverage {
   }
 }
 
-/** The reply in a message of another member; undefined if it is invalid. */
+/** Decodes another member's reply. Returns undefined if it is invalid. */
 function replyOf({ flags, range }: LinkMessage): RangeReply | undefined {
   const { covered, visited, entries: bytes, records, live, digest } = range;
   if ((flags & flagFailed) !== 0) {

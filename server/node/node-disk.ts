@@ -1,6 +1,7 @@
 /**
- * The work of a node for its disk, if it has one: holds replies until their records are durable, keeps the clock from
- * issuing a version twice over restarts, notes the cluster and the ring, and counts failed reads.
+ * The parts of a node that only apply with durable storage. It holds replies until their records are durable,
+ * stops the clock from repeating a version across restarts, records the cluster and ring epoch, and counts
+ * failed reads.
  */
 import type { Environment, LogEvent } from '../environment.js';
 import { type HybridClock, maxSkewMsDefault, type NodeStore, type StorageError } from '../storage/index.js';
@@ -8,16 +9,15 @@ import { AckGate, type GatedReplies, type NodeVnodesOptions } from '../vnode/ind
 
 interface NodeDiskOptions {
   environment: Environment;
-  /** The cluster that the node is in at the start. */
+  /** The cluster that the node belongs to at startup. */
   clusterId: string;
-  /** Take the replies that were held. */
+  /** Receives held replies when they are released. */
   replies: GatedReplies;
-  /** The record of a key cannot be read here. The key is a view. */
+  /** Called when a key's record cannot be read. The key is only valid during the call. */
   onReadFailed(key: Buffer): void;
 }
 
 export class NodeDisk {
-  /** For the vnodes. */
   readonly vnodeOptions: NodeVnodesOptions;
   readonly #environment: Environment;
   readonly #gate: AckGate | undefined;
@@ -45,12 +45,12 @@ export class NodeDisk {
     return this.#environment.store?.isFull === true;
   }
 
-  /** New versions are above this time. */
+  /** All new versions must be above this time. */
   get clockFloorMs(): number {
     return this.#environment.store?.clockFloorMs ?? 0;
   }
 
-  /** From now on the clock issues only versions below the time that the store has reserved. */
+  /** Restricts the clock to times that the store has reserved. */
   limitClock(clock: HybridClock, wallMs: number, hasOthers: boolean): void {
     const { store } = this.#environment;
     if (store === undefined) return;
@@ -59,7 +59,7 @@ export class NodeDisk {
     this.#clockCatchUp = new ClockCatchUp({ environment: this.#environment, floorMs, wallMs, hasOthers });
   }
 
-  /** Whether writes of clients must wait, since the clock is behind the wall clock, or ahead of it. */
+  /** Whether client writes must wait because the hybrid clock is behind or ahead of the wall clock. */
   writesWait(wallMs: number): boolean {
     return this.#clockReserve?.isBehind(wallMs) === true || this.#clockCatchUp?.isWaiting === true;
   }
@@ -70,12 +70,12 @@ export class NodeDisk {
     this.#readFailures.tick(nowMs, (event) => this.#environment.log(event));
   }
 
-  /** One sync for all replies that were held since the last. */
+  /** Starts one sync for all replies held since the last one. */
   flush(): void {
     this.#gate?.sync();
   }
 
-  /** Notes the node's cluster and the epoch of its ring. */
+  /** Persists the node's cluster ID and ring epoch. */
   inCluster(clusterId: string, epoch: number): void {
     const { store, log } = this.#environment;
     const noted = (error?: Error) => {
@@ -85,7 +85,8 @@ export class NodeDisk {
       this.#clusterId = clusterId;
       store?.setClusterId(clusterId, noted);
     }
-    // An older ring means that a newer one was lost: the disk keeps the note that there was one.
+    // Never lower the saved epoch. An older ring means that a newer one was lost, and the disk should keep
+    // that evidence.
     if (store !== undefined && epoch > store.ringEpoch) store.saveRingEpoch(epoch, noted);
   }
 
@@ -99,27 +100,30 @@ export class NodeDisk {
   }
 }
 
-/** How far ahead of the wall clock a reservation goes, and how much of it is left when the next one is made. */
+/** How far ahead of the wall clock a reservation reaches, and how much must remain before it is renewed. */
 const aheadMs = 1500;
 const leftMsMin = 500;
-/** A clock that is ahead of the wall clock hardly moves: it counts, a millisecond for 65,536 versions. */
+/**
+ * A clock that is ahead of the wall clock only advances through its counter, by one millisecond per 65,536
+ * versions.
+ */
 const countedMs = 100;
-/** Versions of others, and the counter, may take a clock above its ceiling: at most so far. */
+/** The most that other nodes' versions and the counter can push the clock past its ceiling. */
 const marginMs = maxSkewMsDefault + countedMs;
 
 /**
- * The time to reserve next, by the times of the wall clock and of the clock. For a clock that is ahead of the wall
- * clock that is little further: a node that is started again and again must not get further ahead each time.
+ * Returns the next time to reserve. If the hybrid clock is ahead of the wall clock, this is only slightly
+ * later, so that repeated restarts do not push it further and further ahead.
  */
 export function clockReservation(wallMs: number, latestMs: number): number {
   return Math.ceil(Math.max(wallMs + aheadMs + marginMs, latestMs + countedMs));
 }
 
 /**
- * Reserves time for the clock: the store notes ahead, once a second, a time below which all issued versions stay. So a
- * node that is started again with its wall clock set back issues versions above all of its earlier ones. After a pause,
- * or with a slow disk, the wall clock may be above the reservation: then the clock stands still, and writes of clients
- * must wait, or they would count as older than what was written meanwhile.
+ * Reserves time for the clock. About once a second, the store persists an upper bound on all versions issued,
+ * so a node that restarts with its wall clock set back still issues higher versions. After a pause or on a
+ * slow disk, the wall clock may pass the reservation. The hybrid clock then stalls, and client writes must
+ * wait, or they would lose to writes made elsewhere in the meantime.
  */
 export class ClockReserve {
   readonly #clock: HybridClock;
@@ -132,12 +136,12 @@ export class ClockReserve {
     clock.ceilingMs = store.clockCeilingMs - marginMs;
   }
 
-  /** Whether the clock stands still. */
+  /** Whether the clock is stalled at its ceiling. */
   isBehind(wallMs: number): boolean {
     return wallMs > this.#clock.ceilingMs;
   }
 
-  /** To be called every few milliseconds. */
+  /** Call this every few milliseconds. */
   tick(wallMs: number): void {
     const clock = this.#clock;
     if (this.#isReserving) return;
@@ -147,8 +151,9 @@ export class ClockReserve {
     this.#isReserving = true;
     this.#store.reserveClock(reservedMs, () => {
       this.#isReserving = false;
-      // Also when a disk that is full or hangs could not note it: other members have room, and new writes must be newer than what they
-      // have. That the wall clock is set back before the next start is the smaller danger.
+      // Raise the ceiling even if a full or hanging disk could not persist it. Other members can still store
+      // writes, and those must be newer than what they have. A wall clock set back before the next start is
+      // the smaller risk.
       clock.ceilingMs = reservedMs - marginMs;
     });
   }
@@ -156,26 +161,27 @@ export class ClockReserve {
 
 /** Other members accept versions that are this far ahead of their clocks. */
 const aheadMsMax = 250;
-/** How far ahead a crash, or some in a row, may leave a node. */
+/** How far ahead one or several consecutive crashes can leave the clock. */
 const crashedMsMax = 2 * clockReservation(0, 0);
 
 interface ClockCatchUpOptions {
   environment: Environment;
-  /** New versions are above this time. */
+  /** All new versions must be above this time. */
   floorMs: number;
   wallMs: number;
-  /** There are other members. */
+  /** Whether the cluster has other members. */
   hasOthers: boolean;
 }
 
 /**
- * Waits until the wall clock has reached the versions that the node may have issued before its start. Versions above
- * them are ahead of the clocks of other members, who refuse them if that is too far: so until then writes of clients
- * wait, and all else goes on. It takes a second or two when a node is started again at once, and no time after an
- * orderly end. A clock that is further behind was set back: that is logged, and writes do not wait.
+ * After a restart, holds client writes until the wall clock has caught up with the versions that the node may
+ * already have issued. New versions must exceed those, and other members would reject them as too far in the
+ * future. Everything else keeps running. The wait is a second or two after a crash and immediate restart, and
+ * zero after a clean shutdown. A larger gap means that the clock was set back, which is logged, and writes do
+ * not wait.
  */
 class ClockCatchUp {
-  /** Whether writes of clients must wait. */
+  /** Whether client writes must wait. */
   isWaiting = false;
   readonly #untilMs: number;
 
@@ -188,21 +194,21 @@ class ClockCatchUp {
     else environment.log({ level: 'info', event: 'writes-wait-for-clock', ms: aheadMs - aheadMsMax });
   }
 
-  /** To be called every few milliseconds. */
+  /** Call this every few milliseconds. */
   tick(nowMs: number): void {
     if (nowMs >= this.#untilMs) this.isWaiting = false;
   }
 }
 
 const logEveryMs = 1000;
-/** Bytes of a key that are logged. */
+/** Maximum number of bytes of a key to log. */
 const keyBytesLogged = 64;
 
-/** Counts reads that failed at the storage, and logs them once a second at most, with an example. */
+/** Counts failed storage reads, and logs an example at most once a second. */
 class ReadFailures {
-  /** Reads of records that were damaged on the disk. */
+  /** Counts reads of corrupt records. */
   corrupt = 0;
-  /** Other failed reads. */
+  /** Counts all other failed reads. */
   failed = 0;
   #example: { position: number; key: string; reason: string } | undefined;
   #loggedMs = Number.NEGATIVE_INFINITY;

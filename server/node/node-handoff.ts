@@ -1,6 +1,6 @@
 /**
- * Connects handoff with the rest of a node: its messages go over the links, and the ring that it follows comes from the
- * cluster's state. The rules of handoff are in handoff/.
+ * Connects handoff to the rest of a node: it sends handoff messages over the links and derives the ring from
+ * the cluster state. The handoff rules are in handoff/.
  */
 import type { Quorum } from '../coordinator/index.js';
 import type { Environment } from '../environment.js';
@@ -29,10 +29,10 @@ export interface NodeHandoffOptions {
   state: () => ClusterState;
   registry: MemberRegistry;
   links: PeerLinks;
-  /** Of the ring that is served. */
+  /** The vnodes of the ring being served. */
   vnodes: VnodeTable;
   futureVnodes(ringSize: number): VnodeTable;
-  /** Whether a partition was lost, and must be refilled from the other replicas. */
+  /** Whether a partition was lost and must be restored from the other replicas. */
   lacks(position: number): boolean;
   clock: HybridClock;
   quorum: Quorum;
@@ -40,15 +40,15 @@ export interface NodeHandoffOptions {
   limits: Partial<HandoffLimits> | undefined;
   requestTimeoutMs: number;
   handedOver(position: number): void;
-  /** The record of a key was damaged here. */
+  /** Called for a key whose local record is corrupt. */
   repairKey(key: Buffer): void;
-  /** Clients' requests keep the node busy: transfers give way. */
+  /** Whether the node is busy with client requests, which take priority over transfers. */
   isBusy(): boolean;
-  /** No transfer may begin yet, since copies are still being made. */
+  /** Whether transfers must wait because additional replicas are still being created. */
   isPaused(): boolean;
-  /** There are records in vnodes of another ring. */
+  /** Whether vnodes of another ring size still hold records. */
   hasRetiredVnodes(): boolean;
-  /** Some of them have not been moved to vnodes of this ring. */
+  /** Whether some of those records have not been moved to this ring's vnodes yet. */
   isMovingRecords(): boolean;
   forwardRecord(partition: number, key: Buffer, record: RecordView): void;
 }
@@ -71,9 +71,9 @@ export function nodeHandoff(options: NodeHandoffOptions): Handoff {
     self,
     incarnation: incarnation,
     clusterId: () => state().clusterId,
-    // Not the id of the store: a node that comes back with its disk whole, but with an older ring file, takes records
-    // that it was given for a fallback's, and deletes them when the owner has them. The owner would never send them
-    // again.
+    // This uses the incarnation and not the store ID. A node that returns with its data but an older ring
+    // file treats records it was given as hints, and deletes them once the owner has them. With the same ID,
+    // the owner would never resend them.
     dataId: `${self} ${incarnation}`,
     lacks: options.lacks,
     ring: new HandoffRing(self, state, quorum),
@@ -114,14 +114,16 @@ export function nodeHandoff(options: NodeHandoffOptions): Handoff {
   });
 }
 
-/** How long a tombstone is kept at least: longer than a request and the messages that it leaves behind may last. */
+/**
+ * The minimum time to keep a tombstone, which exceeds the lifetime of any request and its delayed messages.
+ */
 export function reapQuarantineMs(requestTimeoutMs: number): number {
   return Math.max(handoffLimitsDefault.reapQuarantineMs, requestTimeoutMs + 15_000);
 }
 
 /**
- * Takes a message of a transfer from an incarnation of a member; false if it is invalid. One for a ring of another size
- * is dropped: its transfer begins again when both nodes serve by the same ring.
+ * Handles a transfer message from one incarnation of a member, and returns false if it is invalid. A message
+ * for another ring size is dropped. Its transfer restarts once both nodes serve the same ring.
  */
 export function takeTransferMessage(
   handoff: Handoff,
@@ -139,9 +141,8 @@ export function takeTransferMessage(
 }
 
 /**
- * The owners and transitions that the cluster has decided, for handoff, which reads them many times a second: so they
- * are derived once from each new state. A ring of another size has a handoff of its own: then this one stays as it was
- * last.
+ * The cluster's owners and transitions, cached per state because handoff reads them many times a second. A
+ * ring of another size gets its own handoff, and this one then stops updating.
  */
 class HandoffRing implements RingOwnership {
   readonly n: number;
@@ -211,7 +212,10 @@ interface Known {
   readonly members: readonly NodeName[];
   readonly everybody: readonly NodeName[];
   readonly epoch: number;
-  /** All that have ever been members: copies that were made for one that has left stay, and are kept equal. */
+  /**
+   * Counts every node that has ever been a member, because replicas created for one that has left remain and
+   * are kept in sync.
+   */
   readonly membersEver: number;
   readonly owners: readonly NodeName[];
   readonly transitions: ReadonlyMap<number, RingTransition>;
@@ -219,7 +223,7 @@ interface Known {
 }
 
 function knownFrom(state: ClusterState, self: NodeName): Known {
-  // A joining node serves alone, and keeps its records until it is a member.
+  // A joining node still serves alone, and keeps its records until it becomes a member.
   const entry = state.members.get(self);
   const isAlone =
     entry === undefined || entry.status === 'invalid' || (entry.status === 'joining' && !entry.isRejoin);

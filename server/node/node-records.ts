@@ -1,7 +1,7 @@
 /**
- * The records of a node, and the work that keeps them where the ring places them: the vnodes that hold them, the
- * further copies that a growing cluster needs, and the handoff to other members. When a ring of another size begins to
- * serve, all of these begin again for that one, and the records in the vnodes of the ring before are moved over.
+ * Keeps a node's records where the ring places them. It manages the vnodes, the additional replicas that a
+ * growing cluster needs, and handoff to other members. When the ring is resized, all of these restart for the
+ * new ring, and the records in the old ring's vnodes are moved over.
  */
 
 import { rangeOf } from '../byte-range.js';
@@ -15,10 +15,10 @@ import type { HandoffLimits } from '../transfer/transfer-throttle.js';
 import { type NodeVnodes, ReplicaBackfill, RetiredVnodes, type VnodeTable } from '../vnode/index.js';
 import { type NodeHandoffOptions, nodeHandoff, takeTransferMessage } from './node-handoff.js';
 
-/** Records that are given further copies in one tick: some milliseconds of work. */
+/** How many records get additional replicas per tick, which is a few milliseconds of work. */
 const recordsPerStep = 2000;
 
-/** Counters of work under way, which begin at 0 with every ring; all others go on. */
+/** These gauges reset with each ring. All other values are counters that carry over. */
 const gauges = new Set([
   'handoffs_sending',
   'handoffs_receiving',
@@ -27,8 +27,8 @@ const gauges = new Set([
 ]);
 
 /**
- * The origin of puts that need no reply: a request has this ref with a chance of one in 2^32, and then another
- * partition.
+ * The reference for puts that need no reply. A real request has it with a probability of 2^-32, and even then
+ * for another partition.
  */
 const noRequest = { slot: 0, generation: 0 };
 
@@ -43,9 +43,9 @@ type Given =
 
 interface NodeRecordsOptions extends Omit<NodeHandoffOptions, Given> {
   vnodes: NodeVnodes;
-  /** Copies that the present records have. */
+  /** How many replicas the existing records have. */
   copies: number;
-  /** All records have as many copies as the cluster keeps. */
+  /** Called once all records have the cluster's number of replicas. */
   onCopiesMade(): void;
 }
 
@@ -53,17 +53,17 @@ type Unsent = (position: number) => readonly string[] | undefined;
 
 export class NodeRecords {
   readonly #options: NodeRecordsOptions;
-  /** Of the ring that serves. */
+  /** The vnodes of the ring being served. */
   #vnodes!: VnodeTable;
   #backfill!: ReplicaBackfill;
   #handoff!: Handoff;
-  /** By ring size: the vnodes of rings that neither serve nor are being filled. */
+  /** The vnodes of rings that are neither served nor being filled, by ring size. */
   readonly #retired = new Map<number, RetiredVnodes>();
-  /** By ring size: the keys that a ring's vnodes had not sent yet when it stopped serving. */
+  /** The keys that a ring had not sent yet when it was retired, by ring size. */
   readonly #unsent = new Map<number, Unsent>();
-  /** The size of the ring that is being filled, and whether there was nothing of it before. */
+  /** The size of the ring being filled, and whether its vnodes were empty at the start. */
   #future: { readonly ringSize: number; readonly wasEmpty: boolean } | undefined;
-  /** The counts of earlier rings. */
+  /** Counter totals from earlier rings. */
   readonly #counted = new Map<string, number>();
 
   constructor(options: NodeRecordsOptions) {
@@ -81,17 +81,17 @@ export class NodeRecords {
     return this.#handoff;
   }
 
-  /** Copies that every record of this node has. */
+  /** How many replicas every record on this node has. */
   get copies(): number {
     return this.#backfill.copies;
   }
 
-  /** The cluster keeps so many copies from now on. */
+  /** Sets the cluster's new number of replicas. */
   wantCopies(copies: number): void {
     this.#backfill.setCopies(copies);
   }
 
-  /** The owners or the next owners of partitions have changed, or the ring's size. */
+  /** Called when the ring's owners, next owners or size have changed. */
   ringChanged(): void {
     const { ringSize } = this.#options.state();
     if (ringSize === this.#vnodes.placement.ringSize) this.#handoff.ringChanged();
@@ -99,7 +99,7 @@ export class NodeRecords {
     this.#moveRetired();
   }
 
-  /** A member is up, perhaps started again without the records that it was given before. */
+  /** Called when a member comes up. It may have restarted and lost the records that it was sent. */
   memberUp(member: NodeName): void {
     for (const retired of this.#retired.values()) retired.restart();
     this.#handoff.memberUp(member);
@@ -116,7 +116,7 @@ export class NodeRecords {
     this.#handoff.tick(nowMs);
   }
 
-  /** Lines for INFO, as name and value. */
+  /** Returns name-value pairs for INFO. */
   counters(): readonly (readonly [name: string, value: number])[] {
     return this.#handoff
       .counters()
@@ -153,7 +153,7 @@ export class NodeRecords {
     });
   }
 
-  /** A ring of another size serves from now on. */
+  /** Switches to serving a ring of another size. */
   #resize(ringSize: number): void {
     const { copies, handoff, options } = {
       copies: this.copies,
@@ -168,7 +168,7 @@ export class NodeRecords {
     options.environment.log({ level: 'info', event: 'ring-resized', partitions: ringSize });
   }
 
-  /** Moves the records of rings that neither serve nor are being filled to the vnodes of the ring that serves. */
+  /** Moves records from retired rings into the vnodes of the ring being served. */
   #moveRetired(): void {
     const { vnodes, state, quorum, repairKey } = this.#options;
     const served = this.#vnodes.placement.ringSize;
@@ -196,11 +196,11 @@ export class NodeRecords {
     }
   }
 
-  /** Sends a record to its owner in the ring that serves, or is to serve next; the reply is not waited for. */
+  /** Sends a record to its owner in the current or next ring, without waiting for a reply. */
   #forward(partition: number, key: Buffer, record: RecordView): void {
     const { self, state, registry, links } = this.#options;
     const owners = futureOwners(state().decision);
-    // A resize that was cancelled a moment ago.
+    // The resize has just been cancelled.
     if (ringSizeOf(partition) !== owners.length) return;
     const owner = owners[positionOf(partition)]!;
     const member = registry.find(owner);
@@ -209,8 +209,8 @@ export class NodeRecords {
   }
 
   /**
-   * Notes a resize that has begun or was cancelled. After a cancelled one the vnodes of its ring hold only copies,
-   * except where requests have written to them, as atomic ones do.
+   * Tracks the start or cancellation of a resize. After a cancellation, the new ring's vnodes only hold
+   * duplicates, except where requests (such as atomic ones) have written to them directly.
    */
   #noteFuture(): void {
     const ringSize = this.#options.state().decision.resize?.owners.length;
@@ -226,13 +226,13 @@ export class NodeRecords {
   }
 }
 
-/** Further copies for a growing cluster; logs when they are made. */
+/** Creates additional replicas for a growing cluster, and logs when it is done. */
 function nodeBackfill(options: {
   vnodes: VnodeTable;
-  /** Copies that the present records have. */
+  /** How many replicas the existing records have. */
   copies: number;
   environment: Pick<Environment, 'log'>;
-  /** All records have so many copies. */
+  /** Called once all records have this many replicas. */
   onDone(copies: number): void;
 }): ReplicaBackfill {
   const { environment } = options;

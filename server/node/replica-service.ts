@@ -1,7 +1,7 @@
 /**
- * Serves puts and gets at the vnodes of this node, for requests of other members and of this node alike, and passes
- * replies on to the requests that wait for them. All writes come this way, so it is here that versions from too far in
- * the future are refused.
+ * Serves puts and gets on this node's vnodes, for both remote and local requests, and routes replies to the
+ * requests that wait for them. All writes pass through here, so this is where versions too far in the future
+ * are rejected.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { ClientSession } from '../commands/client-session.js';
@@ -38,14 +38,17 @@ interface ReplicaServiceOptions {
   requests: () => Requests<ClientSession>;
   framesTo(member: number): FrameWriter;
   served: ServedRing;
-  /** Whether a member may have sent a request here by an old ring: this node does not own the partition by its own. */
+  /**
+   * Whether a member may have routed a request here using a stale ring, given that this node does not own the
+   * partition.
+   */
   isMisrouted(member: number, partition: number): boolean;
-  /** An atomic write has taken effect here, perhaps long after it was requested. */
+  /** Called when an atomic write takes effect here, possibly long after it was requested. */
   onAtomicPut(key: ByteRange): void;
 }
 
 export class ReplicaService implements ReplicaMessages, GatedReplies {
-  /** Puts that were refused because their version is too far ahead of this node's clock. */
+  /** Counts puts rejected because their version was too far ahead of this node's clock. */
   skewedPuts = 0;
   readonly #options: ReplicaServiceOptions;
   readonly #record: RecordView = emptyRecordView();
@@ -54,7 +57,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     this.#options = options;
   }
 
-  /** Takes a request or a reply of another member; false if it is invalid. */
+  /** Handles another member's request or reply. Returns false if it is invalid. */
   onMessage(member: number, message: LinkMessage): boolean {
     const { partition, flags } = message;
     if (!isPartitionId(partition)) return false;
@@ -82,37 +85,37 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     }
   }
 
-  /** Sends a put to a vnode. If that is one of this node, the reply may come before this returns. */
+  /**
+   * Sends a put to a vnode. For this and the other send methods, a local vnode may reply before the call
+   * returns.
+   */
   sendPut(member: number, ref: RequestRef, partition: number, key: ByteRange, record: RecordView): void {
     if (member === selfNumber) this.#onPut(member, ref, partition, key, record);
     else this.#options.framesTo(member).put(ref, partition, key, record);
   }
 
-  /** As sendPut. */
   sendGet(member: number, ref: RequestRef, partition: number, key: ByteRange, flags: number): void {
     if (member === selfNumber) this.#onGet(member, ref, partition, key, flags);
     else this.#options.framesTo(member).get(ref, partition, key, flags);
   }
 
-  /** As sendPut. */
   sendVotePut({ member, partition, ref, view }: Vote, key: ByteRange, record: RecordView): void {
     if (member === selfNumber) this.#onVotePut(member, ref, partition, view, key, record);
     else this.#options.framesTo(member).votePut(ref, partition, view, key, record);
   }
 
-  /** As sendPut. */
   sendVoteGet({ member, partition, ref, view }: Vote, key: ByteRange, flags: number): void {
     if (member === selfNumber) this.#onVoteGet(member, ref, partition, view, key, flags);
     else this.#options.framesTo(member).voteGet(ref, partition, view, key, flags);
   }
 
-  /** Replies to a put of a member, or of this node as if over a link. */
+  /** Acknowledges a put, treating this node like any other member. */
   putAck(member: number, ref: RequestRef, partition: number, flags: number): void {
     if (member === selfNumber) this.#options.requests().onPutAck(member, ref, partition, flags);
     else this.#options.framesTo(member).putAck(ref, partition, flags);
   }
 
-  /** As putAck, for a get. */
+  /** Like `putAck`, for a get. */
   getReply(member: number, ref: RequestRef, partition: number, flags: number, record: RecordView): void {
     if (member === selfNumber) this.#takeGetReply(member, ref, partition, flags, record);
     else this.#options.framesTo(member).getReply(ref, partition, flags, record);
@@ -131,7 +134,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     key: ByteRange,
     record: RecordView,
   ): void {
-    // A damaged record may have been newer than this one: the vnode votes again when that has been repaired.
+    // A corrupt record may have been newer than this one, so the vnode may not vote until it is repaired.
     const mayVote = this.#mayVote(view, key, partition) && this.#isReadable(key, partition);
     if (!mayVote) {
       this.putAck(member, ref, partition, flagFailed);
@@ -141,7 +144,8 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     const { hasHints } = vnode;
     this.#onPut(member, ref, partition, key, record);
     this.#options.onAtomicPut(key);
-    // The next owner of a partition votes beside a majority of the present ones, which need no hint for it.
+    // A partition's next owner votes in addition to a majority of the current owners, so they need no hint
+    // from it.
     if (this.#options.served.has(partition)) vnode.hasHints = hasHints;
   }
 
@@ -157,7 +161,10 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     else this.getReply(member, ref, partition, flagFailed, noRecord);
   }
 
-  /** A voter must know the same voters as the sender, and must not have lost what it has voted for. */
+  /**
+   * A voter must have the same view of the voters as the sender, and must not have lost data that it voted
+   * for.
+   */
   #mayVote(view: number, key: ByteRange, partition: number): boolean {
     const { served, vnodes } = this.#options;
     return view === viewOf(served.current, key) && vnodes.at(partition).refillingSinceMs === 0;
@@ -172,7 +179,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     const { clock, vnodes } = this.#options;
     let flags = 0;
     if (!clock.observe(record.version, record.versionOffset)) {
-      // A version from the future would win over every write until then.
+      // A version from the future would beat every write until that time.
       this.skewedPuts++;
       flags = flagFailed;
     } else {
@@ -191,7 +198,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     const { vnodes } = this.#options;
     const record = this.#record;
     let outcome = vnodes.at(partition).read(key.bytes, key.start, key.end, record);
-    // The record may be missing because it has been handed over.
+    // The record may be missing because it has been handed off.
     if ((outcome & readFound) === 0 && this.#options.isMisrouted(member, partition)) outcome = readFailed;
     const flags = readReplyFlags(outcome, record);
     if ((getFlags & flagVersionOnly) !== 0) record.valueEnd = record.valueStart;

@@ -1,27 +1,27 @@
 /**
- * Whether a node is busy with requests, so that its transfers give way: counts the chunks of clients and the messages
- * of other nodes in spans of a tenth of a second.
+ * Detects whether a node is busy with requests, so that transfers can yield to them. It counts client chunks
+ * and peer messages in windows of 100 ms.
  */
 
 const spanMs = 100;
-/** 500 a second: monitoring, or an operator's commands, are no load. */
+/** This is 500 per second, so that monitoring and admin commands do not count as load. */
 const eventsMin = 50;
 /**
- * How long a node stays busy after its last busy span: requests that a transfer holds up look like none. Longer would
- * slow the transfers that begin when a load has ended.
+ * How long a node stays busy after its last busy window, because requests that a transfer delays look like no
+ * load. A longer time would slow transfers that start after the load has ended.
  */
 const holdMs = 200;
 
 export class RequestLoad {
-  /** Raised by each event that somebody waits for. */
+  /** Incremented for each event that someone is waiting on. */
   events = 0;
   isBusy = false;
   #spanEndMs = 0;
   #busyUntilMs = 0;
 
-  /** To be called every few milliseconds. */
+  /** Call this every few milliseconds. */
   tick(nowMs: number): void {
-    // A span may count as busy before it has ended.
+    // A window can count as busy before it has ended.
     if (this.events >= eventsMin) this.#busyUntilMs = nowMs + holdMs;
     this.isBusy = nowMs < this.#busyUntilMs;
     if (nowMs < this.#spanEndMs) return;

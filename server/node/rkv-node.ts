@@ -1,10 +1,10 @@
 /**
- * A node, put together: ring, vnodes, coordinator, links and clients. It turns events (bytes came, a connection opened
- * or closed, time passed) into effects on its environment, and takes clocks, sockets and randomness from there alone,
- * so that the same node runs on sockets and in a simulation.
+ * A complete node: ring, vnodes, coordinator, links and clients. It turns events (received bytes, opened or
+ * closed connections, elapsed time) into effects on its environment. Clocks, sockets and randomness all come
+ * from that environment, so the same code runs on real sockets and in a simulation.
  *
- * The ring may change with every event. Requests and links go by the numbers that this node gives to members, and by a
- * ring that is replaced as a whole; no other part needs to know of the change.
+ * The ring may change on any event. Requests and links use this node's stable member numbers and a ring that
+ * is replaced as a whole, so no other component needs to know about the change.
  */
 import assert from 'node:assert/strict';
 import type { JoinResult } from '../admin/join.js';
@@ -58,7 +58,7 @@ export class RkvNode implements NodeView {
   readonly #coverage: NodeCoverage;
   readonly #clients: ClientConnections;
   readonly #load = new RequestLoad();
-  /** The wall clock, read once per event: no version of an event is above this time. */
+  /** The wall clock, read once per event, so that all versions issued in that event use the same time. */
   #wallMs: number;
 
   constructor(options: NodeOptions, environment: Environment) {
@@ -73,7 +73,8 @@ export class RkvNode implements NodeView {
     this.#consistency = options.consistency ?? consistencyDefault;
     this.#environment = environment;
     this.#wallMs = environment.wallMs();
-    // The parts call each other from the first event on; while they are made, each needs only those before it.
+    // The components call each other once events arrive. During construction, each needs only those created
+    // before it.
     this.#disk = this.#createDisk();
     this.#vnodes = this.#createVnodes();
     this.#clock = this.#createClock();
@@ -255,7 +256,7 @@ export class RkvNode implements NodeView {
     return new ClientConnections({ limits, environment, commands, names: vnodeNames(registry) });
   }
 
-  /** When the value that this node has of a key expires; `neverExpires` without one. */
+  /** Returns the expiry of a key's local value, or `neverExpires` if there is none. */
   #expiresMsOf({ bytes, start, end }: ByteRange): number {
     const { placement, ringSize } = this.#cluster.served.current;
     const vnode = this.#vnodes.of(ringSize).existing(placement.position(bytes, start, end));
@@ -263,27 +264,27 @@ export class RkvNode implements NodeView {
     return isFound ? found.expiresMs : neverExpires;
   }
 
-  /** As NodeCluster.join. */
+  /** See NodeCluster.join. */
   join(place: JoinPlace, done: (result: JoinResult) => void): void {
     this.#cluster.join(place, done);
   }
 
-  /** The ring by which this node serves now. */
+  /** The ring that this node currently serves. */
   get ring(): Ring {
     return this.#cluster.served.ring;
   }
 
-  /** The cluster's quorum, capped at its members. */
+  /** The cluster's quorum, capped at the number of members. */
   get quorum(): Quorum {
     return this.#cluster.served.current.quorum;
   }
 
-  /** The cluster as this node knows it. */
+  /** This node's view of the cluster. */
   get clusterState(): ClusterState {
     return this.#cluster.state;
   }
 
-  /** Why clients should use another node; undefined while this one can answer, and has what it should serve. */
+  /** Why clients should use another node, or undefined if this one is ready. */
   get unreadyBecause(): string | undefined {
     const because = this.#cluster.unreadyBecause;
     if (because !== undefined) return because;
@@ -293,12 +294,12 @@ export class RkvNode implements NodeView {
     return isRefilling ? 'the node is restoring its data from the other members' : undefined;
   }
 
-  /** Whether this node serves, sees all other members, and no record may be missing. */
+  /** Whether this node is serving, is linked to all other members, and is not missing any records. */
   get isReady(): boolean {
     return this.#cluster.isLinked && this.#records.handoff.isSure;
   }
 
-  /** Whether requests of clients would be answered now. */
+  /** Whether client requests can currently be answered. */
   get canAnswer(): boolean {
     return this.#cluster.canAnswer;
   }
@@ -307,7 +308,7 @@ export class RkvNode implements NodeView {
     return this.#vnodes.running().some(({ firstExpiryMs }) => firstExpiryMs !== Number.POSITIVE_INFINITY);
   }
 
-  /** Whether this node hears that other one: if not, fallbacks take its part. */
+  /** Whether this node considers another one up. If not, fallbacks stand in for it. */
   hears(name: NodeName): boolean {
     const { registry } = this.#cluster;
     return registry.isUp[registry.numberOf(name)] === 1;
@@ -318,7 +319,7 @@ export class RkvNode implements NodeView {
     return this.#clock.latestMs;
   }
 
-  /** Writes of clients wait until the clock is right: after a start or a pause. */
+  /** Whether client writes are waiting for the clock, which happens after a start or a pause. */
   get writesWait(): boolean {
     return this.#clients.holdsWrites;
   }
@@ -349,7 +350,7 @@ export class RkvNode implements NodeView {
     this.#clients.received(client, chunk, start, end);
   }
 
-  /** The client has taken all that was written. */
+  /** Called when all queued output has been sent to the client. */
   clientDrained(client: ClientSession): void {
     this.#clients.drained(client);
   }
@@ -362,7 +363,7 @@ export class RkvNode implements NodeView {
     this.#cluster.links.opened(member, port);
   }
 
-  /** A link ended, or (without a port) could not be opened. */
+  /** Called when a link closes, or with no port if it could not be opened. */
   linkClosed(member: number, port: OutputPort | undefined, reason: string): void {
     this.#cluster.links.closed(member, port, reason);
   }
@@ -380,7 +381,7 @@ export class RkvNode implements NodeView {
     this.#cluster.links.incomingClosed(link, reason);
   }
 
-  /** Time has passed. To be called about every 25 ms: often enough for the shortest of the times. */
+  /** Advances timers. Call this about every 25 ms, which is precise enough for the shortest timeout. */
   tick(): void {
     const nowMs = this.#environment.nowMs();
     this.#readClock();
@@ -394,7 +395,7 @@ export class RkvNode implements NodeView {
     this.#records.tick(nowMs);
   }
 
-  /** Sends the output of the last events; requested with `requestFlush`. */
+  /** Sends the output of recent events. The node schedules this with `requestFlush`. */
   flush(): void {
     this.#readClock();
     this.#coverage.work();
@@ -404,17 +405,17 @@ export class RkvNode implements NodeView {
     this.#cluster.links.flush();
   }
 
-  /** As ClientConnections.reloadUsers. */
+  /** See ClientConnections.reloadUsers. */
   reloadUsers(done: (mistake: string | undefined) => void): void {
     this.#clients.reloadUsers(done);
   }
 
-  /** As ClientConnections.drain. */
+  /** See ClientConnections.drain. */
   drain(): boolean {
     return this.#clients.drain();
   }
 
-  /** Ends all connections. */
+  /** Closes all connections. */
   close(): void {
     this.#cluster.links.close();
     this.#clients.close();
@@ -432,7 +433,7 @@ export class RkvNode implements NodeView {
     return this.#cluster.ringViewText();
   }
 
-  /** The vnode of a partition, by its id, if this node runs one: for simulations, which check its records. */
+  /** Returns the local vnode for a partition ID, if there is one. Simulations use it to check records. */
   vnodeOf(partition: number): Vnode | undefined {
     return this.#vnodes.existing(partition);
   }
@@ -441,7 +442,7 @@ export class RkvNode implements NodeView {
     return this.#requests.waiting;
   }
 
-  /** The transfers from and to this node, running and waiting. */
+  /** Returns this node's incoming and outgoing transfers, both running and queued. */
   transfers(): TransferStatus[] {
     return this.#records.handoff.transfers();
   }
@@ -451,7 +452,7 @@ export class RkvNode implements NodeView {
     return nodeCounters(parts, this.#vnodes.running(), this.#replicas.skewedPuts);
   }
 
-  /** Takes a message of a member about records; false if it is invalid. */
+  /** Handles a member's message about records. Returns false if it is invalid. */
   #onMessage(peer: Peer, message: LinkMessage): boolean {
     const { member, incarnation } = peer;
     if (message.kind === messageKind.transfer)
@@ -464,30 +465,31 @@ export class RkvNode implements NodeView {
     );
   }
 
-  /** New requests use the new ring; those that began by the one before end by it. */
+  /** New requests use the new ring, and in-flight requests finish on the old one. */
   #clusterChanged(): void {
     this.#clients.clusterChanged();
     const { clusterId, decision } = this.clusterState;
     this.#records.wantCopies(this.quorum.n);
     this.#saver.save(this.clusterState, this.#records.copies);
-    // If the data noted a newer ring than is in the ring file, the next start would take that file for an old copy.
+    // If the data recorded a newer epoch than the ring file, the next start would mistake that file for an
+    // old copy.
     this.#disk.inCluster(clusterId, this.#saver.isBehind ? 0 : ringEpoch(decision));
     this.#records.ringChanged();
   }
 
-  /** Every event begins with this. */
+  /** Called at the start of every event. */
   #readClock(): void {
     this.#wallMs = this.#environment.wallMs();
     this.#clients.holdsWrites = this.#disk.writesWait(this.#wallMs);
   }
 }
 
-// One view for all calls: nothing here is asynchronous.
+// One shared view is safe, because nothing here is asynchronous.
 const found = emptyRecordView();
 
 type Counter = readonly [name: string, value: string | number];
 
-/** The counters of a node, for INFO and metrics. */
+/** Collects a node's counters for INFO and metrics. */
 function nodeCounters(
   parts: readonly { counters(): readonly Counter[] }[],
   vnodes: readonly Vnode[],

@@ -1,27 +1,33 @@
 /**
- * Reads RESP commands from a stream of chunks. The arguments of a command are offsets into the buffer that it arrived
- * in: no string and no object per argument. A command that is split over chunks is collected in a growing buffer, and
- * reading continues where it stopped, so a large value in many chunks is copied once and never read twice. The arguments
- * of a command of many megabytes are laid aside a megabyte at a time: to copy them all into a larger buffer would hold up
- * other clients.
+ * Parses RESP commands from a stream of chunks. Arguments are offsets into the input buffer, so parsing
+ * allocates no strings or objects. A command that spans chunks is collected in a growing buffer and parsing
+ * resumes where it stopped, so a large value is copied once and never rescanned. For commands of many
+ * megabytes, complete arguments are set aside a megabyte at a time, because copying them all into a larger
+ * buffer would block other clients.
  *
- * Accepts the same input as Redis (arrays of bulk strings, and inline commands), with the same error messages.
+ * It accepts the same input as Redis (arrays of bulk strings, and inline commands), with the same error
+ * messages.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
 
 export interface CommandLimits {
-  /** Arguments of one command, its name included; Redis' own limit. More lets one command hold the node for longer. */
+  /**
+   * Maximum number of arguments, including the name. The default is Redis's limit. A higher one lets a
+   * command block the node for longer.
+   */
   readonly argumentsMax: number;
-  /** Bytes of one argument. */
+  /** Maximum size of one argument. */
   readonly argumentBytesMax: number;
-  /** Bytes of one whole command: the most that one connection can make the node hold before it replies. */
+  /**
+   * Maximum size of one command, and so the most that a connection can make the node buffer before replying.
+   */
   readonly commandBytesMax: number;
-  /** Bytes of an inline command, and of one length line. Redis' own limit is 64 KiB. */
+  /** Maximum size of an inline command or a length line. Redis's limit is 64 KiB. */
   readonly lineBytesMax: number;
   /**
-   * A buffer of so many bytes does not grow as long as whole arguments in it can be laid aside. Higher: fewer buffers for
-   * a large command, and longer pauses while one grows.
+   * Once the buffer reaches this size, complete arguments are set aside instead of growing it. A higher value
+   * means fewer buffers per large command, but longer pauses while one grows.
    */
   readonly asideBytes: number;
 }
@@ -34,25 +40,28 @@ export const commandLimitsDefault: CommandLimits = {
   asideBytes: 1024 * 1024,
 };
 
-/** The limits for a client that has not logged in, as in Redis: enough for AUTH and HELLO. */
+/** As in Redis, a client that has not logged in gets lower limits, which are enough for AUTH and HELLO. */
 const commandLimitsBeforeLogin = { argumentsMax: 10, argumentBytesMax: 16 * 1024 } as const;
 
 /**
- * Results of `next`: a command; a command with an argument that is too long, which was skipped; no more complete command
- * in this chunk; bytes that are no command.
+ * The results of `next`, in order: a command; a command with an oversized argument, which was skipped; no
+ * further complete command in this chunk; malformed input.
  */
 export const readCommand = 1;
 export const readTooLong = 2;
 export const readNothing = 0;
 export const readError = -1;
 
-/** Redis' own limit for an argument: a longer one is no command. Those between this and our limit are skipped. */
+/**
+ * Redis's argument size limit, above which input is malformed. Arguments between rkv's limit and this one are
+ * skipped.
+ */
 const skippedBytesMax = 512 * 1024 * 1024;
 
-/** A larger buffer for split commands is released when it is empty. */
+/** A carry buffer larger than this is released when it is empty. */
 const carryBytesKept = 64 * 1024;
 const argumentsInitial = 8;
-/** Room for more arguments than this is released, too. */
+/** Argument arrays longer than this are released too. */
 const argumentsKept = 1024;
 
 const CR = 13;
@@ -61,19 +70,21 @@ const DOLLAR = 36;
 const STAR = 42;
 const ZERO = 48;
 
-/** The length line is not complete yet, or is wrong; lengths themselves are never below -1. */
+/** Sentinels for an incomplete or invalid length line. Real lengths are never below -1. */
 const lineIncomplete = -2;
 const lineInvalid = -3;
 
-/** Arguments that were laid aside, in the buffers in which they came. Argument 0 never is: it stays with the last ones. */
+/**
+ * Arguments that were set aside in their original buffers. Argument 0 always stays with the last arguments.
+ */
 class AsideArguments {
-  /** Those below this number are here. */
+  /** Arguments with a lower number than this are stored here. */
   end = 1;
   bytes = 0;
   readonly #buffers: Buffer[] = [];
-  /** By buffer: the number behind its last argument. */
+  /** For each buffer, the number after its last argument. */
   readonly #ends: number[] = [];
-  /** The buffer of the last look-up: arguments are read in their order. */
+  /** The buffer used by the last lookup, since arguments are usually read in order. */
   #last = 0;
 
   add(buffer: Buffer, end: number): void {
@@ -90,7 +101,7 @@ class AsideArguments {
   }
 }
 
-/** A command that was taken from its reader: argument 0 is its name. */
+/** A command that has been taken from its reader. Argument 0 is its name. */
 export class HeldCommand {
   readonly count: number;
   readonly #buffer: Buffer;
@@ -120,33 +131,36 @@ export class HeldCommand {
 }
 
 export class CommandReader {
-  /** The command that `next` found: argument i is `bufferOf(i)[starts[i]..ends[i])`, argument 0 its name. */
+  /**
+   * The current command, found by `next`. Argument i is `bufferOf(i)[starts[i]..ends[i])`, and argument 0 is
+   * the name.
+   */
   buffer: Buffer = nothing;
   count = 0;
   starts = new Int32Array(argumentsInitial);
   ends = new Int32Array(argumentsInitial);
-  /** After `readError`: the error for the client, without `-` and line end. */
+  /** After `readError`, the error message for the client, without the `-` prefix and line ending. */
   error = '';
-  /** Whether the client has not logged in yet: only small commands are read. */
+  /** True until the client has logged in. Only small commands are accepted until then. */
   isRestricted = false;
 
-  /** After `readTooLong`: the length of that argument. */
+  /** After `readTooLong`, the length of the oversized argument. */
   tooLongBytes = 0;
 
   readonly #limits: CommandLimits;
-  /** The next byte to look at, the end of what is there, and where the current command began. */
+  /** The next byte to parse, the end of the available bytes, and the start of the command being parsed. */
   #at = 0;
   #end = 0;
   #commandStart = 0;
-  /** Where the command began that `next` found. */
+  /** The start of the command that `next` last returned. */
   #foundStart = 0;
-  /** `next` returns that command once more. */
+  /** If true, `next` returns that command again. */
   #isPutBack = false;
-  /** Arguments still to come in the current array; 0 between commands. */
+  /** The number of arguments left in the current array, or 0 between commands. */
   #argumentsLeft = 0;
-  /** The current command has an argument that is too long: the rest of it is read and dropped. */
+  /** True if the current command has an oversized argument, so that the rest of it is discarded. */
   #isSkipping = false;
-  /** The length of the argument being read; -1 while its length line has not been read. */
+  /** The length of the argument being read, or -1 until its length line has been parsed. */
   #argumentBytes = -1;
   /** How far the current line has been searched for its end. */
   #searched = 0;
@@ -158,13 +172,16 @@ export class CommandReader {
     this.#limits = limits;
   }
 
-  /** Where an argument of the command is that `next` found; for argument 0 that is always `buffer`. */
+  /**
+   * Returns the buffer that holds an argument of the current command. For argument 0, this is always
+   * `buffer`.
+   */
   bufferOf(number: number): Buffer {
     const aside = this.#aside;
     return aside !== undefined && number > 0 && number < aside.end ? aside.bufferOf(number) : this.buffer;
   }
 
-  /** Points `out` at an argument of the command that `next` found. */
+  /** Points `out` at an argument of the current command. */
   argument(number: number, out: ByteRange): void {
     out.bytes = this.bufferOf(number);
     out.start = this.starts[number]!;
@@ -189,10 +206,11 @@ export class CommandReader {
     this.#end = this.#carried;
   }
 
-  /** Keeps the unread bytes for the next chunk. There may be complete commands among them. */
+  /** Saves the unread bytes, which may include complete commands, for the next chunk. */
   endChunk(): void {
     const rest = this.#end - this.#commandStart;
-    // The command that had them is over: while one is read, or was put back, it is the first in its buffer.
+    // A command with set-aside arguments is always first in its buffer, so a later start means that it has
+    // finished.
     if (this.#commandStart > 0) this.#aside = undefined;
     if (rest === 0) {
       this.#carried = 0;
@@ -208,7 +226,7 @@ export class CommandReader {
         this.buffer.copy(this.#carry, 0, shift, this.#end);
       }
       this.#carried = rest;
-      // A command of many arguments comes in many chunks, and is moved with the first.
+      // A command with many arguments spans many chunks, but only needs shifting for the first.
       if (shift > 0) this.#shiftBy(shift);
       this.#commandStart = 0;
       this.#end = rest;
@@ -216,16 +234,16 @@ export class CommandReader {
     this.buffer = nothing;
   }
 
-  /** Makes `next` return the last command once more, perhaps with a later chunk. */
+  /** Makes `next` return the last command again, possibly after a later chunk. */
   putBack(): void {
     this.#isPutBack = true;
     this.#commandStart = this.#foundStart;
   }
 
-  /** Gives the command that `next` found to the caller, which may keep it after the end of the chunk. */
+  /** Transfers the current command to the caller, who may keep it after the chunk ends. */
   takeCommand(): HeldCommand {
     if (this.buffer !== this.#carry) {
-      // The chunk belongs to the caller of `beginChunk`: what is left of it becomes ours, from the command on.
+      // The caller of `beginChunk` owns the chunk, so copy the rest of it, starting at this command.
       const shift = this.#foundStart;
       this.buffer = Buffer.from(this.buffer.subarray(shift, this.#end));
       this.#shiftBy(shift);
@@ -233,7 +251,7 @@ export class CommandReader {
     }
     const command = new HeldCommand(this, this.#aside);
     this.#aside = undefined;
-    // The buffer goes with the command, and what is behind it moves to another.
+    // The command takes the buffer with it, so move the remaining bytes to a new one.
     this.#carry = Buffer.from(this.buffer.subarray(this.#at, this.#end));
     this.#carried = this.#carry.length;
     this.buffer = this.#carry;
@@ -245,22 +263,22 @@ export class CommandReader {
     return command;
   }
 
-  /** Bytes carried over from earlier chunks. */
+  /** The number of bytes carried over from earlier chunks. */
   get carriedBytes(): number {
     return this.#carried;
   }
 
-  /** Whether a part of a command has come, and the rest has not. */
+  /** Whether a command has been partly received. */
   get isWaiting(): boolean {
     return this.#carried > 0 || this.#isSkipping;
   }
 
-  /** Memory that an unfinished command takes. */
+  /** The memory used by an incomplete command. */
   get heldBytes(): number {
     return this.#carry.length + (this.#aside?.bytes ?? 0);
   }
 
-  /** Reads the next command; skips empty ones. */
+  /** Parses the next command, skipping empty ones. */
   next(): number {
     if (this.#isPutBack) {
       this.#isPutBack = false;
@@ -290,7 +308,7 @@ export class CommandReader {
     }
   }
 
-  /** Reads the arguments that are left of an array. */
+  /** Parses the remaining arguments of an array. */
   #arguments(): number {
     while (this.#argumentsLeft > 0) {
       if (this.#argumentBytes < 0) {
@@ -310,7 +328,7 @@ export class CommandReader {
         const bytes = this.#at - this.#commandStart + length + (this.#aside?.bytes ?? 0);
         if (!this.#isSkipping && bytes > this.#limits.commandBytesMax)
           return this.#fail(`command too large: at most ${this.#limits.commandBytesMax} bytes`);
-        // What is skipped includes the line end.
+        // Skipping includes the line ending.
         this.#argumentBytes = this.#isSkipping ? length + 2 : length;
       }
       if (this.#isSkipping) {
@@ -319,11 +337,11 @@ export class CommandReader {
       }
       const argumentEnd = this.#at + this.#argumentBytes;
       if (argumentEnd + 2 > this.#end) return readNothing;
-      // Grows with the arguments that arrive: to announce a million of them costs a client nothing.
+      // Grow only as arguments arrive, because announcing a million of them costs a client nothing.
       if (this.count === this.starts.length) this.#growArguments(this.count + 1);
       this.starts[this.count] = this.#at;
       this.ends[this.count++] = argumentEnd;
-      // Like Redis, we do not look at the two bytes behind an argument.
+      // Like Redis, do not validate the two bytes after an argument.
       this.#at = argumentEnd + 2;
       this.#searched = this.#at;
       this.#argumentBytes = -1;
@@ -334,7 +352,10 @@ export class CommandReader {
     return readTooLong;
   }
 
-  /** Drops what is there of the argument and of all before it; returns whether that was its end. */
+  /**
+   * Discards the received part of the argument and everything before it. Returns whether the argument has
+   * ended.
+   */
   #skipArgument(): boolean {
     const bytes = Math.min(this.#argumentBytes, this.#end - this.#at);
     this.#at += bytes;
@@ -353,12 +374,12 @@ export class CommandReader {
     return readCommand;
   }
 
-  /** Reads a line like `*3` or `$100` and returns its number, `lineIncomplete` or `lineInvalid`. */
+  /** Parses a line such as `*3` or `$100`, and returns its number, `lineIncomplete` or `lineInvalid`. */
   #lengthLine(tooLong: string): number {
     const { buffer } = this;
     let at = this.#at + 1;
     let value = 0;
-    // The usual line has one to three digits and is complete: read it in one go.
+    // Fast path for the usual case: a complete line with a few digits.
     const usualEnd = Math.min(this.#end - 1, at + 9);
     while (at < usualEnd) {
       const digit = buffer[at]! - ZERO;
@@ -393,7 +414,7 @@ export class CommandReader {
     const text = this.buffer.toString('latin1', this.#at + 1, Math.min(lineEnd, this.#at + 24));
     this.#at = lineEnd + 2;
     this.#searched = this.#at;
-    // As strict as Redis' string2ll: no sign but one minus, no leading zero, no blank, no empty line.
+    // As strict as Redis's string2ll: at most one minus sign, and no leading zeroes, spaces or empty line.
     if (!/^(0|-?[1-9][0-9]{0,17})$/.test(text)) return lineInvalid;
     return Math.max(Number(text), -1);
   }
@@ -421,7 +442,7 @@ export class CommandReader {
     return this.#found();
   }
 
-  /** The end of the current line, or -1. Never searches the same bytes twice. */
+  /** Returns the end of the current line, or -1. It never searches the same bytes twice. */
   #findLineEnd(byte: number): number {
     const found = this.buffer.indexOf(byte, Math.max(this.#searched, this.#at));
     if (found >= 0 && found < this.#end) return found;
@@ -430,12 +451,12 @@ export class CommandReader {
   }
 
   #fail(what: string): number {
-    // A length line that was too long has left its own, more precise, error.
+    // Keep the more precise error that an oversized length line may already have set.
     if (this.error === '') this.error = `ERR Protocol error: ${what}`;
     return readError;
   }
 
-  /** The command has moved towards the beginning of the buffer. */
+  /** Adjusts offsets after the command has moved towards the start of the buffer. */
   #shiftBy(bytes: number): void {
     for (let i = 0; i < this.count; i++) {
       this.starts[i]! -= bytes;
@@ -460,20 +481,23 @@ export class CommandReader {
     this.ends = new Int32Array(argumentsInitial);
   }
 
-  /** Whether the buffer is large, and would have to grow, and half of it or more are whole arguments. */
+  /** Whether the buffer is large, would have to grow, and is at least half filled with complete arguments. */
   #mayLayAside(bytes: number): boolean {
     const { length } = this.#carry;
     if (length < this.#limits.asideBytes || this.#carried + bytes <= length) return false;
     return !this.#isPutBack && !this.#isSkipping && this.count > 1 && this.#at * 2 >= length;
   }
 
-  /** Puts the whole arguments of the unfinished command aside, and goes on in a new buffer with its name and the rest. */
+  /**
+   * Sets the incomplete command's finished arguments aside, and continues in a new buffer with its name and
+   * the remaining bytes.
+   */
   #layAside(): void {
     const old = this.#carry;
     this.#aside ??= new AsideArguments();
     this.#aside.add(old, this.count);
     const [nameStart, nameEnd] = [this.starts[0]!, this.ends[0]!];
-    // With the line end behind the name there is always something carried.
+    // Including the line ending after the name ensures that the carry is never empty.
     const at = nameEnd - nameStart + 2;
     const carry = Buffer.allocUnsafeSlow(Math.max(this.#limits.asideBytes, at + this.#carried - this.#at));
     old.copy(carry, 0, nameStart, nameEnd + 2);
@@ -515,10 +539,11 @@ const escapes = new Map([
 ]);
 
 /**
- * Splits an inline command, as people type it into a raw connection, by Redis' rules: blanks separate arguments;
- * "double quotes" allow the escapes \n \r \t \b \a \xHH, 'single quotes' only \'; a blank or the end must follow a
- * closing quote. Returns the arguments in `line[start..end)` as pairs of start and end, or undefined if the quotes are
- * unbalanced. Unquotes in place, since an argument only becomes shorter.
+ * Splits an inline command, as typed into a raw connection, using Redis's rules. Whitespace separates
+ * arguments. Double quotes allow the usual backslash escapes (n, r, t, b, a and xHH), and single quotes only
+ * an escaped quote. A closing quote must be followed by whitespace or the end of the line. Returns the
+ * arguments in `line[start..end)` as start-end pairs, or undefined if the quotes are unbalanced. It unquotes
+ * in place, since an argument can only get shorter.
  */
 function splitInlineArguments(line: Buffer, start: number, end: number): number[] | undefined {
   const pairs: number[] = [];

@@ -1,7 +1,7 @@
 /**
- * Splits a stream of chunks into frames and checks each one: format, length, checksum. A frame within one chunk is read
- * in place. A frame that is split over chunks is collected in a buffer of its length. After a bad frame nothing more can
- * be read, since the start of the next one is unknown.
+ * Splits a stream of chunks into frames, and validates each frame's format, length and checksum. A frame
+ * within one chunk is read in place, and one that spans chunks is collected in a buffer. Nothing can be read
+ * after a bad frame, because the start of the next one is unknown.
  */
 import {
   type Checksum,
@@ -11,20 +11,26 @@ import {
   frameMagic,
 } from './frame-writer.js';
 
-/** Results of `next`: a complete frame; no more complete frame in this chunk; bytes that are no frame. */
+/**
+ * The results of `next`, in order: a complete frame; no further complete frame in this chunk; malformed
+ * input.
+ */
 export const frameFound = 1;
 export const frameIncomplete = 0;
 export const frameBad = -1;
 
-/** A larger buffer for split frames is released after use. This one holds a usual frame and the start of the next. */
+/**
+ * A carry buffer larger than this is released after use. This size holds a typical frame plus the start of
+ * the next.
+ */
 const carryBytesKept = 512 * 1024;
 
 export class FrameReader {
-  /** The frame that `next` found: its body is `buffer[bodyStart..bodyEnd)`, valid until `endChunk`. */
+  /** The current frame's body is `buffer[bodyStart..bodyEnd)`, and is valid until `endChunk`. */
   buffer: Buffer = nothing;
   bodyStart = 0;
   bodyEnd = 0;
-  /** After `frameBad`: why, for the log. */
+  /** After `frameBad`, the reason to log. */
   reason = '';
 
   readonly #checksum: Checksum;
@@ -89,7 +95,10 @@ export class FrameReader {
     this.buffer = nothing;
   }
 
-  /** The length of the current frame; of its header, if that is not complete. `next` has checked it. */
+  /**
+   * Returns the current frame's length, which `next` has validated, or the header length if the header is
+   * incomplete.
+   */
   #neededBytes(): number {
     if (this.#end - this.#at < frameHeaderBytes) return frameHeaderBytes;
     return Math.min(frameHeaderBytes + this.buffer.readUInt32BE(this.#at + 4), frameBodyBytesMax);

@@ -1,10 +1,10 @@
 /**
- * Writes messages to another node as frames: the messages of one turn of the event loop share one checksum and one
- * write. link-message.ts describes the messages. A frame is
+ * Writes messages for another node into frames, so that all messages from one event loop turn share a
+ * checksum and a write. link-message.ts describes the messages. The frame layout, by byte offset, is:
  *
- *   0  'R' 'K'    2  format version    3  zero    4  bytes of the body    8  checksum of the body    12  body
+ *   0  'R' 'K'    2  format version    3  zero    4  body length    8  body checksum    12  body
  *
- * A long batch is several frames in one buffer, so that the reader never has to hold much.
+ * A long batch is split into several frames in one buffer, so the reader never has to buffer much.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
@@ -23,21 +23,21 @@ import {
   textBytesMax,
 } from './link-message.js';
 
-/** The checksum of some bytes, 32 bits unsigned: CRC-32 in every real link. */
+/** Computes an unsigned 32-bit checksum. Real links use CRC-32. */
 export type Checksum = (bytes: Buffer) => number;
 
 export const frameHeaderBytes = 12;
 export const frameFormatVersion = 1;
 export const frameMagic = 0x524b;
-/** A frame is closed, and the next one begun, once its body is this long. Larger delays the reader's first message. */
+/** A new frame starts once the body reaches this size. A larger size delays the reader's first message. */
 const frameBodyBytesSplit = 256 * 1024;
-/** The longest body that is read: a split frame and one message with the largest key and value. */
+/** The largest body that is accepted: a full frame plus one message with the largest key and value. */
 export const frameBodyBytesMax = 20 * 1024 * 1024;
 
 const bytesInitial = 16 * 1024;
 const bytesKept = 1024 * 1024;
 
-/** Identifies a request at its coordinator: a slot in its table, and the generation of the slot. */
+/** Identifies a request at its coordinator by its table slot and the slot's generation. */
 export interface RequestRef {
   slot: number;
   generation: number;
@@ -47,7 +47,7 @@ export class FrameWriter {
   readonly #checksum: Checksum;
   #buffer: Buffer = nothing;
   #end = 0;
-  /** Where the current frame began; its header is filled in when it ends. */
+  /** The start of the current frame, whose header is filled in when it ends. */
   #frameStart = 0;
 
   constructor(checksum: Checksum) {
@@ -58,19 +58,22 @@ export class FrameWriter {
     return this.#end === 0;
   }
 
-  /** Bytes written since the last release. */
+  /** The number of bytes written since the last release. */
   get length(): number {
     return this.#end;
   }
 
-  /** A view of the finished frames, or undefined if there is none. Call `release` before writing again. */
+  /**
+   * Returns a view of the finished frames, or undefined if there are none. Call `release` before writing
+   * again.
+   */
   take(): Buffer | undefined {
     if (this.#end === 0) return undefined;
     this.#endFrame();
     return this.#buffer.subarray(0, this.#end);
   }
 
-  /** Begins again, in a new buffer if the last one is still in use. */
+  /** Resets the writer, switching to a new buffer if the old one is still in use. */
   release(bufferIsFree: boolean): void {
     this.#end = 0;
     this.#frameStart = 0;
@@ -134,7 +137,10 @@ export class FrameWriter {
     this.#value(record);
   }
 
-  /** A conditional update; `flags` are its conditions, and the record's version is ignored. Its reply may have one. */
+  /**
+   * Writes a conditional update. `flags` holds its conditions, and the record's version is ignored. The reply
+   * may carry a version.
+   */
   update(ref: RequestRef, flags: number, key: ByteRange, record: RecordView): void {
     const bytes = key.end - key.start + expiryBytesOf(record) + record.valueEnd - record.valueStart;
     const allFlags = flags | (record.expiresMs === neverExpires ? 0 : flagExpires);
@@ -160,13 +166,13 @@ export class FrameWriter {
     }
   }
 
-  /** The requests behind it on this link were made by the ring with this epoch. */
+  /** Announces that later requests on this link use the ring with this epoch. */
   ringEpoch(epoch: number): void {
     const ref = { slot: Math.floor(epoch / 2 ** 32), generation: epoch % 2 ** 32 };
     this.#header(messageKind.ringEpoch, 0, 0, ref, 0);
   }
 
-  /** Either may be empty. */
+  /** Either text may be empty. */
   gossip(digest: string, delta: string): void {
     const texts = [Buffer.from(digest), Buffer.from(delta)] as const;
     const bytes = texts[0].length + texts[1].length;
@@ -192,14 +198,14 @@ export class FrameWriter {
     this.#bytes(bytes, 0, bytes.length);
   }
 
-  /** A message of one side of a transfer to the other. */
+  /** Writes a message from one side of a transfer to the other. */
   transfer(kind: number, partition: number, ref: RequestRef, content: Buffer): void {
     this.#header(messageKind.transfer, kind, partition, ref, 4 + content.length);
     this.#u32(content.length);
     this.#bytes(content, 0, content.length);
   }
 
-  /** Requests the keys of a range; the pattern may be empty. */
+  /** Requests the keys in a range. The pattern may be empty. */
   scan(ref: RequestRef, partition: number, flags: number, request: RangeFields): void {
     const { pattern } = request;
     const patternBytes = pattern.end - pattern.start;
@@ -224,14 +230,17 @@ export class FrameWriter {
     this.#bytes(entries.bytes, entries.start, entries.end);
   }
 
-  /** Times in milliseconds: the sender's, and the newest that it has received from the receiver, if any. */
+  /**
+   * `nowMs` is the sender's time, and `heardMs` is the latest time that it has received from the receiver, if
+   * any.
+   */
   heartbeat(nowMs: number, heardMs: number | undefined, isDiskFull = false): void {
     const times = { slot: Math.floor(nowMs) >>> 0, generation: heardMs ?? 0 };
     const flags = (heardMs === undefined ? 0 : flagHeard) | (isDiskFull ? flagDiskFull : 0);
     this.#header(messageKind.heartbeat, flags, 0, times, 0);
   }
 
-  /** Begins a message, and a frame if none is open; leaves room for the message's `bytes` more. */
+  /** Starts a message, and a frame if none is open, and reserves `bytes` for the message's content. */
   #header(kind: number, flags: number, partition: number, ref: RequestRef, bytes: number): void {
     this.#reserve(frameHeaderBytes * 2 + headerBytes + bytes);
     if (this.#end - this.#frameStart > frameBodyBytesSplit) this.#endFrame();
@@ -310,5 +319,5 @@ function expiryBytesOf({ expiresMs }: RecordView): number {
 
 const nothing = Buffer.alloc(0);
 
-/** In place of a request, for messages that need no reply. */
+/** The reference for messages that need no reply. */
 export const noRequest: RequestRef = { slot: 0xffffffff, generation: 0 };

@@ -1,4 +1,4 @@
-/** Bytes on the wire: RESP commands and replies of clients, and frames with messages between nodes. */
+/** Wire formats: RESP for clients, and framed messages between nodes. */
 export {
   type CommandLimits,
   CommandReader,

@@ -1,37 +1,37 @@
 /**
- * The messages between nodes, and reading them. Writing is in frame-writer.ts. Every message begins with 12 bytes,
- * numbers big-endian:
+ * Defines and parses the messages between nodes; frame-writer.ts writes them. Numbers are big-endian. Every
+ * message starts with this 12-byte header:
  *
- *   0  kind    1  flags    2  id of the partition    4  slot    8  generation of the request
+ *   0  kind    1  flags    2  partition ID    4  slot    8  request generation
  *
- * and continues by kind (sizes in bytes; the expiry (8) before a value is there with `flagExpires` only):
+ * The rest depends on the kind. Sizes are in bytes, and the expiry (8) is only present with `flagExpires`.
  *
  *   put          version (16), key length (4), value length (4), key, expiry, value
- *   putAck       -
+ *   putAck       no content
  *   get          key length (4), key
- *   getReply     version (16), value length (4), expiry, value; all zero if the flags say missing or failed, and
- *                without a value if the get has `flagVersionOnly`
- *   votePut      view (4), a hash of the primaries of the key as the sender knows them; then as put
- *   voteGet      view (4), then as get
- *   update       as put with a version of zeroes: a conditional update, for the key's coordinator; a tombstone means
- *                that the value stays. The partition is 1 if the reply may have a version, and 0 of older nodes
- *   updateReply  length (4); the old value, or why the update failed; before it the new record's version (16), if the
- *                flags say so
- *   hello        cluster id, node name, each behind one byte of length; the partition is the oldest protocol version
- *                that the node speaks, flags the newest (0: the same), slot its incarnation, and generation the last
- *                incarnation of the receiver that it has linked with (0: none)
- *   heartbeat    -; slot is the sender's time in milliseconds, on a clock of its own; with `flagHeard`, generation is
- *                the newest such time that the sender has received from the receiver
- *   ringEpoch    -; the sender made all later requests on this link by the ring of this epoch; slot and generation are
- *                its high and low half
- *   gossip       digest length (4), delta length (4), digest, delta: texts, either may be empty
- *   peerRequest  length (4), text: a command that only the receiver can execute; slot and generation identify it
- *   peerReply    length (4), text: its result
- *   transfer     content length (4), content; flags is the kind of transfer message, slot the transfer's number, and
- *                generation the sender's incarnation (transfer/transfer-message.ts)
- *   scan         from (8), to (8), most keys to visit (4), pattern length (4), pattern: a read of a range of the ring
- *   scanReply    covered (8), digest (8), keys visited (4), records (4), live records (4), length of the entries (4),
- *                entries, whose format is defined by coverage/
+ *   getReply     version (16), value length (4), expiry, value. All zero if the flags say missing or
+ *                failed. The value is omitted if the get had `flagVersionOnly`.
+ *   votePut      view (4), a hash of the key's primaries as the sender sees them; then like put
+ *   voteGet      view (4), then like get
+ *   update       a conditional update for the key's coordinator; like put with a zero version. A tombstone
+ *                means "keep the value". The partition is 1 if the reply may carry a version, and 0 from
+ *                older nodes.
+ *   updateReply  length (4), the new record's version (16) if flagged, then the old value or the error
+ *   hello        cluster ID and node name, each with a one-byte length. The partition is the oldest
+ *                supported protocol version, flags the newest (0 if the same), slot the sender's
+ *                incarnation, and generation the last incarnation of the receiver it has seen (0 if none).
+ *   heartbeat    no content. Slot is the sender's own time in milliseconds. With `flagHeard`, generation is
+ *                the latest such time that the sender has received from the receiver.
+ *   ringEpoch    no content. All later requests on this link use the ring with this epoch, whose high and
+ *                low halves are in slot and generation.
+ *   gossip       digest length (4), delta length (4), digest, delta; either text may be empty
+ *   peerRequest  length (4), text of a command for the receiver; slot and generation identify it
+ *   peerReply    length (4), text of its result
+ *   transfer     content length (4), content. Flags is the kind of transfer message, slot the transfer's
+ *                number, and generation the sender's incarnation (transfer/transfer-message.ts).
+ *   scan         reads a ring range: from (8), to (8), maximum keys to visit (4), pattern length (4), pattern
+ *   scanReply    covered (8), digest (8), keys visited (4), records (4), live records (4), length of the
+ *                entries (4), entries in the format defined by coverage/
  */
 import { type ByteRange, emptyRange } from '../byte-range.js';
 import {
@@ -44,14 +44,18 @@ import {
 } from '../storage/index.js';
 
 /**
- * The newest link protocol that this node speaks. Two nodes use the newest that both know (`Peer.protocolVersion`).
- * Raise it with every change that an older node would misread, and send that only to peers of this version.
+ * The newest link protocol that this node supports. Two nodes use the newest one they share
+ * (`Peer.protocolVersion`). Increase it for any change that an older node would misread, and send such
+ * messages only to peers that support it.
  *
- * 5  the first that later versions still speak
- * 6  the hello has the newest version and the receiver's last incarnation
+ * 5  the oldest version that is still supported
+ * 6  the hello carries the newest version and the receiver's last incarnation
  */
 export const linkProtocolVersion = 6;
-/** Nodes that know only older ones are refused: the steps of an upgrade must not skip a version that spoke both. */
+/**
+ * Nodes that only support older protocols are rejected, so an upgrade must go through a version that supports
+ * both.
+ */
 export const linkProtocolOldest = 5;
 
 export const messageKind = {
@@ -82,9 +86,9 @@ export const flagTombstone = 1;
 export const flagMissing = 2;
 /** In putAck and getReply: the vnode failed, and changed nothing. */
 export const flagFailed = 4;
-/** In putAck: the key had a value before. */
+/** In putAck: the key had a value before the write. */
 export const flagExisted = 8;
-/** In putAck, with `flagFailed`: the disk failed, and the record may be stored or not. */
+/** In putAck, with `flagFailed`: the disk failed, so the record may or may not have been stored. */
 export const flagUncertain = 16;
 /** In put and getReply: the value has an expiry. */
 export const flagExpires = 32;
@@ -98,70 +102,73 @@ export const flagDiskFull = 64;
 /** In heartbeat: the sender has received a time from the receiver. */
 export const flagHeard = 1;
 
-/** In get: the reply needs no value, only the version. */
+/** In get: the reply only needs the version, not the value. */
 export const flagVersionOnly = 16;
 
-/** In scan and scanReply: only counts, without entries. */
+/** In scan and scanReply: return only counts, without entries. */
 export const flagCounts = 1;
-/** In scan: only keys that match the pattern. */
+/** In scan: return only keys that match the pattern. */
 export const flagPattern = 2;
 /** In scanReply: the member's vnodes have different counts. */
 export const flagMixed = 2;
-/** In scanReply, with `flagFailed`: the member is busy, or the pattern costs too much to match. */
+/** In scanReply, with `flagFailed`: the member is busy, or the pattern is too expensive to match. */
 export const flagBusy = 16;
 export const flagCostly = 32;
 
-/** The first message on each link: the identity of the node. */
+/** The first message on each link, which identifies the sender. */
 export interface Hello {
-  /** The oldest version that the node speaks, and the newest. */
+  /** The oldest and newest protocol versions that the sender supports. */
   readonly protocolOldest: number;
   readonly protocolVersion: number;
   readonly incarnation: number;
-  /** The last incarnation of the receiver that the node has linked with; 0 if it knows of none. */
+  /** The last incarnation of the receiver that the sender has linked with, or 0. */
   readonly heardIncarnation: number;
   readonly clusterId: string;
   readonly nodeName: string;
 }
 
-/** The longest text of a message. The state of 1024 members and partitions takes a tenth of it. */
+/** Maximum size of a message's text. The state of 1024 members and partitions takes a tenth of it. */
 export const textBytesMax = 4 * 1024 * 1024;
 
-/** The result of `read` for bytes that are no message. */
+/** What `read` returns for an invalid message. */
 export const malformed = -1;
 
-/** A reusable message, with views into the frame that it came in. `kind` determines which fields are valid. */
+/**
+ * A reusable message whose fields point into the frame it arrived in. `kind` determines which fields are
+ * valid.
+ */
 export class LinkMessage {
   kind = 0;
   flags = 0;
   partition = 0;
   /**
-   * Read as a signed number, so that it is always a small integer to V8, and so is every index computed from it. Once a
-   * field has held anything else, all reads of it are slower.
+   * Read as a signed number, so that V8 always stores it and every index derived from it as a small integer.
+   * Once a field has held anything else, all reads of it get slower.
    */
   slot = 0;
   generation = 0;
-  /** Of votePut and voteGet. */
+  /** Set for votePut and voteGet. */
   view = 0;
-  /** The key of put, update and get; the content of transfer and updateReply. */
+  /** The key for put, update and get, or the content for transfer and updateReply. */
   readonly key: ByteRange = emptyRange();
-  /** Of put, update and getReply. */
+  /** Set for put, update and getReply. */
   readonly record: RecordView = emptyRecordView();
-  /** Of scan and scanReply. */
+  /** Set for scan and scanReply. */
   readonly range = new RangeFields();
-  /** Of hello. */
+  /** Set for hello. */
   hello: Hello | undefined;
-  /** Of gossip; empty if there is none. */
+  /** Set for gossip. Either may be empty. */
   digest = '';
   delta = '';
-  /** Of peerRequest and peerReply. */
+  /** Set for peerRequest and peerReply. */
   text = '';
 
-  /** Of ringEpoch. */
+  /** Only valid for a ringEpoch message. */
   get ringEpoch(): number {
     return (this.slot >>> 0) * 2 ** 32 + this.generation;
   }
 
-  /** Reads the message at `body[at..end)`. Returns where the next one begins, or `malformed`. */
+  /** Parses the message at `body[at..end)`. Returns the offset of the next message, or `malformed`. */
   read(body: Buffer, at: number, end: number): number {
     if (at + headerBytes > end) return malformed;
     this.kind = body[at]!;
@@ -322,7 +329,7 @@ export class RangeFields {
   }
 }
 
-/** Points the range at `bytes` bytes from `start` on; returns where they end. */
+/** Points the range at `bytes` bytes starting at `start`, and returns the end offset. */
 function pointTo(range: ByteRange, body: Buffer, start: number, bytes: number, end: number): number {
   if (start + bytes > end) return malformed;
   range.bytes = body;

@@ -1,13 +1,13 @@
 /**
- * Writes RESP replies into one growing buffer, which its owner sends without a copy. Uses RESP2 until the client selects
- * RESP3; they differ in nulls, maps, sets and texts for people.
+ * Writes RESP replies into one growing buffer, which the owner sends without copying. It uses RESP2 until the
+ * client selects RESP3. The two differ in how they encode nulls, maps, sets and verbatim strings.
  */
 import assert from 'node:assert/strict';
 
 const bytesInitial = 4 * 1024;
 /** A buffer that grew beyond this for one large reply is released afterwards. */
 const bytesKept = 256 * 1024;
-/** Room for a type byte, a number of up to 16 digits and a sign, and a line end. */
+/** Space for a type byte, a sign, up to 16 digits and a line ending. */
 const headerBytes = 20;
 /** Below this length, a loop over bytes is faster than `Buffer.copy`. */
 const loopBytesMax = 48;
@@ -31,17 +31,17 @@ export class ReplyWriter {
   #buffer: Buffer = nothing;
   #end = 0;
 
-  /** Bytes written since the last release. */
+  /** The number of bytes written since the last release. */
   get length(): number {
     return this.#end;
   }
 
-  /** A view of the replies, or undefined if there are none. Call `release` before writing again. */
+  /** Returns a view of the replies, or undefined if there are none. Call `release` before writing again. */
   take(): Buffer | undefined {
     return this.#end === 0 ? undefined : this.#buffer.subarray(0, this.#end);
   }
 
-  /** Begins again after `take`, in a new buffer if the last one is still in use. */
+  /** Resets the writer after `take`, switching to a new buffer if the old one is still in use. */
   release(bufferIsFree: boolean): void {
     this.#end = 0;
     if (!bufferIsFree || this.#buffer.length > bytesKept) this.#buffer = nothing;
@@ -53,15 +53,15 @@ export class ReplyWriter {
     for (let i = 0; i < length; i++) this.#buffer[this.#end++] = okReply[i]!;
   }
 
-  /** A status line; the text must not contain line ends. */
+  /** Writes a simple string, which must not contain line breaks. */
   status(text: string): void {
     this.#line(PLUS, text);
   }
 
   /**
-   * An error line, for example `ERR syntax error`; line ends in it become blanks, as in Redis. Written in Latin-1, so
-   * that a client gets back the same bytes that it sent. Texts with other letters are written in UTF-8: Latin-1 would
-   * keep only a part of each letter, which may be a line end.
+   * Writes an error such as `ERR syntax error`. As in Redis, line breaks become spaces. The text is written
+   * as Latin-1, so that a client gets back the bytes it sent. Text with other characters is written as UTF-8,
+   * because truncating them to one byte could produce a line break.
    */
   error(text: string): void {
     const line = /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, ' ') : text;
@@ -74,7 +74,7 @@ export class ReplyWriter {
     this.#header(COLON, value);
   }
 
-  /** An integer of 64 bits, in decimal: numbers hold 53 bits exactly. */
+  /** Writes a 64-bit integer given as a decimal string, since a number only holds 53 bits exactly. */
   integerText(text: string): void {
     this.#line(COLON, text);
   }
@@ -86,7 +86,7 @@ export class ReplyWriter {
     for (let i = 0; i < length; i++) this.#buffer[this.#end++] = reply[i]!;
   }
 
-  /** A bulk string of `source[start..end)`. */
+  /** Writes `source[start..end)` as a bulk string. */
   bulk(source: Buffer, start: number, end: number): void {
     const count = end - start;
     this.#reserve(headerBytes + count + 2);
@@ -96,13 +96,13 @@ export class ReplyWriter {
     this.#buffer[this.#end++] = LF;
   }
 
-  /** A null in place of an array, which RESP2 writes differently. */
+  /** Writes a null array, which RESP2 encodes differently from a null string. */
   nullArray(): void {
     if (this.protocol === 3) this.null();
     else this.#line(STAR, '-1');
   }
 
-  /** A text for people, in UTF-8: a verbatim string in RESP3, a bulk string in RESP2. */
+  /** Writes human-readable UTF-8 text, as a verbatim string in RESP3 or a bulk string in RESP2. */
   verbatim(text: string): void {
     if (this.protocol !== 3) {
       this.text(text);
@@ -116,46 +116,46 @@ export class ReplyWriter {
     this.#buffer[this.#end++] = LF;
   }
 
-  /** A bulk string of a text in UTF-8. */
+  /** Writes UTF-8 text as a bulk string. */
   text(text: string): void {
     const bytes = Buffer.from(text);
     this.bulk(bytes, 0, bytes.length);
   }
 
-  /** Begins an array; the next `count` replies are its elements. */
+  /** Starts an array. The next `count` replies are its elements. */
   array(count: number): void {
     this.#reserve(headerBytes);
     this.#header(STAR, count);
   }
 
-  /** Begins a map of `count` pairs of replies; a flat array in RESP2. */
+  /** Starts a map of `count` pairs, which is a flat array in RESP2. */
   map(count: number): void {
     this.#reserve(headerBytes);
     if (this.protocol === 3) this.#header(PERCENT, count);
     else this.#header(STAR, 2 * count);
   }
 
-  /** Begins a set of `count` replies; an array in RESP2. */
+  /** Starts a set of `count` elements, which is an array in RESP2. */
   set(count: number): void {
     this.#reserve(headerBytes);
     this.#header(this.protocol === 3 ? TILDE : STAR, count);
   }
 
-  /** Begins a message that is no reply; the next `count` replies are its parts. Only in RESP3. */
+  /** Starts a push message with `count` elements. This needs RESP3. */
   push(count: number): void {
     assert(this.protocol === 3, 'push messages need RESP3');
     this.#reserve(headerBytes);
     this.#header(GREATER, count);
   }
 
-  /** Replies that are encoded already. */
+  /** Appends bytes that are already RESP-encoded. */
   raw(bytes: Buffer, start: number, end: number): void {
     this.#reserve(end - start);
     this.#copy(bytes, start, end);
   }
 
   #line(type: number, text: string, encoding: 'utf8' | 'latin1' = 'utf8'): void {
-    // Never more than three bytes of UTF-8 for one UTF-16 unit.
+    // One UTF-16 code unit takes at most three bytes in UTF-8.
     this.#reserve(text.length * 3 + 3);
     this.#buffer[this.#end++] = type;
     this.#end += this.#buffer.write(text, this.#end, encoding);

@@ -1,18 +1,15 @@
-/**
- * Looks up a word, such as a command or an option, by its bytes, without creating a string. Upper and lower case are
- * equal.
- */
+/** Looks up a word, such as a command or option name, case-insensitively and without creating a string. */
 import assert from 'node:assert/strict';
 
 /** What `find` returns for a word that is not in the table. */
 export const unknownWord = -1;
 
 export class WordTable {
-  /** Slot to word number, or -1; a word is in the first free slot from its hash on. */
+  /** An open-addressing hash table of word numbers, with -1 for an empty slot. */
   readonly #slots: Int16Array;
   readonly #words: readonly Buffer[];
 
-  /** A word's number is its place in the list. Words are ASCII. */
+  /** A word's number is its index in the list. Words must be ASCII. */
   constructor(words: readonly string[]) {
     let size = 16;
     while (size < words.length * 4) size *= 2;
@@ -26,7 +23,7 @@ export class WordTable {
     });
   }
 
-  /** The number of the word in `bytes[start..end)`. */
+  /** Returns the number of the word in `bytes[start..end)`, or `unknownWord`. */
   find(bytes: Buffer, start: number, end: number): number {
     const mask = this.#slots.length - 1;
     for (let slot = hashOf(bytes, start, end) & mask; ; slot = (slot + 1) & mask) {
@@ -36,7 +33,7 @@ export class WordTable {
   }
 }
 
-/** FNV-1a with capitals folded. Longer words than any known one need not be hashed to their end. */
+/** Case-insensitive FNV-1a. Words that are longer than any known one need not be hashed completely. */
 function hashOf(bytes: Buffer, start: number, end: number): number {
   let hash = 0x811c9dc5;
   const stop = end - start > 32 ? start + 32 : end;
