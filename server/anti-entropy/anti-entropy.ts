@@ -1,7 +1,7 @@
 /**
- * Anti-entropy: keeps replicas equal and complete. Puts together the repair of this node's partitions, the repair
- * requests of others, the comparison of Merkle trees, and the sync of replicas that differ, and passes their messages
- * on. Records travel by transfers of the kind `repair`.
+ * Anti-entropy keeps replicas complete and identical. This file wires together partition repair, other
+ * members' repair requests, Merkle tree comparison and replica sync, and routes their messages. Records are
+ * sent in transfers of kind `repair`.
  */
 import type { KeyPlacement, NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -31,9 +31,9 @@ import {
   VnodeTrees,
 } from './tree-message.js';
 
-/** Records read in one tick to build trees: some tenths of a millisecond. */
+/** Records read per tick to build trees, which takes a fraction of a millisecond. */
 const treeRecords = 250;
-/** Tree requests that may wait for a reply; beyond, the oldest is dropped. */
+/** Maximum number of tree requests waiting for a reply. Beyond that, the oldest is dropped. */
 const treeRequestsMax = 1024;
 
 interface AntiEntropyOptions {
@@ -61,7 +61,7 @@ interface PendingTreeRequest {
 
 export class AntiEntropy {
   readonly repair: PartitionRepair;
-  /** Records that this node lacked, or had in an older version, and got from others. */
+  /** Counts missing or stale records that this node has received from others. */
   repaired = 0;
   readonly #options: AntiEntropyOptions;
   readonly #repairRequests = new RepairRequests();
@@ -140,7 +140,7 @@ export class AntiEntropy {
     });
   }
 
-  /** Repair requests of other members that are not complete. */
+  /** Other members' pending repair requests. */
   get repairRequests(): readonly RepairRequest[] {
     return this.#repairRequests.all;
   }
@@ -149,13 +149,13 @@ export class AntiEntropy {
     return this.#treeExchange.report;
   }
 
-  /** Whether no repair and no sync is under way. */
+  /** Whether no repair or sync is in progress. */
   get isIdle(): boolean {
     const { count } = this.repair;
     return count + this.#replicaSync.count + this.#copies.count + this.#repairRequests.all.length === 0;
   }
 
-  /** Lines for INFO, as name and value. */
+  /** Returns name-value pairs for INFO. */
   counters(): readonly (readonly [name: string, value: number])[] {
     return [
       ['partitions_repairing', this.repair.count],
@@ -174,25 +174,25 @@ export class AntiEntropy {
     this.#treeExchange.step();
   }
 
-  /** This node's records of the keys of a partition, or of a part of them. */
+  /** Returns a source of this node's records for a partition's keys, or for a subset of them. */
   sourceOf(position: number, part: RepairRequest['part']): RepairSource {
     const { ring, placement, vnodes } = this.#options;
     const { ringSize, n } = ring;
     return new RepairSource({ position, part, ringSize, n, placement, vnodes: vnodes.running() });
   }
 
-  /** A repair request is complete. */
+  /** Called when a repair request has been fulfilled. */
   sent(request: RepairRequest): void {
     this.#repairRequests.remove(request);
   }
 
-  /** A member has sent its records of a partition, or of a part of it. */
+  /** Called when a member has sent its records for a partition or a part of one. */
   received(position: number, from: NodeName, records: number): void {
     this.repair.received(position, from, records);
     this.#replicaSync.received(position, from);
   }
 
-  /** Owners or transitions have changed. */
+  /** Called when owners or transitions have changed. */
   ringChanged(): void {
     this.#repairRequests.ringChanged((position) => this.#options.ring.ownerOf(position));
   }
@@ -211,7 +211,7 @@ export class AntiEntropy {
     }
   }
 
-  /** Takes a message of another member; false if it is of another kind. */
+  /** Handles another member's message. Returns false if it is not an anti-entropy message. */
   onMessage(from: NodeName, fromIncarnation: number, message: TransferMessage): boolean {
     const { incarnation } = this.#options;
     switch (message.kind) {
@@ -246,14 +246,15 @@ export class AntiEntropy {
 
   #onRepairRequest(from: NodeName, fromIncarnation: number, message: TransferMessage): void {
     const requested = readRepairRequest(message.content);
-    // While records move between vnodes, some would be missed: the member will repeat its request.
+    // Do not answer while records are moving between vnodes, because some would be missed. The member will
+    // retry.
     if (requested === undefined || this.#options.isMovingRecords?.() === true) return;
     const { vnodes, ring } = this.#options;
     const { ringSize, n } = ring;
     const part = requested.part && { home: requested.part.home, leaves: new Set(requested.part.leaves) };
     const empty: number[] = [];
     for (const position of requested.positions) {
-      // No reply for partitions that the member does not own in this node's ring: it will repeat its request.
+      // Skip partitions that the member does not own in this node's ring. The member will retry.
       if (position >= ringSize || ring.ownerOf(position) !== from) continue;
       if (nearVnodes({ position, ringSize, n, vnodes: vnodes.running() }).length === 0) empty.push(position);
       else this.#repairRequests.add({ position, target: from, targetIncarnation: fromIncarnation, part });

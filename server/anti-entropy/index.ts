@@ -1,4 +1,4 @@
-/** Anti-entropy: Merkle trees of vnodes, and how replicas compare them. */
+/** Anti-entropy: the vnodes' Merkle trees, and how replicas compare them. */
 export { leafOf, leavesOfTree, MerkleTree, VnodeTree } from '../vnode/merkle-tree.js';
 export { type DifferingLeaves, TreeExchange, type TreeExchangeReport } from './tree-exchange.js';
 export {

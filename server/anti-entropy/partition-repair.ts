@@ -1,10 +1,10 @@
 /**
- * Repairs partitions of this node: requests the records of their keys from all other members. A partition is repaired
- * when all members have replied that may have a write which this node lacks. Members that cannot be reached are
- * waited for, unless they are so few that the others must have every acknowledged write.
+ * Repairs this node's partitions by requesting their records from all other members. A partition is repaired
+ * once every member that may have a missing write has replied. Unreachable members are waited for, unless
+ * there are so few that the others must have every acknowledged write.
  *
- * A refill is the repair of a partition that this node has lost, or never had: until it ends the vnode does not reply
- * to reads with records that may be outdated (`Vnode.refillingSinceMs`).
+ * A refill is the repair of a partition that this node has lost or never had. Until it completes, the vnode
+ * does not answer reads with possibly stale records (`Vnode.refillingSinceMs`).
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -12,9 +12,11 @@ import type { RepairRequest } from '../transfer/transfer-message.js';
 import type { HandoffLog } from '../transfer/transfer-report.js';
 import type { VnodeTable } from '../vnode/index.js';
 
-/** A request that is not complete is repeated after this time. */
+/** An incomplete request is repeated after this time. */
 const repeatAfterMs = 1000;
-/** How far clocks may be apart: an older version was written before this incarnation. */
+/**
+ * The maximum clock skew. A version older than the start by this much was written before this incarnation.
+ */
 const skewMs = 500;
 
 interface Repairing {
@@ -30,7 +32,7 @@ interface PartitionRepairOptions {
   nowMs(): number;
   wallMs(): number;
   isUp(member: NodeName): boolean;
-  /** Requests a member's records of the keys of these partitions. */
+  /** Asks a member for its records of these partitions. */
   request(member: NodeName, positions: readonly number[]): void;
   readonly log: HandoffLog;
 }
@@ -39,24 +41,24 @@ export class PartitionRepair {
   readonly #options: PartitionRepairOptions;
   readonly #repairing = new Map<number, Repairing>();
   readonly #requestedMs = new Map<NodeName, number>();
-  /** Members that have not replied since partitions were lost. */
+  /** Members that have not replied since this node lost partitions. */
   readonly #unanswered = new Set<NodeName>();
   #records = 0;
   #beganMs = 0;
 
   constructor(options: PartitionRepairOptions) {
     this.#options = options;
-    // This ring may have served before, and been replaced in the middle of a refill. The owner of this repair begins
-    // the refills that are still needed.
+    // This ring may have been served before and replaced in the middle of a refill. The caller restarts any
+    // refills that are still needed.
     for (const vnode of options.vnodes.running()) vnode.refillingSinceMs = 0;
   }
 
-  /** Partitions that are being repaired. */
+  /** The number of partitions being repaired. */
   get count(): number {
     return this.#repairing.size;
   }
 
-  /** Whether some partition lacks records that this node has lost, or never had. */
+  /** Whether any partition is still missing records that this node lost or never had. */
   get isRefillingAny(): boolean {
     return [...this.#repairing.values()].some(({ isRefill }) => isRefill);
   }
@@ -65,12 +67,12 @@ export class PartitionRepair {
     return this.#repairing.get(position)?.isRefill === true;
   }
 
-  /** Whether all members that can be reached have replied since this node lost partitions. */
+  /** Whether every reachable member has replied since this node lost partitions. */
   get isSure(): boolean {
     return ![...this.#unanswered].some((member) => this.#options.isUp(member));
   }
 
-  /** Begins to repair partitions of this node; `isRefill` if it has lost them, or never had them. */
+  /** Starts repairing partitions. `isRefill` means that this node lost them or never had them. */
   begin(positions: readonly number[], isRefill: boolean): void {
     const { vnodes, wallMs, nowMs, log } = this.#options;
     const others = this.#others();
@@ -89,26 +91,26 @@ export class PartitionRepair {
     log('info', isRefill ? 'refill-begun' : 'repair-begun', { partitions: positions.length });
   }
 
-  /** A member has replied: of these partitions it has no records. */
+  /** Handles a member's reply, which lists the partitions for which it has no records. */
   onReply(from: NodeName, empty: readonly number[]): void {
     this.#unanswered.delete(from);
     for (const position of empty) this.#repairing.get(position)?.awaited.delete(from);
     this.step();
   }
 
-  /** A member has sent all its records of a partition. */
+  /** Called when a member has sent all its records for a partition. */
   received(position: number, from: NodeName, records: number): void {
     if (this.#repairing.get(position)?.awaited.delete(from) === true) this.#records += records;
     this.step();
   }
 
-  /** A member can be reached, perhaps in a new incarnation. */
+  /** Called when a member becomes reachable, possibly as a new incarnation. */
   memberUp(member: NodeName): void {
     this.#requestedMs.delete(member);
     this.step();
   }
 
-  /** Ends repairs that are complete, and sends requests that are due. */
+  /** Finishes completed repairs and sends any requests that are due. */
   step(): void {
     if (this.#repairing.size === 0) return;
     const { self, ring } = this.#options;
@@ -126,15 +128,22 @@ export class PartitionRepair {
     return ring.members.filter((member) => member !== self);
   }
 
-  /** Whether the members that have replied must have every acknowledged write of the partition's keys. */
+  /**
+   * Whether the members that have replied must, between them, have every acknowledged write for the
+   * partition.
+   */
   #isEnough(position: number, awaited: ReadonlySet<NodeName>): boolean {
     if (awaited.size === 0) return true;
-    // Of the members that acknowledged a write one may have been this node: the others are one less.
+    // This node may have been one of the members that acknowledged a write, so only one fewer can be relied
+    // on.
     if (awaited.size > this.#acknowledgedBy(position) - 2) return false;
     return ![...awaited].some((member) => this.#options.isUp(member));
   }
 
-  /** How many members have acknowledged a write, at least: w, or all of a shorter preference list. */
+  /**
+   * Returns the minimum number of members behind an acknowledged write: w, or the whole preference list if
+   * that is shorter.
+   */
   #acknowledgedBy(position: number): number {
     const { ring } = this.#options;
     const mask = ring.ringSize - 1;
@@ -176,9 +185,9 @@ export class PartitionRepair {
 }
 
 /**
- * Repair requests of other members: a member that has lost a partition, or wants to check it, requests the records of
- * its keys, or of a part of them, from every other member. The reply names the partitions of which this node has
- * none; the records of the others are sent.
+ * Other members' repair requests. A member that has lost a partition, or wants to check it, asks every other
+ * member for all or some of its records. The reply lists the partitions for which this node has none, and the
+ * records of the rest are transferred.
  */
 export class RepairRequests {
   readonly #requests = new Map<string, RepairRequest>();
@@ -187,7 +196,7 @@ export class RepairRequests {
     return [...this.#requests.values()];
   }
 
-  /** Adds a request, unless it is there already; leaves of one partition are joined. */
+  /** Adds a request unless it is a duplicate. Requests for leaves of the same partition are merged. */
   add(request: RepairRequest): void {
     const name = nameOf(request);
     const before = this.#requests.get(name);
@@ -199,18 +208,18 @@ export class RepairRequests {
     }
   }
 
-  /** Removes a complete request, unless it was extended meanwhile. */
+  /** Removes a fulfilled request, unless it has been extended in the meantime. */
   remove(request: RepairRequest): void {
     const name = nameOf(request);
     if (this.#requests.get(name) === request) this.#requests.delete(name);
   }
 
-  /** Owners have changed: removes requests of members for partitions that they do not own any more. */
+  /** Drops requests for partitions that the requester no longer owns. */
   ringChanged(ownerOf: (position: number) => NodeName): void {
     for (const request of this.all) if (ownerOf(request.position) !== request.target) this.remove(request);
   }
 
-  /** A member is down, or has restarted: it will repeat its requests. */
+  /** Drops the requests of a member that is down or has restarted. It will repeat them. */
   memberDown(member: NodeName): void {
     for (const request of this.all) if (request.target === member) this.remove(request);
   }

@@ -1,10 +1,10 @@
 /**
- * Replica sync: makes replicas equal that differ. This node, the owner of the home partition, gets from each replica
- * its records in the leaves that differ, and then sends each replica all records that this node has there. Records
- * travel by transfers of the kind `repair` and are merged by version, so afterwards all replicas have the newest of
- * each.
+ * Reconciles replicas that differ. This node, as the owner of the home partition, first pulls each replica's
+ * records in the differing leaves, and then pushes all its records in those leaves to every replica. Records
+ * are sent in `repair` transfers and merged by version, so every replica ends up with the newest of each.
  *
- * Between two vnodes of this node, which some preference lists have where the ring wraps, records are copied here.
+ * Where the ring wraps, a preference list may include two of this node's vnodes. Records are then copied
+ * locally.
  */
 import type { KeyPlacement, NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -15,7 +15,7 @@ import { isInPart, type LeafPart, type RepairRequest } from '../transfer/transfe
 import { leavesOfTree, type Vnode } from '../vnode/index.js';
 import type { DifferingLeaves } from './tree-exchange.js';
 
-/** Replicas that have not replied by then are not waited for: the next comparison will find remaining differences. */
+/** Stop waiting for replicas after this time. The next comparison finds any remaining differences. */
 const replyTimeoutMs = 30_000;
 
 interface ReplicaSyncOptions {
@@ -23,11 +23,11 @@ interface ReplicaSyncOptions {
   readonly ring: RingOwnership;
   nowMs(): number;
   incarnationOf(member: NodeName): number | undefined;
-  /** Requests a member's records in some leaves of a home partition. */
+  /** Asks a member for its records in some leaves of a home partition. */
   request(member: NodeName, home: number, leaves: ReadonlySet<number>): void;
   /** Queues a transfer of this node's records. */
   sendRecords(request: RepairRequest): void;
-  /** Copies the records of this node's other vnodes to one of them. */
+  /** Copies records from this node's other vnodes into the one at `position`. */
   copy(position: number, home: number, leaves: ReadonlySet<number>): void;
 }
 
@@ -38,7 +38,7 @@ interface RunningSync {
 }
 
 export class ReplicaSync {
-  /** Partitions whose replicas differed. */
+  /** Counts the partitions whose replicas differed. */
   begun = 0;
   readonly #options: ReplicaSyncOptions;
   readonly #running = new Map<number, RunningSync>();
@@ -47,7 +47,7 @@ export class ReplicaSync {
     this.#options = options;
   }
 
-  /** Partitions whose sync is under way. */
+  /** The number of partitions being synced. */
   get count(): number {
     return this.#running.size;
   }
@@ -70,7 +70,7 @@ export class ReplicaSync {
     for (const [member, leaves] of byMember) request(member, home, leaves);
   }
 
-  /** A member has sent its records of a partition, or has none. */
+  /** Called when a member has sent its records for a partition, or has none. */
   received(position: number, from: NodeName): void {
     this.#running.get(position)?.awaited.delete(from);
   }
@@ -90,7 +90,8 @@ export class ReplicaSync {
   #sendRecords(home: number, differing: DifferingLeaves): void {
     const { self, ring, incarnationOf, sendRecords, copy } = this.#options;
     const all = new Set([...differing.values()].flatMap((leaves) => [...leaves]));
-    // Also the replicas that did not differ: they had nothing newer, and lack the records that this node has just got.
+    // Include the replicas that did not differ, because they lack the records that this node has just
+    // received.
     for (let step = 1; step < ring.copies; step++) {
       const position = (home + step) & (ring.ringSize - 1);
       const target = ring.ownerOf(position);
@@ -103,7 +104,7 @@ export class ReplicaSync {
 }
 
 const chunkBytes = 64 * 1024;
-/** Copies that wait at once; more are left for the next comparison. */
+/** Maximum number of queued local copies. The rest are left for the next comparison. */
 const copiesMax = 64;
 
 interface LocalCopy {
@@ -119,7 +120,7 @@ export type ApplyRecord = (
   record: RecordView,
 ) => boolean;
 
-/** Copies records between the vnodes of this node, a little in each step. */
+/** Copies records between this node's vnodes, a few per step. */
 export class LocalCopies {
   readonly #apply: ApplyRecord;
   readonly #copies: LocalCopy[] = [];
@@ -150,29 +151,29 @@ export class LocalCopies {
 }
 
 interface RepairSourceOptions {
-  /** The partition that gets the records. */
+  /** The partition that receives the records. */
   readonly position: number;
-  /** Undefined: all records that belong there. */
+  /** Undefined means all records that belong to the partition. */
   readonly part?: LeafPart | undefined;
   readonly ringSize: number;
-  /** Copies of each key. */
+  /** Replicas per key. */
   readonly n: number;
   readonly placement: KeyPlacement;
-  /** Of this node. */
+  /** This node's vnodes. */
   readonly vnodes: readonly Vnode[];
 }
 
 /**
- * This node's records of the keys that a partition of another member should have, too: those whose preference list
- * includes the partition. They are in the vnodes around it, wherever this node runs one, as owner or fallback.
+ * Yields this node's records for the keys whose preference list includes another member's partition. They are
+ * in the neighbouring vnodes that this node runs, as owner or fallback.
  *
- * A damaged record holds nothing up: it is skipped, and the key's record comes from the other replicas.
+ * Corrupt records are skipped, so those keys are repaired from the other replicas.
  */
 export class RepairSource implements RecordSource {
   readonly expectedRecords: number;
   readonly #scans: PartitionScan[];
   readonly #isWanted: (key: Buffer) => boolean;
-  /** Damaged records, by their keys as latin1. */
+  /** The keys of corrupt records, as Latin-1 strings. */
   readonly #damaged = new Set<string>();
 
   constructor(options: RepairSourceOptions) {
@@ -194,7 +195,7 @@ export class RepairSource implements RecordSource {
     return this.#scans.length === 0;
   }
 
-  /** Keys of the damaged records that were skipped. */
+  /** Returns the keys of the corrupt records that were skipped. */
   damaged(): Buffer[] {
     return [...this.#damaged].map((text) => Buffer.from(text, 'latin1'));
   }
@@ -214,8 +215,8 @@ export class RepairSource implements RecordSource {
 }
 
 /**
- * About which share of a vnode's records the partition should have, from 0 to 1. A vnode has the keys of n home
- * partitions, about as many of each: with n = 3, the vnode at 7 those of 5, 6 and 7. Of these the partition 9 has
+ * Estimates the fraction of a vnode's records that the partition should have. A vnode holds roughly equal
+ * numbers of keys from n home partitions. With n = 3, vnode 7 holds those of 5, 6 and 7. Partition 9 shares
  * only those of 7, so it needs a third.
  */
 function wantedShare(vnodePosition: number, { position, part, ringSize, n }: RepairSourceOptions): number {
@@ -226,7 +227,10 @@ function wantedShare(vnodePosition: number, { position, part, ringSize, n }: Rep
   return homes.filter(isHeld).length / n;
 }
 
-/** The vnodes that may have keys of the partition: at most n - 1 partitions away, and not empty. */
+/**
+ * Returns the non-empty vnodes within n - 1 positions of the partition, which are the ones that may hold its
+ * keys.
+ */
 export function nearVnodes({
   position,
   ringSize,

@@ -1,9 +1,11 @@
 /**
- * Compares the replicas of each partition that this node owns by their Merkle trees, one partition after the other:
- * in the background one every `treeExchangeMs`; on request all at once, with trees that are rebuilt from the storages
- * before, and with a report. Replicas are synced when the same leaves differ in three comparisons, a second apart: a
- * single difference may be a write on its way. A key that is written all the time may differ for ever, and costs the
- * sending of its leaf.
+ * Compares the replicas of each partition that this node owns, using their Merkle trees. In the background,
+ * one partition is compared every `treeExchangeMs`. On request, all are compared in turn with freshly rebuilt
+ * trees, and a report is produced.
+ *
+ * Replicas are only synced if the same leaves differ in three comparisons a second apart, because a single
+ * difference may be a write in flight. A constantly written key may always differ, which costs sending its
+ * leaf.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -11,30 +13,30 @@ import type { Vnode, VnodeTable } from '../vnode/index.js';
 import { isSameDigest, leavesOfGroup } from '../vnode/merkle-tree.js';
 import { digestsOf, type TreeReply, type TreeRequest } from './tree-message.js';
 
-/** Comparisons in which the same leaf must differ, and the wait between them. */
+/** How many comparisons must find the same leaf different, and the delay between them. */
 const comparisonsNeeded = 3;
 const compareAgainMs = 1000;
-/** Replicas that have not replied by then are not waited for; the second while trees are rebuilt. */
+/** How long to wait for replicas. The longer timeout applies while trees are being rebuilt. */
 const replyTimeoutMs = 5000;
 const freshReplyTimeoutMs = 60_000;
-/** The shortest time between two syncs in the background, since each scans vnodes. */
+/** Minimum interval between background syncs, because each one scans vnodes. */
 const syncIntervalMs = 5000;
 
 export interface TreeExchangeReport {
-  /** Partitions that this node owns and has compared, of how many. */
+  /** How many of this node's partitions have been compared, and how many there are. */
   readonly compared: number;
   readonly partitions: number;
   readonly records: number;
-  /** Positions whose replicas differ, and are being synced. */
+  /** Positions whose replicas differ and are being synced. */
   readonly differing: readonly number[];
-  /** Positions of which some replica did not reply. */
+  /** Positions for which some replica did not reply. */
   readonly unanswered: readonly number[];
-  /** Damaged records at this node. */
+  /** The number of corrupt records on this node. */
   readonly unreadable: number;
   readonly isRunning: boolean;
 }
 
-/** By position of a replica: the leaves in which it differs from this node's. */
+/** Maps each replica's position to the leaves in which it differs from this node's. */
 export type DifferingLeaves = ReadonlyMap<number, ReadonlySet<number>>;
 
 interface TreeExchangeOptions {
@@ -44,10 +46,11 @@ interface TreeExchangeOptions {
   /** See HandoffLimits. */
   treeExchangeMs(): number;
   nowMs(): number;
-  /** Whether a partition has all its records here; if not, it is not compared. */
+  /** Whether this node has all of a partition's records. Incomplete partitions are not compared. */
   isComplete(position: number): boolean;
   /**
-   * Sends a request to the owner of a position, perhaps this node; the reply comes to `onReply`, unless it is lost.
+   * Sends a request to a position's owner, which may be this node. `onReply` is not called if the message is
+   * lost.
    */
   request(position: number, request: TreeRequest, onReply: (reply: TreeReply) => void): void;
   sync(home: number, differing: DifferingLeaves): void;
@@ -60,15 +63,15 @@ interface Suspect {
 }
 
 export class TreeExchange {
-  /** Comparisons that have ended, and leaves that differed in all three of theirs. */
+  /** Counts finished comparisons, and leaves that differed three times in a row. */
   comparisons = 0;
   leavesDiffering = 0;
   readonly #options: TreeExchangeOptions;
-  /** Partitions that wait for the comparison on request. */
+  /** Partitions queued for a requested comparison. */
   #queue: number[] = [];
   #current: TreeComparison | undefined;
   #deadlineMs = 0;
-  /** Partitions that differed, and when they are compared again. */
+  /** Partitions that differed, with the time of their next comparison. */
   readonly #suspects = new Map<number, Suspect>();
   #nextHome = 0;
   #nextMs: number;
@@ -98,7 +101,7 @@ export class TreeExchange {
     };
   }
 
-  /** Compares all partitions of this node, unless that is under way already. */
+  /** Starts comparing all of this node's partitions, unless that is already in progress. */
   request(): void {
     if (this.#isRequested) return;
     const { ring, self } = this.#options;
@@ -198,7 +201,7 @@ export class TreeExchange {
   }
 }
 
-/** The leaves that differ now, and did before. */
+/** Returns the leaves that differed in both this comparison and the previous one. */
 function stillDiffering(now: DifferingLeaves, before: DifferingLeaves | undefined): DifferingLeaves {
   const still = new Map<number, ReadonlySet<number>>();
   for (const [position, leaves] of now) {
@@ -211,27 +214,27 @@ function stillDiffering(now: DifferingLeaves, before: DifferingLeaves | undefine
 
 interface TreeComparisonOptions {
   readonly home: number;
-  /** The other positions of the preference list. */
+  /** The other positions in the preference list. */
   readonly positions: readonly number[];
   readonly isFresh: boolean;
-  /** The vnode of this node at the home partition. */
+  /** Returns this node's vnode for the home partition. */
   vnode(): Vnode | undefined;
-  /** Sends a request to the owner of a position, perhaps this node; the reply comes to `onReply`. */
+  /** Sends a request to a position's owner, which may be this node. The reply arrives through `onReply`. */
   request(position: number, request: TreeRequest): void;
 }
 
 /**
- * One comparison of the replicas of a home partition: the tree of this node's vnode against those of the other vnodes
- * of the preference list, from the root down. Equal replicas send only their root; others the 32 groups, and the
- * leaves of the groups that differ. The result is the leaves in which each replica differs.
+ * One comparison of a home partition's replicas. This node's tree is compared top-down with that of each
+ * other vnode in the preference list. Identical replicas only send their root. Others send the 32 groups, and
+ * then the leaves of the groups that differ. The result is the differing leaves of each replica.
  */
 export class TreeComparison {
   readonly home: number;
   readonly isFresh: boolean;
-  /** By position: the leaves that differ; without replicas that have not replied. */
+  /** The differing leaves by position, for the replicas that have replied. */
   readonly differing = new Map<number, ReadonlySet<number>>();
   readonly #options: TreeComparisonOptions;
-  /** Positions whose trees are not built. */
+  /** Positions whose trees have not been built yet. */
   readonly #unbuilt = new Set<number>();
 
   constructor(options: TreeComparisonOptions) {
@@ -245,7 +248,7 @@ export class TreeComparison {
     for (const position of positions) this.#request(position, { level: 'root', groups: [], isFresh });
   }
 
-  /** Whether all replicas have replied, or have no tree. */
+  /** Whether every replica has either replied or reported that it has no tree. */
   get isDone(): boolean {
     return this.#options.positions.every(
       (position) => this.differing.has(position) || this.#unbuilt.has(position),
@@ -275,7 +278,7 @@ export class TreeComparison {
   }
 }
 
-/** The leaf whose digest is at a place among those of some groups. */
+/** Maps an index into the concatenated digests of `groups` to a leaf number. */
 function leafAt(groups: readonly number[], at: number): number {
   return groups[Math.floor(at / leavesOfGroup)]! * leavesOfGroup + (at % leavesOfGroup);
 }

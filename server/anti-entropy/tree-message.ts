@@ -1,14 +1,12 @@
 /**
- * Merkle trees of this node's vnodes as other members see them: the messages by which replicas compare trees, and
- * VnodeTrees, which replies to requests, builds trees and scans storages for damage.
+ * The messages with which replicas compare Merkle trees, and VnodeTrees, which answers them, builds trees and
+ * scrubs storages for corruption.
  *
- * A request is JSON: the home partition (the message names the vnode), the level of the tree, for leaves their
- * groups, and whether the tree is rebuilt from the storage before. The reply is
+ * A request is JSON with the home partition (the message header names the vnode), the tree level, the groups
+ * whose leaves are wanted, and whether to rebuild the tree first. The reply is big-endian:
  *
- *   0  1 if the tree is built, else 0    1  records (4)    5  damaged records (4)
- *   9  digests, each 8 bytes: the root, the groups, or the leaves of the requested groups, in that order
- *
- * Numbers are big-endian.
+ *   0  1 if the tree is built, else 0    1  records (4)    5  corrupt records (4)
+ *   9  digests of 8 bytes each: the root, the groups, or the leaves of the requested groups
  */
 import * as z from 'zod';
 import type { VnodeTable } from '../vnode/index.js';
@@ -36,14 +34,14 @@ const requestSchema = z.strictObject({
 export type TreeRequest = z.output<typeof requestSchema>;
 
 export interface TreeReply {
-  /** Whether the tree is built. */
+  /** Whether the tree has been built. */
   readonly isKnown: boolean;
   readonly count: number;
   readonly unreadable: number;
   readonly digests: readonly TreeDigest[];
 }
 
-/** The reply for a vnode whose tree is not built. */
+/** The reply for a vnode whose tree has not been built. */
 export const unknownTree: TreeReply = { isKnown: false, count: 0, unreadable: 0, digests: [] };
 
 const headerBytes = 9;
@@ -75,7 +73,7 @@ export function treeReplyContent({ isKnown, count, unreadable, digests }: TreeRe
   return content;
 }
 
-/** Undefined if the content is no reply to this request. */
+/** Returns undefined if the content is not a valid reply to this request. */
 export function readTreeReply(content: Buffer, request: TreeRequest): TreeReply | undefined {
   if (content.length < headerBytes) return undefined;
   const isKnown = content[0] === 1;
@@ -88,7 +86,7 @@ export function readTreeReply(content: Buffer, request: TreeRequest): TreeReply 
   return { isKnown, count: content.readUInt32BE(1), unreadable: content.readUInt32BE(5), digests };
 }
 
-/** The requested digests of a tree; a vnode without a tree has no records. */
+/** Returns the requested digests. A missing tree counts as empty. */
 export function digestsOf(tree: MerkleTree | undefined, request: TreeRequest): readonly TreeDigest[] {
   const { home, level, groups } = request;
   if (tree === undefined) return new Array<TreeDigest>(countOf(request)).fill(emptyDigest);
@@ -101,24 +99,21 @@ function countOf({ level, groups }: TreeRequest): number {
   return level === 'groups' ? groupsOfTree : groups.length * leavesOfGroup;
 }
 
-/** How often vnodes are checked for trees to build, while there are none. */
+/** How often to look for trees to build while there are none. */
 const checkMs = 100;
 
 interface VnodeTreesOptions {
   readonly vnodes: VnodeTable;
-  /** Records read in one step. */
+  /** Records read per step. */
   readonly recordsPerStep: number;
-  /** One vnode is scanned this often; 0 for never. */
+  /** The interval between scrubs of one vnode, or 0 to disable scrubbing. */
   scrubMs(): number;
   nowMs(): number;
-  /** A scan found damaged records, or others than those in the tree. */
+  /** Called when a scrub finds corrupt records, or records that do not match the tree. */
   onDamage(position: number, unreadable: number, wasWrong: boolean): void;
 }
 
-/**
- * Replies to requests for trees, builds those that are missing, and checks from time to time whether trees and
- * storages agree.
- */
+/** Answers tree requests, builds missing trees, and periodically checks that trees match their storages. */
 export class VnodeTrees {
   readonly #options: VnodeTreesOptions;
   #scrubAtMs: number;
@@ -130,7 +125,10 @@ export class VnodeTrees {
     this.#scrubAtMs = options.nowMs() + options.scrubMs();
   }
 
-  /** Calls back with the digests of the tree at a position: at once, unless it is rebuilt before. */
+  /**
+   * Calls `done` with the digests of the tree at a position. This is synchronous unless the tree is rebuilt
+   * first.
+   */
   request(position: number, request: TreeRequest, done: (reply: TreeReply) => void): void {
     const tree = this.#options.vnodes.existing(position)?.tree;
     if (tree === undefined || !request.isFresh) {
@@ -141,7 +139,7 @@ export class VnodeTrees {
     this.#buildAtMs = 0;
   }
 
-  /** Builds as far as one step allows. */
+  /** Does one step of tree building. */
   step(): void {
     const { nowMs, scrubMs } = this.#options;
     if (nowMs() >= this.#buildAtMs && !this.#build()) this.#buildAtMs = nowMs() + checkMs;
@@ -175,7 +173,7 @@ export class VnodeTrees {
   #reply(position: number, request: TreeRequest): TreeReply {
     const vnode = this.#options.vnodes.existing(position);
     const tree = vnode?.tree?.tree;
-    // A vnode that does not run has no records, and is not created for this.
+    // A vnode that is not running has no records, so do not create it just for this.
     if (vnode !== undefined && tree === undefined) return unknownTree;
     return {
       isKnown: true,

@@ -1,15 +1,15 @@
 /**
- * Reads all keys of the cluster, or those from a cursor on, in the order of their points on the ring. Every member
- * that is up gets a request for each range (a responsible partition, or the rest of one), so that keys are found
- * wherever they are: at primaries, at fallbacks that wait to return them, at either end of a transfer. The replies
- * are merged by version.
+ * Reads all of the cluster's keys, or those after a cursor, in the order of their points on the ring. Each
+ * range (a partition, or the rest of one) is requested from every reachable member, so keys are found
+ * wherever they are: on primaries, on fallbacks, or at either end of a transfer. Replies are merged by
+ * version.
  *
- * Invariant: a read is complete or fails. It waits for all members, so that one that came back empty hides no keys;
- * and a range is known when so many of its primaries have replied that one of them has any acknowledged write (n - w
- * + 1).
+ * Invariant: a read is either complete or fails. It waits for all members, so one that restarted empty cannot
+ * hide keys. A range also needs replies from n - w + 1 primaries, so that at least one has every acknowledged
+ * write.
  *
- * A cursor is a point: it stays valid on every node, whatever happens to members and ring in between. A key that
- * exists all the time is returned exactly once.
+ * A cursor is a point on the ring, so it stays valid on every node across membership and ring changes. A key
+ * that exists throughout the read is returned exactly once.
  */
 import type { RequestRef } from '../protocol/index.js';
 import { pointMax } from '../ring/index.js';
@@ -27,55 +27,54 @@ import {
 export interface CoverageReadsOptions {
   readonly limits: CoverageLimits;
   readonly nowMs: () => number;
-  /** The wall clock, by which keys expire. */
+  /** The wall clock, used for expiry. */
   readonly wallMs: () => number;
   readonly random: () => number;
-  /** Changes whenever partitions change their owners. */
+  /** Changes whenever partitions change owners. */
   readonly epoch: () => number;
-  /** The partitions of the ring. */
   readonly ringSize: () => number;
-  /** The last point of the partition that a point belongs to. */
+  /** Returns the last point in the partition that contains `point`. */
   readonly lastPointOfPartition: (point: number) => number;
-  /** The members that can be reached now, this one included. */
+  /** Returns the reachable members, including this one. */
   readonly membersUp: () => number[];
-  /** The primaries of the partition at a point, and how many of them must reply. */
+  /** Returns the primaries for a point, and how many of them must reply. */
   readonly primariesOf: (point: number) => { readonly members: ReadonlySet<number>; readonly needed: number };
-  /** Sends a request to a member; its reply comes to `onReply`, now or later, or never. */
+  /** Sends a request to a member. The reply may reach `onReply` synchronously, later or never. */
   readonly request: (member: number, ref: RequestRef, request: RangeRequest) => void;
 }
 
 /** Receives the keys of a read. Its methods are called one at a time, and none after `ended` or `failed`. */
 export interface CoverageConsumer {
   /**
-   * The live keys up to a point, each once, in the order of their points. Return `more` to get the next ones, `stop`
-   * to end the read, or `wait` to get them after a call of the function that `begin` returned.
+   * Receives the live keys up to a point, without duplicates and in point order. Return `more` to continue,
+   * `stop` to end the read, or `wait` to pause until the function returned by `begin` is called.
    */
   page(keys: readonly PageEntry[], covered: number, visited: number): 'more' | 'stop' | 'wait';
-  /** The number of live keys in one more range; instead of pages, where members agree. */
+  /** Receives the number of live keys in a range. It is called instead of `page` where the members agree. */
   counted?(live: number): void;
-  /** The read is complete. */
+  /** Called when the read is complete. */
   ended(): void;
-  /** The first word is a code, as in replies. The keys so far are right, but others are missing. */
+  /** Receives an error reply. The keys delivered so far are correct but incomplete. */
   failed(text: string): void;
 }
 
 interface CoverageQuery {
   readonly from: number;
   readonly pattern: Buffer | undefined;
-  /** The most keys to read for a page of a range. */
+  /** Maximum number of keys to read per page. */
   readonly visitedMax: number;
   readonly counts: boolean;
-  /** Ranges to begin with; more are read at once as they turn out to be small. */
+  /** How many ranges to read concurrently at first. The number grows if they turn out to be small. */
   readonly rangesFirst: number;
 }
 
-/** A read that is under way. */
+/** A read in progress. */
 interface Read {
   readonly query: CoverageQuery;
   readonly consumer: CoverageConsumer;
-  /** In the order of their points: the first is the next to be delivered. */
+  /** In point order, so the first is the next to be delivered. */
   readonly ranges: RangeRead[];
-  /** Where the next range begins. */
+  /** The start of the next range. */
   front: number;
   rangesMax: number;
   isWaiting: boolean;
@@ -95,12 +94,12 @@ export class CoverageReads {
     this.#generation = Math.floor(options.random() * 0x1_0000_0000);
   }
 
-  /** Reads that are not over. */
+  /** The number of reads in progress. */
   get count(): number {
     return this.#reads.size;
   }
 
-  /** Begins a read; returns the function that continues it after `wait`. */
+  /** Starts a read, and returns the function that resumes it after `wait`. */
   begin(query: CoverageQuery, consumer: CoverageConsumer): () => void {
     const { readsMax } = this.#options.limits;
     if (this.#reads.size >= readsMax) {
@@ -145,13 +144,16 @@ export class CoverageReads {
       if (range.expire(nowMs)) this.#onProgress(read, range);
   }
 
-  /** A member has replied or failed: the next batch of members may get the request, or the range may be complete. */
+  /**
+   * Called when a member has replied or failed, which may release the next batch of members or complete the
+   * range.
+   */
   #onProgress(read: Read, range: RangeRead): void {
     this.#requestBatch(range);
     if (range.isDone) this.#advance(read);
   }
 
-  /** Delivers keys and requests ranges, until there is something to wait for. */
+  /** Delivers keys and requests ranges until it has to wait. */
   #advance(read: Read): void {
     if (read.isAdvancing) return;
     read.isAdvancing = true;
@@ -159,9 +161,9 @@ export class CoverageReads {
     read.isAdvancing = false;
   }
 
-  /** Does one thing; false if there is nothing to do now. */
+  /** Takes one step. Returns false if there is nothing to do right now. */
   #step(read: Read): boolean {
-    // Several at once, since they share messages.
+    // Request several ranges at once, because they can share frames.
     if (read.ranges.length <= read.rangesMax / 2 && read.front < pointMax) {
       while (read.ranges.length < read.rangesMax && read.front < pointMax)
         this.#request(read, read.ranges.length, read.front, read.query.counts);
@@ -177,7 +179,8 @@ export class CoverageReads {
     this.#drop(read, first);
     const failure = first.failure;
     if (first.epoch !== this.#options.epoch()) {
-      // Keys may have moved from a member that replied later to one that replied before, and ranges may have changed.
+      // Start these ranges again. Keys may have moved to a member that had already replied, and the ranges
+      // may have changed.
       for (const range of [...read.ranges]) this.#drop(read, range);
       read.front = first.request.from;
     } else if (failure !== undefined) {
@@ -188,7 +191,7 @@ export class CoverageReads {
     return true;
   }
 
-  /** If members have the same live keys, their count is right; otherwise the keys have to be merged. */
+  /** If all members have the same live keys, their count is correct. Otherwise the keys must be merged. */
   #counted(read: Read, range: RangeRead): void {
     const live = range.agreedCount;
     if (live === undefined) {
@@ -199,7 +202,7 @@ export class CoverageReads {
     read.consumer.counted?.(live);
   }
 
-  /** Small ranges cost a round each: more of them are read at once. */
+  /** Each range costs a round trip, so read more at once when they are small. */
   #widen(read: Read): void {
     read.rangesMax = Math.min(read.rangesMax * 2, this.#options.limits.rangesMax);
   }
@@ -218,7 +221,7 @@ export class CoverageReads {
     else read.isWaiting = next === 'wait';
   }
 
-  /** Begins with the range at a point; its place among the ranges is `at`. */
+  /** Requests the range that starts at `from`, and inserts it at index `at`. */
   #request(read: Read, at: number, from: number, counts: boolean): void {
     const { lastPointOfPartition, primariesOf, epoch, ringSize } = this.#options;
     const to = lastPointOfPartition(from);
@@ -229,7 +232,7 @@ export class CoverageReads {
       epoch: epoch(),
       primaries: primariesOf(from),
     });
-    // 31 bits: LinkMessage reads slots as signed numbers.
+    // Slots are limited to 31 bits, because LinkMessage reads them as signed numbers.
     this.#nextSlot = (this.#nextSlot + 1) & 0x7fff_ffff;
     read.ranges.splice(at, 0, range);
     read.front = Math.max(read.front, to + 1);
@@ -260,12 +263,12 @@ export class CoverageReads {
 interface RangeReadOptions {
   readonly request: RangeRequest;
   readonly slot: number;
-  /** The ring's epoch at the beginning. */
+  /** The ring epoch when the range was requested. */
   readonly epoch: number;
   readonly primaries: { readonly members: ReadonlySet<number>; readonly needed: number };
 }
 
-/** One range that is being read: the replies of members, and whether they are enough. */
+/** Collects the members' replies for one range, and decides whether they are sufficient. */
 export class RangeRead {
   readonly request: RangeRequest;
   readonly slot: number;
@@ -287,8 +290,8 @@ export class RangeRead {
   }
 
   /**
-   * The members that get the request now, of those that are up. Those that are no primaries come first, and primaries
-   * when these have replied: keys move from the former to the latter, and must not be missed in between.
+   * Returns the reachable members to ask next. Non-primaries are asked first, and primaries once those have
+   * replied. Keys move from the former to the latter, so this order cannot miss a key in transit.
    */
   nextBatch(membersUp: readonly number[], deadlineMs: number): number[] {
     if (this.#waiting.size > 0) return [];
@@ -307,14 +310,14 @@ export class RangeRead {
     return this.#waiting.size === 0 && this.#batches === 2;
   }
 
-  /** Returns whether the reply was awaited. */
+  /** Returns whether the reply was expected. */
   onReply(member: number, reply: RangeReply): boolean {
     if (!this.#waiting.delete(member)) return false;
     if (reply.kind === 'failed') {
       this.#reason = reply.reason;
       return true;
     }
-    // A page that ends before or behind the range would hide keys, or repeat them for ever.
+    // A page that ends outside the range would hide keys or repeat them forever.
     if (
       reply.kind === 'page' &&
       !(reply.page.covered >= this.request.from && reply.page.covered <= this.request.to)
@@ -326,19 +329,19 @@ export class RangeRead {
     return true;
   }
 
-  /** Returns whether a reply of the member was awaited. */
+  /** Returns whether the range was waiting for this member. */
   memberDown(member: number): boolean {
     return this.#waiting.delete(member);
   }
 
-  /** Stops waiting at the deadline; returns whether any reply was awaited. */
+  /** Stops waiting at the deadline, and returns whether any reply was outstanding. */
   expire(nowMs: number): boolean {
     if (nowMs < this.#deadlineMs || this.#waiting.size === 0) return false;
     this.#waiting.clear();
     return true;
   }
 
-  /** Once done: the error, if too few members have replied. */
+  /** Once the range is done, the error if too few members replied. */
   get failure(): string | undefined {
     const { needed } = this.#primaries;
     if (this.#reason === 'pattern') return 'ERR the pattern is too expensive to match; use fewer wildcards';
@@ -349,7 +352,7 @@ export class RangeRead {
       : `UNAVAILABLE ${cause}, so keys would be missing. Retry when more members are up.`;
   }
 
-  /** Once done: the number of live keys, if all members that have any agree; else undefined. */
+  /** Once the range is done, the number of live keys if all non-empty members agree, otherwise undefined. */
   get agreedCount(): number | undefined {
     const holding = this.#counts.filter(({ records }) => records > 0);
     const [first = { live: 0, digest: 0 }] = holding;

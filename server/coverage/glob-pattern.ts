@@ -1,30 +1,30 @@
 /**
- * The patterns of KEYS and SCAN, as Redis matches them: `*` any bytes, `?` one byte, `[a-c]` and `[^a-c]` one of a
- * class, `\` takes the next byte as it is. Compiled once; matching never recurses and goes back to the last star
- * only, so that its cost is at most the product of the two lengths, and a step limit bounds that (Redis had to
- * be fixed for patterns like `*a*a*a*a*b` in CVE-2022-36021).
+ * Redis-compatible glob patterns for KEYS and SCAN: `*` matches any bytes, `?` one byte, `[a-c]` and `[^a-c]`
+ * a class, and a backslash escapes the next byte. A pattern is compiled once. Matching never recurses and
+ * only backtracks to the last star, so it costs at most the product of the two lengths, and a step limit
+ * bounds that. This avoids the blow-up on patterns like `*a*a*a*a*b` that Redis had (CVE-2022-36021).
  */
 
 /** Results of `matches`. */
 export const noMatch = 0;
 export const match = 1;
-/** The pattern needed more steps than it may have on one key: whether the key matches is not known. */
+/** The pattern exceeded its step limit on this key, so the result is unknown. */
 export const tooCostly = -1;
 
 const anyByte = -1;
 const star = -2;
-/** Classes are the numbers from here on downwards. */
+/** Character classes are numbered downwards from here. */
 const firstClass = -3;
 
 export class GlobPattern {
-  /** Tokens: a byte (0..255), `anyByte`, `star`, or the class `firstClass - token`. */
+  /** Each token is a byte (0..255), `anyByte`, `star`, or the class with index `firstClass - token`. */
   readonly #tokens: Int32Array;
   readonly #classes: Uint8Array[] = [];
   readonly #stepsMax: number;
-  /** Steps taken so far, over all keys: the owner stops a page when they are too many. */
+  /** Total steps over all keys. The caller ends a page when there are too many. */
   steps = 0;
 
-  /** `stepsMax` bounds the work on one key. */
+  /** `stepsMax` limits the work per key. */
   constructor(pattern: Buffer, stepsMax = 1_000_000) {
     this.#tokens = Int32Array.from(this.#compile(pattern));
     this.#stepsMax = stepsMax;
@@ -32,7 +32,7 @@ export class GlobPattern {
 
   matches(key: Buffer): number {
     const tokens = this.#tokens;
-    // Redis' loop is not entered for an empty key: no pattern but the empty one matches it.
+    // Redis skips its matching loop for an empty key, so only the empty pattern matches it.
     if (key.length === 0) return tokens.length === 0 ? match : noMatch;
     let [token, at] = [0, 0];
     let [starToken, starAt] = [-1, 0];
@@ -49,7 +49,8 @@ export class GlobPattern {
         token++;
         at++;
       } else if (starToken >= 0) {
-        // The last star takes one byte more; earlier ones need not, since what they took was the least possible.
+        // Let the last star consume one more byte. Earlier stars need no backtracking, because they consumed
+        // as little as possible.
         token = starToken + 1;
         at = ++starAt;
       } else {
@@ -83,7 +84,10 @@ export class GlobPattern {
     return tokens;
   }
 
-  /** Reads a class from behind its bracket on; returns where its last byte is. A class may lack its end. */
+  /**
+   * Parses a class, starting after its opening bracket, and returns the offset of its last byte. The closing
+   * bracket is optional.
+   */
   #class(pattern: Buffer, start: number): number {
     const members = new Uint8Array(256);
     let at = start;
@@ -101,7 +105,10 @@ export class GlobPattern {
   }
 }
 
-/** The bytes between two, which may stand in either order; as in C, those from 128 on are below zero. */
+/**
+ * Adds a byte range whose bounds may be in either order. As with C's signed char, bytes from 128 up are
+ * negative.
+ */
 function addRange(members: Uint8Array, one: number, other: number): void {
   const [a, b] = [(one << 24) >> 24, (other << 24) >> 24];
   for (let byte = Math.min(a, b); byte <= Math.max(a, b); byte++) members[byte & 255] = 1;

@@ -1,4 +1,4 @@
-/** Reads over all keys of the cluster: pages and counts over the whole ring. */
+/** Keyspace scans: pages and counts of keys over the whole ring. */
 export { type CoverageConsumer, CoverageReads, type CoverageReadsOptions } from './coverage-read.js';
 export { GlobPattern, match, noMatch, tooCostly } from './glob-pattern.js';
 export {

@@ -1,11 +1,10 @@
 /**
- * The keys of one vnode from a point of the ring on, in order: engines have orders of their own, and pages of the whole
- * cluster need one that all members share. A window has a limited number of keys and covers the points up to the last; it
- * lives while it is being read, so that one scan of the vnode serves many pages.
+ * A window onto one vnode's keys, sorted by ring point. Each engine has its own scan order, but cluster-wide
+ * pages need an order that all members share. A window holds a limited number of keys and stays open while it
+ * is being read, so one scan of the vnode serves many pages.
  *
- * A window learns of new keys, and reads each record again when a page needs it: so a page is never older than the vnode.
- * Its keys lie behind each other in one buffer. Objects for each of a million keys would keep the garbage collector busy
- * for longer than clients should wait.
+ * A window is told about new keys and rereads each record when a page needs it, so a page is never stale. Its
+ * keys are packed into one buffer, because a million key objects would cause long garbage collection pauses.
  */
 import { emptyRecordView, type RecordView, type Storage, versionBytes } from '../storage/index.js';
 import { type GlobPattern, noMatch, tooCostly } from './glob-pattern.js';
@@ -13,46 +12,46 @@ import type { Page, PageEntry } from './page.js';
 
 interface WindowLimits {
   readonly keysMax: number;
-  /** Bytes of the keys. */
+  /** Maximum total size of the keys. */
   readonly bytesMax: number;
 }
 
 interface WindowRequest {
   readonly from: number;
   readonly to: number;
-  /** The most keys to read; more only where several share a point. */
+  /** Maximum number of keys to read. It is only exceeded when several keys share a point. */
   readonly visitedMax: number;
-  /** The most bytes of keys to return, exceeded by one key at most. */
+  /** Maximum total size of the keys returned. It is exceeded by at most one key. */
   readonly bytesMax: number;
-  /** Steps of the pattern; beyond, the page ends early. */
+  /** Maximum number of pattern matching steps, after which the page ends early. */
   readonly stepsMax: number;
 }
 
-/** A pattern needed too many steps on one key. */
+/** The pattern exceeded its step limit on one key. */
 export const patternTooCostly = Symbol('patternTooCostly');
 
 export class KeyWindow {
   readonly from: number;
-  /** The last point that is covered. */
+  /** The last point that the window covers. */
   to: number;
   readonly #limits: WindowLimits;
   #keys = new KeyTable();
 
-  /** Covers `from` to `to`, or less when there are too many keys. Offer it every key, then call `settle`. */
+  /** Covers `from` to `to`, or less if there are too many keys. Offer it every key, then call `settle`. */
   constructor(from: number, to: number, limits: WindowLimits) {
     this.from = from;
     this.to = to;
     this.#limits = limits;
   }
 
-  /** Takes a key that is in the vnode; the same key may be offered twice before `settle`. */
+  /** Offers one of the vnode's keys. Duplicates are allowed before `settle`. */
   offer(point: number, key: Buffer): void {
     if (point < this.from || point > this.to) return;
     this.#keys.insert(this.#keys.count, point, key, 0, key.length);
     this.#settleIfFull();
   }
 
-  /** Takes a key that was added since `settle`. */
+  /** Inserts a key that was written after `settle`. */
   add(point: number, key: Buffer): void {
     if (point < this.from || point > this.to) return;
     const keys = this.#keys;
@@ -68,7 +67,10 @@ export class KeyWindow {
     if (this.#keys.count > 2 * keysMax || this.#keys.bytes > 2 * bytesMax) this.settle();
   }
 
-  /** Sorts the keys, removes duplicates, and drops keys beyond the limits, with the points that they covered. */
+  /**
+   * Sorts the keys and removes duplicates. Keys beyond the limits are dropped, which shrinks the covered
+   * range.
+   */
   settle(): void {
     const { keysMax, bytesMax } = this.#limits;
     const all = this.#keys;
@@ -76,7 +78,7 @@ export class KeyWindow {
     let last = -1;
     for (const at of all.order()) {
       if (last >= 0 && all.compare(last, at) === 0) continue;
-      // Keys of one point stay together: a cursor is a point.
+      // Keys at the same point must stay together, because a cursor is a point.
       if ((kept.count >= keysMax || kept.bytes >= bytesMax) && all.points[at]! > all.points[last]!) {
         this.to = all.points[last]!;
         break;
@@ -87,7 +89,7 @@ export class KeyWindow {
     this.#keys = kept;
   }
 
-  /** The page from a point that the window covers. */
+  /** Returns the page that starts at a point within the window. */
   page(
     request: WindowRequest,
     storage: Storage,
@@ -127,17 +129,17 @@ function entryOf(point: number, key: Buffer, view: RecordView): PageEntry {
 const keysInitial = 1024;
 const keyBytesInitial = 16 * 1024;
 
-/** Keys with their points: number i is `buffer[starts[i]..ends[i])`. What was written there is never overwritten. */
+/** Stores keys with their points. Key i is `buffer[starts[i]..ends[i])`, and is never overwritten. */
 class KeyTable {
   count = 0;
   points = new Float64Array(keysInitial);
   starts = new Uint32Array(keysInitial);
   ends = new Uint32Array(keysInitial);
   buffer = Buffer.allocUnsafeSlow(keyBytesInitial);
-  /** Of all keys. */
+  /** The total size of all keys. */
   bytes = 0;
 
-  /** Puts the key `source[start..end)` before number `at`. */
+  /** Inserts the key `source[start..end)` at index `at`. */
   insert(at: number, point: number, source: Buffer, start: number, end: number): void {
     if (this.count === this.points.length) this.#growKeys();
     if (this.bytes + end - start > this.buffer.length) this.#growBytes(end - start);
@@ -150,7 +152,7 @@ class KeyTable {
     this.count++;
   }
 
-  /** The first key at or behind a point, of keys that are sorted. */
+  /** Returns the index of the first key at or after a point. The keys must be sorted. */
   lowerBound(point: number): number {
     let [low, high] = [0, this.count];
     while (low < high) {
@@ -161,20 +163,20 @@ class KeyTable {
     return low;
   }
 
-  /** The numbers of the keys in the order of their points, and of their bytes where they share one. */
+  /** Returns the key indices sorted by point, and then by bytes. */
   order(): Uint32Array {
     const { points } = this;
     const numbers = Uint32Array.from({ length: this.count }, (_, number) => number);
     return numbers.sort((a, b) => points[a]! - points[b]! || this.compare(a, b));
   }
 
-  /** Negative, zero or positive, by points and then by bytes. */
+  /** Compares two keys by point, and then by bytes. */
   compare(a: number, b: number): number {
     const { points, buffer, starts, ends } = this;
     return points[a]! - points[b]! || buffer.compare(buffer, starts[b]!, ends[b]!, starts[a]!, ends[a]!);
   }
 
-  /** As `compare`, of the bytes alone. */
+  /** Compares a stored key with `key`, by bytes only. */
   compareWith(at: number, key: Buffer): number {
     return this.buffer.compare(key, 0, key.length, this.starts[at]!, this.ends[at]!);
   }

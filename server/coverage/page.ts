@@ -1,7 +1,7 @@
 /**
- * Pages of keys in the order of their points on the ring: of one vnode, one member, or the cluster. Merging pages
- * keeps the newest version of each key, so that a tombstone hides older values; the merged page covers the points
- * that all pages cover. Also the requests and replies by which members read ranges, and the limits.
+ * Pages of keys in ring point order, for one vnode, one member or the whole cluster. Merging pages keeps the
+ * newest version of each key, so a tombstone hides older values. A merged page covers only the points that
+ * all its inputs cover. This file also defines range requests, their replies and their limits.
  */
 import {
   compareVersions,
@@ -18,20 +18,20 @@ export interface PageEntry {
   /** 16 bytes. */
   readonly version: Buffer;
   readonly tombstone: boolean;
-  /** When its value expires, see storage/version.ts. */
+  /** When the value expires; see storage/version.ts. */
   readonly expiresMs: number;
 }
 
 export interface Page {
-  /** In the order of their points; keys of one point in no particular order. */
+  /** Sorted by point. Keys at the same point are in no particular order. */
   readonly entries: readonly PageEntry[];
-  /** All keys of the page up to and including this point are among the entries. */
+  /** The entries include every matching key up to and including this point. */
   readonly covered: number;
-  /** Keys that were read, whether they matched or not. */
+  /** The number of keys read, whether or not they matched. */
   readonly visited: number;
 }
 
-/** Keys that all of the pages cover, each once, in its newest version. */
+/** Merges the range that all pages cover, keeping the newest version of each key. */
 export function mergePages(pages: readonly Page[]): Page {
   if (pages.length === 1) return pages[0]!;
   const covered = Math.min(...pages.map((page) => page.covered));
@@ -55,8 +55,8 @@ const tombstoneBit = 0x8000_0000;
 const endsBit = 0x4000_0000;
 
 /**
- * The entries as bytes: each is its point (8), its version (16), its key's length (4; top bit: a tombstone, the next:
- * it ends), when it ends (8, if it does), and its key; numbers big-endian.
+ * Encodes entries, big-endian. Each has its point (8), version (16), key length (4), optional expiry (8) and
+ * key. The top bit of the key length marks a tombstone, and the next bit marks an expiry.
  */
 export function encodeEntries(entries: readonly PageEntry[]): Buffer {
   const bytes = Buffer.allocUnsafe(entries.reduce((sum, entry) => sum + entryBytes(entry), 0));
@@ -79,7 +79,7 @@ function entryBytes({ key, expiresMs }: PageEntry): number {
   return entryHeaderBytes + (expiresMs === neverExpires ? 0 : expiryBytes) + key.length;
 }
 
-/** Reads entries, copied; undefined for bytes that are none, or are not in order. */
+/** Decodes and copies entries. Returns undefined if they are malformed or out of order. */
 export function decodeEntries(bytes: Buffer, start: number, end: number): PageEntry[] | undefined {
   const entries: PageEntry[] = [];
   const copy = Buffer.from(bytes.subarray(start, end));
@@ -106,65 +106,67 @@ export function decodeEntries(bytes: Buffer, start: number, end: number): PageEn
   return entries;
 }
 
-/** All keys from one point to another, both included, which have the same responsible partition. */
+/** Requests all keys between two points, inclusive. Both must be in the same partition. */
 export interface RangeRequest {
   readonly from: number;
   readonly to: number;
   /** The size of the ring that the request refers to. */
   readonly ringSize: number;
-  /** The most keys to read for a page. */
+  /** Maximum number of keys to read for the page. */
   readonly visitedMax: number;
-  /** Only matching keys are returned; undefined: all. */
+  /** If set, only matching keys are returned. */
   readonly pattern: Buffer | undefined;
-  /** Whether only their number is needed. */
+  /** If true, only the number of keys is needed. */
   readonly counts: boolean;
 }
 
 export type RangeReply =
   | { readonly kind: 'page'; readonly page: Page }
   | ({ readonly kind: 'count' } & RangeCount)
-  /** Too many requests wait, the storage failed, or the pattern needs too many steps. */
+  /** Too many requests are queued, the storage failed, or the pattern is too expensive. */
   | { readonly kind: 'failed'; readonly reason: 'busy' | 'storage' | 'pattern' };
 
-/** How many keys a member has in a range; members with the same live keys have the same digest. */
+/** A member's key count for a range. Members with the same live keys have the same digest. */
 export interface RangeCount {
-  /** Tombstones included. */
+  /** The number of records, including tombstones. */
   readonly records: number;
   readonly live: number;
   /** The sum of the points of the live keys, modulo 2^52. */
   readonly digest: number;
-  /** The member's own vnodes do not agree, or some of the keys expire: the keys have to be merged. */
+  /**
+   * True if the member's own vnodes disagree or some keys expire, so that the keys must be merged instead.
+   */
   readonly isMixed: boolean;
 }
 
 export interface CoverageLimits {
-  /** Requests of other members that may wait at a node; one more gets the reply `busy`. */
+  /** Maximum number of queued requests from other members. Further ones get `busy`. */
   readonly requestsMax: number;
-  /** Records that are read before other events have their turn: a pause of about a millisecond. */
+  /** Records read before yielding to other events, which takes about a millisecond. */
   readonly sliceRecords: number;
   /**
-   * Ordered windows that a node keeps, at least as many as copies of a value, and keys and bytes of keys in each.
-   * More take memory, and save scans of vnodes.
+   * How many sorted windows a node keeps (at least the number of replicas), and the key count and size of
+   * each. Higher values use more memory but save vnode scans.
    */
   readonly windowsMax: number;
   readonly windowKeysMax: number;
   readonly windowBytesMax: number;
-  /** A window that was not read for this long is dropped. */
+  /** A window is dropped after being unused for this long. */
   readonly windowIdleMs: number;
-  /** Bytes of the keys of one page. */
+  /** Maximum total size of the keys in a page. */
   readonly pageBytesMax: number;
-  /** Keys that are read for one page at most, whatever the request says. */
+  /** Maximum number of keys read per page, whatever the request asks for. */
   readonly pageVisitedMax: number;
-  /** Steps of a pattern for one page, and on one key. */
+  /** Maximum number of pattern matching steps per page, and per key. */
   readonly patternStepsMax: number;
-  /** Bytes of a pattern. */
+  /** Maximum size of a pattern. */
   readonly patternBytesMax: number;
-  /** Commands over all keys that a node coordinates at once; one more fails as BUSY. */
+  /** Maximum number of keyspace commands that a node coordinates at once. Further ones fail with BUSY. */
   readonly readsMax: number;
-  /** Ranges that one such command reads at once: at first, and when they turn out to be small. */
+  /** How many ranges one command reads concurrently: initially, and at most. */
   readonly rangesFirst: number;
   readonly rangesMax: number;
-  /** The command fails if too few members have replied for a range by then. */
+  /** The command fails if too few members have replied for a range within this time. */
   readonly rangeTimeoutMs: number;
 }
 

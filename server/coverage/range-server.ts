@@ -1,7 +1,7 @@
 /**
- * Serves requests for ranges of the ring, of other members and of this one, from all vnodes here that may have such
- * keys: primaries, fallbacks, and those of partitions that come or go. It works in slices, so that the scan of a
- * large vnode delays nobody: `work` does one, and requests a further call if there is more.
+ * Serves range requests, local and remote, from every vnode on this node that may hold matching keys:
+ * primaries, fallbacks and partitions in transfer. It works in slices so that scanning a large vnode does not
+ * block other clients. `work` runs one slice and schedules another if needed.
  */
 import { KeyPlacement, pointMax, ringSizeMin } from '../ring/index.js';
 import { neverExpires, type RecordView, StorageError } from '../storage/index.js';
@@ -19,10 +19,10 @@ import {
 
 export interface RangeServerOptions {
   readonly limits: CoverageLimits;
-  /** The vnodes of this node that may have keys of a range. */
+  /** Returns this node's vnodes that may hold keys in a range. */
   readonly vnodesOf: (request: RangeRequest) => readonly Vnode[];
   readonly nowMs: () => number;
-  /** Requests a call of `work` soon. */
+  /** Schedules a call to `work`. */
   readonly requestWork: () => void;
 }
 
@@ -32,19 +32,19 @@ interface OpenWindow {
   usedMs: number;
 }
 
-/** A task yields the number of records that it has read since its last yield, and returns its reply. */
+/** A task yields how many records it has read since its last yield, and returns its reply. */
 type Task = Generator<number, RangeReply>;
 
-/** For the points of keys, which are the same for all ring sizes. */
+/** Used to compute keys' points, which do not depend on the ring size. */
 const keys = new KeyPlacement(ringSizeMin);
 
-/** Other windows may replace one while a task builds the next; then it builds again, this often. */
+/** A task's window may be evicted while it builds the next one. It then rebuilds, up to this many times. */
 const buildsMax = 8;
 
 export class RangeServer {
   readonly #options: RangeServerOptions;
   #tasks: { readonly task: Task; readonly done: (reply: RangeReply) => void }[] = [];
-  /** The most recently used one is the last. */
+  /** Ordered from least to most recently used. */
   #windows: OpenWindow[] = [];
   readonly #watchers = new Map<OpenWindow, (key: Buffer) => void>();
   readonly #counts = new WeakMap<Vnode, Map<number, RangeCount & VnodeState>>();
@@ -53,12 +53,12 @@ export class RangeServer {
     this.#options = options;
   }
 
-  /** Requests that wait. */
+  /** The number of queued requests. */
   get waiting(): number {
     return this.#tasks.length;
   }
 
-  /** Calls `done` once, now or from `work`. */
+  /** Calls `done` once, either synchronously or from `work`. */
   request(request: RangeRequest, done: (reply: RangeReply) => void): void {
     if (this.#tasks.length >= this.#options.limits.requestsMax) {
       done({ kind: 'failed', reason: 'busy' });
@@ -68,7 +68,7 @@ export class RangeServer {
     this.#options.requestWork();
   }
 
-  /** Does one slice of the work that waits. */
+  /** Runs one slice of the queued work. */
   work(): void {
     const { sliceRecords } = this.#options.limits;
     let records = 0;
@@ -108,7 +108,8 @@ export class RangeServer {
       for (const vnode of vnodesOf(request))
         if (this.#windowAt(vnode, request.from) === undefined && !vnode.storage.isEmpty())
           yield* this.#build(vnode, request.from);
-      // From here on nothing else runs until the page is complete; vnodes may have changed before.
+      // The vnodes may have changed before this point. From here, nothing else runs until the page is
+      // complete.
       const vnodes = vnodesOf(request).filter(({ storage }) => !storage.isEmpty());
       const windows = vnodes.map((vnode) => this.#windowAt(vnode, request.from));
       const pages: Page[] = [];
@@ -137,7 +138,7 @@ export class RangeServer {
     return open;
   }
 
-  /** Scans a vnode for the keys from a point on, and those that are added meanwhile. */
+  /** Scans a vnode for the keys from a point onwards, including those added during the scan. */
   *#build(vnode: Vnode, from: number): Generator<number> {
     const { limits, nowMs } = this.#options;
     const { windowKeysMax: keysMax, windowBytesMax: bytesMax } = limits;
@@ -210,12 +211,12 @@ export class RangeServer {
       records++;
       if (tombstone) return;
       live++;
-      // The clock of the requesting member decides whether such a key is alive.
+      // Whether an expiring key is live depends on the requesting member's clock.
       if (expiresMs !== neverExpires) isMixed = true;
       digest = (digest + point) % pointMax;
     });
     const count = { records, live, digest, isMixed, ...state };
-    // A change during the count may be counted or not: only the count of one state is kept.
+    // A change during the count may or may not be included, so only cache a count if the state was stable.
     if (isSame(state, stateOf(vnode))) {
       const known = this.#counts.get(vnode) ?? new Map();
       this.#counts.set(vnode, known.set(request.from, count));
@@ -224,7 +225,10 @@ export class RangeServer {
   }
 }
 
-/** Numbers that change with every change of a vnode's keys: writes raise the first, and removals lower the others. */
+/**
+ * Counters that change whenever a vnode's keys do. Writes increase the first, and removals decrease the
+ * others.
+ */
 interface VnodeState {
   readonly keyChanges: number;
   readonly stored: number;
@@ -239,7 +243,7 @@ function isSame(a: VnodeState, b: VnodeState): boolean {
   return a.keyChanges === b.keyChanges && a.stored === b.stored && a.storedLive === b.storedLive;
 }
 
-/** One step of a task: the number of records that it read, or its reply. */
+/** Runs one step of a task, and returns either the number of records read or the reply. */
 function advance(task: Task): number | RangeReply {
   try {
     const step = task.next();

@@ -1,13 +1,14 @@
 /**
- * Handoff: sends the records of each vnode to the member that the ring names for them, and decides which transfers
+ * Handoff sends each vnode's records to the member that the ring assigns them to. It decides which transfers
  * are due, when, and in what order.
  *
- * - Hinted handoff: records of partitions that this node does not own go to their owners as soon as these can be
- *   reached, with or without traffic, and are deleted here as they become durable there.
- * - Ownership and resize handoff: partitions go to their next owners, and changes follow until these own them.
- * - Repair: replicas get the records that they lack (anti-entropy/).
+ * - Hinted handoff: records of partitions that this node does not own go to their owners as soon as those
+ *   are reachable, and are deleted here once they are durable there.
+ * - Ownership and resize handoff: partitions go to their next owners, followed by changes until the switch.
+ * - Repair: replicas receive the records that they lack (anti-entropy/).
  *
- * Events start transfers (a member came up, a transfer ended), and so does a check every now and then.
+ * Transfers are started by events, such as a member coming up or a transfer finishing, and by a periodic
+ * check.
  */
 import { AntiEntropy } from '../anti-entropy/anti-entropy.js';
 import type { TreeExchangeReport } from '../anti-entropy/index.js';
@@ -39,56 +40,57 @@ import {
 import { ResizeHandoff, type ResizeRemainder } from './resize-handoff.js';
 import { OwnedPartitions, TransferAcceptor } from './transfer-acceptor.js';
 
-/** The node as handoff uses it. */
+/** What handoff needs from its node. */
 export interface HandoffOptions {
   readonly self: NodeName;
   clusterId(): string;
-  /** The incarnation of this node. */
   readonly incarnation: number;
-  /** Names the data of this node: changes when acknowledged records may be lost. */
+  /** Identifies this node's data. It changes whenever acknowledged records may have been lost. */
   readonly dataId: string;
-  /** Whether a partition of this node lacks records: it has lost them, or never had them. */
+  /** Whether one of this node's partitions is missing records, because it lost them or never had them. */
   lacks(position: number): boolean;
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
-  /** The vnodes of a future ring at this node. */
+  /** Returns this node's vnodes for a future ring. */
   futureVnodes(ringSize: number): VnodeTable;
   readonly limits?: Partial<HandoffLimits>;
   nowMs(): number;
   wallMs(): number;
   random(): number;
   checksum(bytes: Buffer): number;
-  /** The incarnation of a member, if it can be reached now. */
+  /** Returns a member's incarnation, or undefined if it is unreachable. */
   incarnationOf(member: NodeName): number | undefined;
   send(to: NodeName, message: TransferMessage): void;
-  /** Moves the clock past a version of another member; false if it is too far in the future. */
+  /**
+   * Advances the clock past another member's version. Returns false if the version is too far in the future.
+   */
   observe(version: Buffer, offset: number): boolean;
-  /** Notes a key for read repair, since its record was damaged here. The key is a view. */
+  /** Queues a key whose local record is corrupt for read repair. The key is only valid during the call. */
   repairKey(key: Buffer): void;
-  /** Requests one call of `flush` soon, after the events that wait already. */
+  /** Schedules one call to `flush`, after the events that have already arrived. */
   requestFlush(): void;
-  /** Calls back when all changes until now are durable, or with an error. */
+  /** Calls `done` once all changes so far are durable, or with an error. */
   sync(done: (error?: Error) => void): void;
-  /** All records of a departing partition are at its next owner. */
+  /** Called when a departing partition has been fully transferred to its next owner. */
   handedOver(position: number): void;
-  /** Whether the node has more than a few requests: transfers give way to them. */
+  /** Whether the node is busy with requests, which take priority over transfers. */
   isBusy?(): boolean;
-  /** The share of the processor time that the node needed lately and got, from 0 to 1. */
+  /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
   processorShare?(): number;
-  /** Whether no transfer may begin yet, since this node still copies records between its vnodes. */
+  /** Whether transfers must wait because this node is still copying records between its vnodes. */
   isPaused?(): boolean;
-  /** During a resize: sends a record to its owner in the future ring; it may be lost. */
+  /** During a resize, sends a record to its owner in the future ring. The message may be lost. */
   forwardRecord?(partition: number, key: Buffer, record: RecordView): void;
-  /** Whether this node has records in vnodes of another ring, too. */
+  /** Whether this node also has records in vnodes of another ring. */
   hasRetiredVnodes?(): boolean;
-  /** Whether some of these are not in the vnodes of this ring yet, which lack them. */
+  /** Whether some of those records have not been moved to this ring's vnodes yet. */
   isMovingRecords?(): boolean;
   readonly log: HandoffLog;
 }
 
 /**
- * While there are requests, changes of a departing partition are gathered for this long before they are sent: each
- * time costs a message, its reply, and a wake-up of both nodes.
+ * Under load, changes to a departing partition are batched for this long, because each send costs a message,
+ * a reply and a wake-up of both nodes.
  */
 const followEveryMs = 10;
 
@@ -107,7 +109,7 @@ export class Handoff {
   #isClosed = false;
   #checkAtMs = 0;
   #pumpedMs = 0;
-  /** Where the next check begins, so that no partition waits for ever behind others that fail. */
+  /** Where the next check starts, so that failing transfers cannot starve later partitions. */
   #firstPosition = 0;
 
   constructor(options: HandoffOptions) {
@@ -179,7 +181,7 @@ export class Handoff {
     this.#startPending();
   }
 
-  /** Owners or transitions have changed. */
+  /** Called when owners or transitions have changed. */
   ringChanged(): void {
     this.#resize.ringChanged();
     this.#antiEntropy.ringChanged();
@@ -188,7 +190,7 @@ export class Handoff {
     this.#checkAtMs = 0;
   }
 
-  /** The ring does not serve any more: ends all transfers, and returns what is left of the resize. */
+  /** Called when the ring is retired. Ends all transfers, and returns the unfinished part of the resize. */
   close(): ResizeRemainder {
     this.#isClosed = true;
     const rest = this.#resize.finish();
@@ -196,34 +198,37 @@ export class Handoff {
     return rest;
   }
 
-  /** Repairs partitions of this node from the records of all other members. */
+  /** Repairs this node's partitions from the records of all other members. */
   repair(positions: readonly number[]): void {
     this.#antiEntropy.repair.begin(positions, false);
     this.#antiEntropy.repair.step();
   }
 
-  /** Compares all partitions of this node with their replicas, unless that is under way; returns the progress. */
+  /**
+   * Starts comparing this node's partitions with their replicas, unless that is in progress, and returns the
+   * progress.
+   */
   verify(): TreeExchangeReport {
     this.#antiEntropy.verify();
     return this.#antiEntropy.treeExchangeReport;
   }
 
-  /** The progress of the last such comparison. */
+  /** The progress of the last `verify`. */
   get treeExchangeReport(): TreeExchangeReport {
     return this.#antiEntropy.treeExchangeReport;
   }
 
-  /** Whether all members that can be reached have reported what they hold of partitions that this node has lost. */
+  /** Whether every reachable member has reported what it holds of the partitions that this node lost. */
   get isSure(): boolean {
     return this.#antiEntropy.repair.isSure;
   }
 
-  /** Whether partitions of this node are being refilled. */
+  /** Whether any of this node's partitions is being refilled. */
   get isRefilling(): boolean {
     return this.#antiEntropy.repair.isRefillingAny;
   }
 
-  /** A member can be reached, perhaps in a new incarnation. */
+  /** Called when a member becomes reachable, possibly as a new incarnation. */
   memberUp(member: NodeName): void {
     this.#retries.forget((what) => what.endsWith(` ${member}`));
     this.#antiEntropy.memberUp(member);
@@ -243,7 +248,7 @@ export class Handoff {
     else this.#transfers.onMessage(from, fromIncarnation, message);
     this.#ownership.step();
     this.#resize.step();
-    // A transfer that ended, or follows, makes room for the next one.
+    // A transfer that has finished or is only following changes frees a slot for the next one.
     if (this.#checkAtMs === 0 || (wasFull && this.#transfers.hasFreeSlot)) this.#startPending();
   }
 
@@ -256,10 +261,10 @@ export class Handoff {
     if (nowMs >= this.#checkAtMs) this.#startPending();
   }
 
-  /** Sends changes of departing partitions. */
+  /** Sends pending changes of departing partitions. */
   flush(): void {
     const nowMs = this.#options.nowMs();
-    // With requests there are many flushes, and a message for each written key would cost much.
+    // Under load, flushes are frequent, and one message per written key would be expensive.
     if (this.#transfers.throttle.isBusy && nowMs - this.#pumpedMs < followEveryMs) return;
     this.#pumpedMs = nowMs;
     this.#transfers.pump();
@@ -275,11 +280,11 @@ export class Handoff {
     });
   }
 
-  /** Transfers from and to this node, and those that wait. */
+  /** Returns this node's incoming, outgoing and queued transfers. */
   transfers(): TransferStatus[] {
     const { self, nowMs, vnodes } = this.#options;
     const now = nowMs();
-    // First, since this ends the transfers of a resize that was given up.
+    // Call this first, because it ends the transfers of a cancelled resize.
     const pending = this.#pending();
     const outgoing = this.#transfers.outgoing;
     const waiting = pending
@@ -292,7 +297,7 @@ export class Handoff {
     ];
   }
 
-  /** Lines for INFO, as name and value. */
+  /** Returns name-value pairs for INFO. */
   counters(): readonly (readonly [name: string, value: number])[] {
     const pending = this.#pending().length;
     return [
@@ -305,7 +310,7 @@ export class Handoff {
     ];
   }
 
-  /** Starts transfers that are due, as far as the limits allow. */
+  /** Starts the transfers that are due, within the limits. */
   #startPending(): void {
     if (this.#isClosed || this.#options.isPaused?.() === true) return;
     const nowMs = this.#options.nowMs();
@@ -339,7 +344,7 @@ export class Handoff {
     });
   }
 
-  /** Whether there are no transfers from or to this node, and none wait. */
+  /** Whether this node has no running or queued transfers. */
   get #isQuiet(): boolean {
     const { outgoing, incoming } = this.#transfers;
     const { isPaused, hasRetiredVnodes } = this.#options;
@@ -348,20 +353,20 @@ export class Handoff {
     return this.#ring.resize === undefined && this.#antiEntropy.isIdle && this.#pending().length === 0;
   }
 
-  /** Whether this node is the next owner of a partition: then it holds its records not as a fallback. */
+  /** Whether this node is a partition's next owner, in which case its records there are not hints. */
   #isNextOwner(position: number): boolean {
     return this.#ring.transitions.get(position)?.nextOwner === this.#options.self;
   }
 
   /**
-   * Whether records of a partition must stay here though `target` has them: this node is the next owner, or `target`
-   * is not the owner.
+   * Whether a partition's records must stay here even though `target` has them, because this node is the next
+   * owner or `target` is not the owner.
    */
   #isKeptFrom(target: NodeName, position: number): boolean {
     return this.#isNextOwner(position) || this.#ring.ownerOf(position) !== target;
   }
 
-  /** The task of a pending transfer; undefined if it cannot begin now. */
+  /** Returns the task for a pending transfer, or undefined if it cannot start yet. */
   #taskOf(due: PendingTransfer, nowMs: number): TransferTask | undefined {
     const { incarnationOf, vnodes } = this.#options;
     const { kind, position, target, since } = due;
@@ -388,13 +393,13 @@ export class Handoff {
       };
     }
     const vnode = vnodes.at(position);
-    // Records that are written from here on go with the next transfer, if not with this one.
+    // Records written from now on set the flag again, so they are sent by this transfer or the next.
     if (this.#isNextOwner(position)) vnode.hasHints = false;
     const source = new FallbackSource(vnode, () => this.#isKeptFrom(target, position));
     return { source, following: undefined, ...task };
   }
 
-  /** Ends vnodes that are empty and belong to other members. */
+  /** Removes empty vnodes of partitions that belong to other members. */
   #dropEmpty(): void {
     const { self, vnodes } = this.#options;
     for (const { position, storage } of vnodes.running()) {
@@ -433,8 +438,8 @@ export class Handoff {
 }
 
 /**
- * Reads the damaged records that a transfer could not send from all other members, when the rest has arrived. A
- * fallback drops them: they must not be kept for ever.
+ * Once the rest of a transfer has arrived, triggers read repair for the corrupt records that it could not
+ * send. A fallback also drops them, or it would keep them forever.
  */
 function repairDamaged(
   transfer: OutgoingTransfer,

@@ -1,13 +1,13 @@
 /**
- * Hinted handoff: the records that a fallback returns to their owner. A record is deleted here as soon as it is
- * durable there, so a transfer that is broken off has lost nothing and sends nothing twice. A record that was written
- * again in the meantime stays, and goes with the next transfer.
+ * Hinted handoff: a fallback returns records to their owner. Each record is deleted here as soon as it is
+ * durable there, so an interrupted transfer loses nothing and sends nothing twice. A record that was
+ * overwritten in the meantime stays, and goes with the next transfer.
  *
- * A damaged record cannot be sent, and holds nothing up: when all others are at the owner, it is dropped here and
- * logged, and read repair brings the primaries the newest copy that is left.
+ * A corrupt record cannot be sent, but does not block the transfer. Once all others have arrived, it is
+ * dropped and logged, and read repair gives the primaries the newest remaining replica.
  *
- * Records stay if this node is to become the owner, or has become it meanwhile; or if the receiver is not the owner
- * any more: it may have been removed by force, with all that it had received.
+ * Records are kept if this node is or will become the owner. They are also kept if the receiver is no longer
+ * the owner, because it may have been force-removed along with everything it received.
  */
 import { emptyRecordView, StorageError } from '../storage/index.js';
 import { type ChunkBuilder, readChunk } from '../transfer/record-chunk.js';
@@ -19,10 +19,10 @@ export class FallbackSource implements RecordSource {
   readonly #vnode: Vnode;
   readonly #scan: PartitionScan;
   readonly #keeps: () => boolean;
-  /** Damaged records, by their keys as latin1. */
+  /** The keys of corrupt records, as Latin-1 strings. */
   readonly #damaged = new Set<string>();
 
-  /** `keeps` returns whether records must stay here; it is called before each delete. */
+  /** `keeps` is called before each delete, and returns whether the records must stay here. */
   constructor(vnode: Vnode, keeps: () => boolean) {
     this.#vnode = vnode;
     this.#scan = new PartitionScan(vnode.position, vnode.storage);
@@ -40,7 +40,7 @@ export class FallbackSource implements RecordSource {
     this.#scan.fill(chunk, undefined, (key) => this.#damaged.add(key.toString('latin1')));
   }
 
-  /** Drops the damaged records, when all others are at the owner; returns their keys. */
+  /** Drops the corrupt records and returns their keys. Call this once all other records have arrived. */
   dropDamaged(): Buffer[] {
     if (this.#keeps()) return [];
     return [...this.#damaged]
@@ -52,7 +52,7 @@ export class FallbackSource implements RecordSource {
     try {
       return this.#vnode.remove(key, 0, key.length);
     } catch (error) {
-      // A full disk takes no deletes either: the next transfer finds the record again.
+      // The disk rejected the delete. The next transfer finds the record again.
       if (error instanceof StorageError) return false;
       throw error;
     }
@@ -65,7 +65,7 @@ export class FallbackSource implements RecordSource {
   failed(): void {}
 }
 
-/** Whether the record is still damaged: it may have been written anew. */
+/** Whether the record is still corrupt, since it may have been overwritten. */
 function isDamaged({ storage }: Vnode, key: Buffer): boolean {
   try {
     storage.get(key, 0, key.length, emptyRecordView());
@@ -77,8 +77,8 @@ function isDamaged({ storage }: Vnode, key: Buffer): boolean {
 }
 
 /**
- * Deletes the records of a chunk from a vnode, but those that have changed since they were sent. Throws the storage's
- * error if it cannot: the records that are left are sent again.
+ * Deletes a chunk's records from a vnode, except those that changed after they were sent. If the storage
+ * throws, the remaining records are sent again.
  */
 function deleteUnchanged(vnode: Vnode, records: Buffer): void {
   readChunk(records, 0, records.length, (keyStart, keyEnd, sent) => {

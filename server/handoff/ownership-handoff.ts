@@ -1,14 +1,13 @@
 /**
- * Ownership handoff: sends partitions of this node to their next owners. The source of a partition's records lives
- * from the first transfer until no records are left here, whatever happens to single transfers and to the ring in
- * between:
+ * Ownership handoff sends this node's partitions to their next owners. A partition's record source lives from
+ * the first transfer until no records are left here, outlasting individual transfers and ring changes:
  *
- *   sending and following   the transition is decided; this node owns the partition, and serves it
- *   reported                the receiver has everything: the cluster hears so once, and may change the owner
- *   draining                the receiver is the owner; its records are deleted here, once all members know the new ring
+ *   sending and following   the transition is decided; this node still owns and serves the partition
+ *   reported                the receiver has everything; the cluster is told once, and may switch owners
+ *   draining                the receiver is the owner; records are deleted here once all members know it
  *
- * If the transition is cancelled, the source is forgotten: the records at the receiver are a fallback's there. If a
- * transfer fails while draining, the records that are left are a fallback's here.
+ * If the transition is cancelled, the source is dropped, and the receiver treats its records as hints. If a
+ * transfer fails while draining, this node treats the remaining records as hints.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -19,11 +18,11 @@ import { type FollowingSource, PartitionScan, UnreadableRecordError } from '../t
 import type { TransferManager } from '../transfer/transfer-manager.js';
 import type { Vnode, VnodeTable } from '../vnode/index.js';
 
-/** Records read in one tick while partitions drain, of all partitions together. */
+/** Records read per tick while draining, across all partitions. */
 const drainRecords = 1000;
 /**
- * Members with requests begin the transfers of a new ring one after the other, within this time: transfers cost
- * requests most when they begin, which should not happen everywhere at once.
+ * Busy members stagger the transfers of a new ring over this period. A transfer slows requests most when it
+ * starts, so they should not all start at once.
  */
 const beginWithinMs = 6000;
 
@@ -44,16 +43,16 @@ interface OwnershipHandoffOptions {
   readonly transfers: TransferManager;
   /** See HandoffLimits. */
   readonly changedKeysMax: number;
-  /** All records of a partition are at its next owner. */
+  /** Called when a partition has been fully transferred to its next owner. */
   handedOver(position: number): void;
-  /** Requests a call that sends changes soon. */
+  /** Schedules a call that sends pending changes. */
   requestFlush(): void;
 }
 
 export class OwnershipHandoff {
   readonly #options: OwnershipHandoffOptions;
   readonly #departing = new Map<number, DepartingPartition>();
-  /** The epoch at which the newest transitions were decided, and the time when they may begin. */
+  /** The epoch at which the newest transitions were decided, and the time when they may start. */
   #newestSince = 0;
   #beginAtMs = 0;
 
@@ -61,12 +60,12 @@ export class OwnershipHandoff {
     this.#options = options;
   }
 
-  /** Whether a partition is departing, or has departed and is not yet deleted. */
+  /** Whether a partition is departing, or has departed but is not deleted yet. */
   has(position: number): boolean {
     return this.#departing.has(position);
   }
 
-  /** Whether a transition that was decided at this epoch may begin. */
+  /** Whether a transition decided at this epoch may start. */
   isDue(since: number, nowMs: number): boolean {
     if (since > this.#newestSince) {
       this.#newestSince = since;
@@ -77,14 +76,14 @@ export class OwnershipHandoff {
     return nowMs >= this.#beginAtMs;
   }
 
-  /** The place of this member among those with departing partitions, from 0 up to 1. */
+  /** Returns this member's rank among those with departing partitions, in [0, 1). */
   #turn(): number {
     const { ring, self } = this.#options;
     const senders = new Set([...ring.transitions.keys()].map((position) => ring.ownerOf(position)));
     return [...senders].sort().indexOf(self) / senders.size;
   }
 
-  /** The source of a partition's records, new or from a former transfer. */
+  /** Returns a partition's record source, reusing the one from an earlier transfer if possible. */
   sourceOf(position: number, target: NodeName, since: number): OwnershipSource {
     const known = this.#departing.get(position);
     if (known !== undefined && known.target === target && known.since === since) return known.source;
@@ -112,7 +111,7 @@ export class OwnershipHandoff {
     this.#departing.get(position)!.transfer = transfer;
   }
 
-  /** A transfer has ended. */
+  /** Called when a transfer has ended. */
   ended(transfer: OutgoingTransfer): void {
     const { position } = transfer.options;
     const departing = this.#departing.get(position);
@@ -121,17 +120,20 @@ export class OwnershipHandoff {
     if (departing.isDraining) this.#forget(position, departing, '');
   }
 
-  /** Advances each partition to its next state, if it can. Only `tick` deletes records. */
+  /** Advances each partition to its next state where possible. Only `tick` deletes records. */
   step(): void {
     for (const [position, departing] of this.#departing) {
-      // A new claimant may not know that the partition has moved: then this node owns it again, and all records stay.
+      // A new claimant may not know that the partition has moved. This node then owns it again and keeps all
+      // records.
       if (!departing.isDraining && this.#isDecided(position, departing)) this.#report(position, departing);
       else if (this.#options.ring.ownerOf(position) === departing.target) this.#drain(position, departing);
       else this.#forget(position, departing, 'the partition is no longer moving to that member');
     }
   }
 
-  /** Call it every few milliseconds: deletes some records of departed partitions, one partition after the other. */
+  /**
+   * Deletes some records of departed partitions, one partition at a time. Call this every few milliseconds.
+   */
   tick(): void {
     this.step();
     // Members that do not know the new ring still send requests here.
@@ -164,7 +166,8 @@ export class OwnershipHandoff {
     const { transfer, source } = departing;
     const isComingBack = this.#options.ring.transitions.get(position)?.nextOwner === this.#options.self;
     if (transfer?.state !== 'following' || isComingBack) {
-      // It is unknown which records the receiver has: all are sent again, as hints. Or the partition comes back.
+      // Either the partition is coming back, or it is unknown which records the receiver has, so all are
+      // resent as hints.
       this.#forget(position, departing, "the partition's owner has changed");
       return;
     }
@@ -184,50 +187,50 @@ export class OwnershipHandoff {
 }
 
 /**
- * The content of a chunk on its way: records of the scan up to a key; changed keys, from a serial number on; or
- * records that will be sent again in any case.
+ * What an in-flight chunk contains: scanned records up to a key, changed keys from a serial number onwards,
+ * or records that will be resent anyway.
  */
 type Sent =
   | { readonly kind: 'scanned'; readonly after: Buffer | undefined }
   | { readonly kind: 'changed'; readonly keys: readonly string[]; readonly firstSerial: number }
   | { readonly kind: 'superseded' };
 
-/** The keys that one member gets, of a partition that goes to several. */
+/** Selects one member's keys from a partition that is split among several. */
 interface KeyFilter {
   isWanted(key: Buffer): boolean;
-  /** About which share of the partition that is, from 0 to 1. */
+  /** The estimated fraction of the partition, from 0 to 1. */
   readonly share: number;
 }
 
 /**
- * The records of a partition that goes to its next owner: first all, in the order of the scan, and from the beginning
- * of the scan on every key that is written, with the record that it has when it is sent. So however long the transfer
- * takes, the receiver lags behind only by the chunks that are on their way.
+ * The records of a partition that is moving to its next owner. It sends all records in scan order, and also
+ * every key written since the scan started, with its record at the time of sending. However long the transfer
+ * takes, the receiver only lags by the chunks in flight.
  *
- * The source outlives the transfers that send it: after one has failed, the next continues behind the last
- * acknowledged record, unless the receiver may have lost some. When the receiver has become the owner, the source
- * drains: records that the receiver has are deleted here, and changes go there first.
+ * The source outlives its transfers. After one fails, the next resumes after the last acknowledged record,
+ * unless the receiver may have lost data. Once the receiver is the owner, the source drains: it sends any
+ * changes, and deletes the records that the receiver has.
  */
 export class OwnershipSource implements FollowingSource {
   readonly #vnode: Vnode;
   readonly #part: KeyFilter | undefined;
   readonly #scan: PartitionScan;
   readonly #changedKeysMax: number;
-  /** Changed keys (as latin1) that wait to be sent, with serial numbers that rise in their order. */
+  /** Changed keys waiting to be sent, as Latin-1 strings with increasing serial numbers. */
   readonly #changed = new Map<string, number>();
   #serial = 0;
   #inFlight: Sent[] = [];
-  /** Records of the scan up to this key are durable at the receiver. */
+  /** Scanned records up to this key are durable on the receiver. */
   #ackedAfter: Buffer | undefined;
   #hasBegun = false;
   #dataId: string | undefined;
   #isDraining = false;
   #wasScanned = false;
-  /** The last key that the drain has read. */
+  /** The last key read while draining. */
   #drainedAfter: Buffer | undefined;
   readonly #found = emptyRecordView();
 
-  /** With more than `changedKeysMax` changed keys that wait, the scan begins anew, and sends all records. */
+  /** If more than `changedKeysMax` changed keys are waiting, the scan restarts and resends all records. */
   constructor(vnode: Vnode, changedKeysMax: number, part?: KeyFilter) {
     this.#changedKeysMax = changedKeysMax;
     this.#part = part;
@@ -247,23 +250,25 @@ export class OwnershipSource implements FollowingSource {
     return this.#scan.isAtEnd;
   }
 
-  /** Whether the receiver owns the partition, and no records are left here. */
+  /** Whether the receiver owns the partition and no records are left here. */
   get isDrained(): boolean {
     return (
       this.#isDraining && this.#inFlight.length === 0 && this.isExhausted && this.#vnode.storage.isEmpty()
     );
   }
 
-  /** Keys (as latin1) whose records the receiver may lack; undefined: any. */
+  /**
+   * The keys, as Latin-1 strings, whose records the receiver may lack. Undefined means that it may lack any.
+   */
   get unacknowledged(): readonly string[] | undefined {
     if (!this.#isScanAcked) return undefined;
     const sent = this.#inFlight.flatMap((chunk) => (chunk.kind === 'changed' ? chunk.keys : []));
     return [...this.#changed.keys(), ...sent];
   }
 
-  /** Call it when a key of the receiver was written. */
+  /** Call this when one of the receiver's keys is written. */
   changed(key: Buffer, keyStart: number, keyEnd: number): void {
-    // The scan finds keys that are written before it begins.
+    // Keys written before the scan starts are found by the scan.
     if (this.#hasBegun) this.#note(key.toString('latin1', keyStart, keyEnd));
   }
 
@@ -274,8 +279,8 @@ export class OwnershipSource implements FollowingSource {
   }
 
   fill(chunk: ChunkBuilder): void {
-    // Scan and changes take turns, so that a key that is written all the time does not hold up the others; unless so
-    // many changes wait that a new scan is near, which would cost more.
+    // The scan and the changes take turns, so that a hot key cannot starve the rest. Changes get priority
+    // when so many are waiting that a full rescan, which costs more, is close.
     const canChangesWait = !this.#wasScanned && this.#changed.size < this.#changedKeysMax / 2;
     const isScanNext = !this.#scan.isAtEnd && (this.#changed.size === 0 || canChangesWait);
     this.#wasScanned = isScanNext;
@@ -309,19 +314,19 @@ export class OwnershipSource implements FollowingSource {
     return isSent && (oldest.done === true || oldest.value > mark);
   }
 
-  /** The receiver owns the partition now: records that it has may be deleted here. */
+  /** Called when the receiver has become the owner, so that the records it has may be deleted here. */
   drain(): void {
     this.#isDraining = true;
   }
 
   /**
-   * While it drains: reads up to so many records, and deletes those that the receiver has: all but changed ones that
-   * are not acknowledged. Returns how many it has read.
+   * Reads up to `recordsMax` records while draining, and deletes all except those with unacknowledged
+   * changes. Returns how many it read.
    */
   deleteSome(recordsMax: number): number {
     if (!this.#isDraining || !this.#isScanAcked) return 0;
     const keys: Buffer[] = [];
-    // A record that was damaged since it was sent is deleted as well.
+    // Also delete a record that has become corrupt since it was sent.
     const note = (key: Buffer) => {
       keys.push(Buffer.from(key));
     };
@@ -336,13 +341,13 @@ export class OwnershipSource implements FollowingSource {
         if (!this.#changed.has(text) && !unacknowledged.has(text)) this.#vnode.remove(key, 0, key.length);
       }
     } catch (error) {
-      // A record that cannot be deleted now is deleted later.
+      // A record that cannot be deleted now is retried later.
       if (!(error instanceof StorageError)) throw error;
     }
     return keys.length;
   }
 
-  /** Whether all records of the scan are durable at the receiver. */
+  /** Whether all scanned records are durable on the receiver. */
   get #isScanAcked(): boolean {
     return this.#scan.isAtEnd && this.#inFlight.every(({ kind }) => kind !== 'scanned');
   }
@@ -369,7 +374,7 @@ export class OwnershipSource implements FollowingSource {
     }
   }
 
-  /** A key that waits already keeps its place, since the record is read when it is sent. */
+  /** A key that is already queued keeps its position, because its record is only read when it is sent. */
   #note(text: string): void {
     if (this.#changed.has(text)) return;
     if (this.#changed.size < this.#changedKeysMax) this.#changed.set(text, ++this.#serial);

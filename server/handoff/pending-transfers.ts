@@ -1,4 +1,4 @@
-/** Transfers that are due: finds them, schedules retries, and reports the status of all transfers to operators. */
+/** Finds the transfers that are due, schedules retries, and reports transfer status to operators. */
 import { type NodeName, partitionName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
 import type { IncomingTransfer } from '../transfer/incoming-transfer.js';
@@ -7,13 +7,13 @@ import type { RepairRequest, TransferKind } from '../transfer/transfer-message.j
 import type { HandoffLimits } from '../transfer/transfer-throttle.js';
 import type { VnodeTable } from '../vnode/index.js';
 
-/** A transfer that this node has to send, whether or not it can begin now. */
+/** A transfer that this node has to send, whether or not it can start now. */
 export interface PendingTransfer {
   readonly kind: TransferKind;
   readonly position: number;
   readonly target: NodeName;
   readonly since: number;
-  /** Of a repair. */
+  /** Set for a repair. */
   readonly request?: RepairRequest;
 }
 
@@ -21,18 +21,19 @@ interface PendingTransfersOptions {
   readonly self: NodeName;
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
-  /** Of other members. */
+  /** Other members' repair requests. */
   readonly repairRequests: readonly RepairRequest[];
-  /** Transfers to the owners of the future ring. */
+  /** Transfers to the owners in the future ring. */
   readonly resizeTransfers: readonly PendingTransfer[];
-  /** Whether a partition goes to another owner, or has gone and is being deleted here. */
+  /** Whether a partition is moving to another owner, or has moved and is being deleted here. */
   isDeparting(position: number): boolean;
-  /** Whether a partition lacks records here: it does not go to another owner before it is complete. */
+  /** Whether a partition is missing records here. It is not handed off until it is complete. */
   isRefilling(position: number): boolean;
 }
 
 /**
- * All transfers that are due, by the ring, the records here and the requests of others; in the order of positions.
+ * Lists the due transfers in position order, based on the ring, the local records and other members'
+ * requests.
  */
 export function pendingTransfers(options: PendingTransfersOptions): PendingTransfer[] {
   const { self, ring, vnodes, repairRequests, resizeTransfers, isDeparting, isRefilling } = options;
@@ -47,14 +48,15 @@ export function pendingTransfers(options: PendingTransfersOptions): PendingTrans
   for (const { position, storage, hasHints } of vnodes.running()) {
     const owner = ring.ownerOf(position);
     if (owner === self || storage.isEmpty() || isDeparting(position)) continue;
-    // The owner has the records that came with the partition already; it may lack those that requests wrote here.
+    // The owner already has the records that came with the partition, but may lack those that requests wrote
+    // here.
     const isComing = ring.transitions.get(position)?.nextOwner === self;
     if (hasHints || !isComing) pending.push({ kind: 'hinted', position, target: owner, since: 0 });
   }
   return pending.sort((a, b) => a.position - b.position);
 }
 
-/** Ends with the name of the receiver. */
+/** The name ends with the receiver's name. */
 export function transferName({
   kind,
   position,
@@ -75,7 +77,7 @@ interface Wait {
   readonly lengthMs: number;
 }
 
-/** Delays between retries, which double, half of each by chance. `what` names a transfer or a member. */
+/** Exponential backoff with 50% jitter. `what` names a transfer or a member. */
 export class RetrySchedule {
   readonly #limits: Pick<HandoffLimits, 'retryFirstMs' | 'retryLastMs'>;
   readonly #random: () => number;
@@ -91,7 +93,7 @@ export class RetrySchedule {
     return wait === undefined || nowMs >= wait.untilMs;
   }
 
-  /** Retries after a delay twice as long as the last one. */
+  /** Schedules a retry after twice the previous delay. */
   failed(what: string, nowMs: number): void {
     const { retryFirstMs, retryLastMs } = this.#limits;
     const before = this.#waits.get(what);
@@ -99,7 +101,7 @@ export class RetrySchedule {
     this.#waits.set(what, { untilMs: nowMs + lengthMs * (0.5 + this.#random() / 2), lengthMs });
   }
 
-  /** The receiver was busy: retries after a short delay. */
+  /** Schedules a retry after a short delay, because the receiver was busy. */
   postponed(what: string, nowMs: number): void {
     const { retryFirstMs } = this.#limits;
     this.#waits.set(what, {
@@ -108,7 +110,7 @@ export class RetrySchedule {
     });
   }
 
-  /** Forgets the delays of all that match. */
+  /** Resets the delays of all matching names. */
   forget(matches: (what: string) => boolean): void {
     for (const what of this.#waits.keys()) if (matches(what)) this.#waits.delete(what);
   }
@@ -120,16 +122,16 @@ export interface TransferStatus {
   readonly from: NodeName;
   readonly to: NodeName;
   /**
-   * `waiting`: it has not begun, since the receiver is down or busy, or this node sends as much as it may.
-   * `following`: all records have arrived, and changes follow until the receiver owns the partition.
+   * `waiting` means that the receiver is down or busy, or this node is at its transfer limit. `following`
+   * means that all records have arrived, and changes are forwarded until the receiver owns the partition.
    */
   readonly state: 'waiting' | 'sending' | 'receiving' | 'following';
-  /** Records that are durable at the receiver, and about how many there are; 0 if that is not known. */
+  /** How many records are durable on the receiver, and the estimated total (0 if unknown). */
   readonly records: number;
   readonly recordsExpected: number;
   readonly bytes: number;
   readonly bytesPerSecond: number;
-  /** The time that is left at this rate; undefined while that is unknown. */
+  /** The estimated time left at the current rate, if known. */
   readonly remainingMs: number | undefined;
 }
 
@@ -185,7 +187,9 @@ export function waitingStatus(self: NodeName, due: PendingTransfer, recordsExpec
   };
 }
 
-/** A transfer as JSON: with the partition's index, and null for an unknown time. */
+/**
+ * Converts a transfer to JSON, with the partition index instead of its position and null for an unknown time.
+ */
 export function transferReport({ position, remainingMs, ...rest }: TransferStatus, ringSize: number) {
   return { partition: partitionName(position, ringSize), ...rest, remainingMs: remainingMs ?? null };
 }

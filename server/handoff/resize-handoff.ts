@@ -1,11 +1,11 @@
 /**
- * Resize handoff: while the ring is resized, brings the records of each partition that this node owns to the members
- * that own them in the future ring, and follows changes until that ring serves. The records of one partition belong
- * to several partitions of the future ring, and so to several members: each gets a transfer of its share, and this
- * node copies its own. When all have everything, the cluster hears that the partition is complete.
+ * Resize handoff sends the records of this node's partitions to their owners in the future ring, and forwards
+ * changes until that ring is served. One partition maps to several future partitions, and so to several
+ * members. Each gets a transfer of its share, and this node copies its own share locally. Once all of them
+ * have everything, the partition is reported as complete.
  *
- * Arrived records are counted while this node runs: a partition of the future ring is complete if everything has come
- * that can belong to it.
+ * Arrivals are only tracked in memory. A future partition is complete once everything that can belong to it
+ * has arrived.
  */
 import { type NodeName, partitionId } from '../ring/index.js';
 import type { RingOwnership, RingResize } from '../ring/ownership.js';
@@ -18,10 +18,10 @@ import { ResizeMapping, refused, type Vnode, type VnodeTable } from '../vnode/in
 import { OwnershipSource } from './ownership-handoff.js';
 import type { PendingTransfer } from './pending-transfers.js';
 
-/** The records of a partition that one member gets. */
+/** One member's share of a partition's records. */
 interface MemberShare {
   readonly source: OwnershipSource;
-  /** Of this node's own share. */
+  /** Set for this node's own share. */
   readonly own: LocalTransfer | undefined;
   transfer: OutgoingTransfer | undefined;
 }
@@ -32,23 +32,23 @@ interface DepartingPartition {
   isReported: boolean;
 }
 
-/** The resize that is under way, at this node. */
+/** This node's state for the resize in progress. */
 interface ResizeProgress {
   readonly resize: RingResize;
   readonly future: VnodeTable;
   readonly mapping: ResizeMapping;
   readonly departing: Map<number, DepartingPartition>;
-  /** Positions of this ring from which all records for this node have come. */
+  /** Positions in the current ring whose records for this node have all arrived. */
   readonly arrived: Set<number>;
 }
 
-/** The work that is left when the future ring serves. */
+/** The work that remains when the future ring starts being served. */
 export interface ResizeRemainder {
-  /** This node's positions of that ring that may lack records; undefined: any. */
+  /** This node's positions in that ring that may be missing records. Undefined means any of them. */
   readonly unfilled: ReadonlySet<number> | undefined;
   /**
-   * By position of this ring: keys (as latin1) that their new owners may lack; all keys of positions that are
-   * missing.
+   * For each position in the current ring, the Latin-1 keys that their new owners may lack. For a position
+   * that is not listed, they may lack any key.
    */
   readonly unsent: ReadonlyMap<number, readonly string[]>;
 }
@@ -57,18 +57,18 @@ interface ResizeHandoffOptions {
   readonly self: NodeName;
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
-  /** The vnodes of the future ring at this node. */
+  /** Returns this node's vnodes for the future ring. */
   futureVnodes(ringSize: number): VnodeTable;
   readonly transfers: TransferManager;
   /** See HandoffLimits. */
   readonly changedKeysMax: number;
-  /** Whether a partition lacks records here: it is not sent before it is complete. */
+  /** Whether a partition is missing records here. It is not sent until it is complete. */
   isRefilling(position: number): boolean;
-  /** All records of a partition are at their owners in the future ring. */
+  /** Called when all of a partition's records have reached their owners in the future ring. */
   handedOver(position: number): void;
-  /** Requests a call that sends changes soon. */
+  /** Schedules a call that sends pending changes. */
   requestFlush(): void;
-  /** Sends a record that was just written to its owner in the future ring; it may be lost. */
+  /** Sends a newly written record to its owner in the future ring. The message may be lost. */
   forwardRecord?(partition: number, key: Buffer, record: RecordView): void;
 }
 
@@ -81,12 +81,14 @@ export class ResizeHandoff {
     this.#options = options;
   }
 
-  /** A resize may have begun, ended or been given up: transfers that are not needed any more end at once. */
+  /**
+   * Called when a resize may have started, finished or been cancelled. Obsolete transfers end immediately.
+   */
   ringChanged(): void {
     this.#update();
   }
 
-  /** Transfers to other members, in the order of positions. */
+  /** Returns the pending transfers to other members, in position order. */
   pending(): PendingTransfer[] {
     const { self } = this.#options;
     const pending: PendingTransfer[] = [];
@@ -97,7 +99,7 @@ export class ResizeHandoff {
     return pending;
   }
 
-  /** The records of a partition that a member gets. */
+  /** Returns the source for one member's share of a partition. */
   sourceOf(position: number, target: NodeName): OwnershipSource {
     return this.#progress!.departing.get(position)!.shares.get(target)!.source;
   }
@@ -107,31 +109,31 @@ export class ResizeHandoff {
     this.#progress!.departing.get(position)!.shares.get(target)!.transfer = transfer;
   }
 
-  /** A transfer has ended: it begins again while the resize goes on. */
+  /** Called when a transfer has ended. It restarts if the resize is still in progress. */
   ended(transfer: OutgoingTransfer): void {
     const { position, target } = transfer.options;
     const share = this.#progress?.departing.get(position)?.shares.get(target);
     if (share?.transfer === transfer) share.transfer = undefined;
   }
 
-  /** Whether the resize that was decided at that epoch is under way. */
+  /** Whether the resize decided at this epoch is in progress. */
   isOf(since: number): boolean {
     this.#update();
     return this.#progress?.resize.since === since;
   }
 
-  /** One of this node's vnodes of the future ring. */
+  /** Any one of this node's vnodes in the future ring. */
   get ownVnode(): Vnode {
     const { future, resize } = this.#progress!;
     return future.at(Math.max(0, resize.owners.indexOf(this.#options.self)));
   }
 
-  /** Whether this node has records in vnodes of the future ring. */
+  /** Whether this node has records in the future ring's vnodes. */
   get hasRecords(): boolean {
     return this.#progress?.future.running().some(({ storage }) => !storage.isEmpty()) === true;
   }
 
-  /** The vnode of the future ring for a record at a position of this one. */
+  /** Returns the future vnode for a record at a position in the current ring. */
   futureVnode(position: number, key: Buffer, keyStart: number, keyEnd: number): Vnode {
     const { future, mapping } = this.#progress!;
     return future.at(mapping.positionOf(position, key, keyStart, keyEnd));
@@ -141,7 +143,7 @@ export class ResizeHandoff {
     this.#progress?.arrived.add(position);
   }
 
-  /** Copies this node's own shares, and reports complete partitions. */
+  /** Copies this node's own shares, and reports completed partitions. */
   step(): void {
     this.#update();
     this.copy(true);
@@ -152,7 +154,7 @@ export class ResizeHandoff {
     }
   }
 
-  /** Copies changes of this node's own shares and, if `isMore`, some of the other records. */
+  /** Copies changes in this node's own shares and, if `isMore` is set, some of the remaining records. */
   copy(isMore: boolean): void {
     const { self, transfers } = this.#options;
     const { throttle } = transfers;
@@ -161,15 +163,15 @@ export class ResizeHandoff {
       const own = shares.get(self)?.own;
       if (own === undefined || !(own.isFollowing || isOpen)) continue;
       const copy = () => own.step(throttle.chunkBytes);
-      // Following is not throttled, as in transfers.
+      // As in transfers, following changes is not throttled.
       if (own.isFollowing) copy();
       else throttle.run(copy);
-      // While there are requests, one such chunk at a time.
+      // Under load, copy only one such chunk at a time.
       if (!own.isFollowing && throttle.isBusy) isOpen = false;
     }
   }
 
-  /** The future ring serves: ends all transfers of the resize. */
+  /** Ends all of the resize's transfers, because the future ring is now being served. */
   finish(): ResizeRemainder {
     this.#update();
     const progress = this.#progress;
@@ -188,7 +190,7 @@ export class ResizeHandoff {
     return { unfilled, unsent };
   }
 
-  /** This node's positions in the future ring to which records may belong that have not come. */
+  /** Returns this node's future positions whose records may not all have arrived. */
   #unfilled({ resize, mapping, arrived, departing }: ResizeProgress): Set<number> {
     const { ring, self } = this.#options;
     const unfilled = new Set<number>();
@@ -200,7 +202,7 @@ export class ResizeHandoff {
     return unfilled;
   }
 
-  /** Begins with a new resize, and ends one that was given up. */
+  /** Starts tracking a new resize, and ends a cancelled one. */
   #update(): void {
     if (this.#isFinished) return;
     const { ring, vnodes, futureVnodes, transfers } = this.#options;
@@ -218,7 +220,7 @@ export class ResizeHandoff {
     if (this.#progress !== undefined) this.#beginOwned(this.#progress);
   }
 
-  /** Begins with partitions that this node owns and that are complete. */
+  /** Starts sending the complete partitions that this node owns. */
   #beginOwned(progress: ResizeProgress): void {
     const { self, ring, vnodes, isRefilling } = this.#options;
     for (let position = 0; position < ring.ringSize; position++)
@@ -245,7 +247,8 @@ export class ResizeHandoff {
     vnode.onChange = (key, start, end) => {
       shares.get(ownerOf(key, start, end))?.source.changed(key, start, end);
       requestFlush();
-      // The future ring may serve at other members before this one, which then take no more messages of transfers.
+      // Other members may switch to the future ring first, and then no longer accept these transfers'
+      // messages.
       if (departing.isReported && forwardRecord !== undefined && vnode.storage.get(key, start, end, found))
         forwardRecord(
           partitionId(mapping.positionOf(position, key, start, end), resize.owners.length),
@@ -256,7 +259,7 @@ export class ResizeHandoff {
     return departing;
   }
 
-  /** Follows no changes any more; returns the transfers that are under way. */
+  /** Stops following changes, and returns the transfers in progress. */
   #end(): OutgoingTransfer[] {
     const departing = [...(this.#progress?.departing.values() ?? [])];
     this.#progress = undefined;
@@ -265,7 +268,7 @@ export class ResizeHandoff {
   }
 }
 
-// One view for all calls: nothing here is asynchronous.
+// One shared view is safe, because nothing here is asynchronous.
 const found: RecordView = emptyRecordView();
 
 function hasArrived({ own, transfer }: MemberShare): boolean {
@@ -274,19 +277,16 @@ function hasArrived({ own, transfer }: MemberShare): boolean {
 
 interface LocalTransferOptions {
   readonly source: OwnershipSource;
-  /** Where the records come from. */
+  /** The vnode to copy from. */
   readonly vnode: Vnode;
-  /** Stores a record where it goes; false if it could not be stored. */
+  /** Stores a record at its destination. Returns false on failure. */
   apply(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
 }
 
-/**
- * Copies this node's own share of a partition to its vnodes of the future ring, and follows changes, as a transfer
- * does.
- */
+/** Copies this node's own share of a partition to its future vnodes, and follows changes like a transfer. */
 export class LocalTransfer {
   readonly #options: LocalTransferOptions;
-  /** The source's mark when the scan was complete. */
+  /** The source's mark at the time the scan completed. */
   #mark: number | undefined;
   #isSyncing = false;
 
@@ -295,17 +295,17 @@ export class LocalTransfer {
     options.source.accepted('self');
   }
 
-  /** Whether all records were copied, and changes follow. */
+  /** Whether all records have been copied, so that only changes remain. */
   get isFollowing(): boolean {
     return this.#mark !== undefined;
   }
 
-  /** Whether all records are copied and durable. */
+  /** Whether all records have been copied and are durable. */
   get hasArrived(): boolean {
     return this.#mark !== undefined && this.#options.source.isPast(this.#mark);
   }
 
-  /** Copies a chunk, unless the last one is not durable yet. */
+  /** Copies one chunk, unless the previous one is not durable yet. */
   step(chunkBytes: number): void {
     const { source, vnode, apply } = this.#options;
     if (this.#isSyncing) return;
@@ -315,7 +315,7 @@ export class LocalTransfer {
     try {
       source.fill(chunk);
     } catch (error) {
-      // Anti-entropy repairs a damaged record from the other replicas, and it is copied then.
+      // Anti-entropy repairs a corrupt record from the other replicas, and it is copied after that.
       if (!(error instanceof UnreadableRecordError)) throw error;
       return;
     }
@@ -338,7 +338,7 @@ export class LocalTransfer {
     });
   }
 
-  /** Records that were not stored are copied again, as changes. */
+  /** Records that could not be stored are copied again as changes. */
   #failed(): void {
     this.#options.source.failed();
     this.#mark = undefined;

@@ -1,6 +1,6 @@
 /**
- * Decides which transfers this node accepts, and stores their records; and finds the partitions that have become this
- * node's without their records.
+ * Decides which transfers this node accepts, and stores their records. Also detects partitions that this node
+ * has come to own without receiving their records.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -16,7 +16,9 @@ interface TransferAcceptorOptions {
   readonly vnodes: VnodeTable;
   readonly owned: OwnedPartitions;
   resize(): ResizeHandoff;
-  /** Moves the clock past a version of another member; false if it is too far in the future. */
+  /**
+   * Advances the clock past another member's version. Returns false if the version is too far in the future.
+   */
   observe(version: Buffer, offset: number): boolean;
 }
 
@@ -31,7 +33,7 @@ export class TransferAcceptor implements TransferReceiver {
     const { self, ring, resize } = this.#options;
     const owner = ring.ownerOf(position);
     if (begin.kind === 'resize' && owner === from && resize().isOf(begin.since)) return undefined;
-    // Also if the sender has an older ring, in which it still owns the partition.
+    // Accept it even if the sender has an older ring in which it still owns the partition.
     if (owner === self) return undefined;
     const transition = ring.transitions.get(position);
     const isDecided = owner === from && transition?.nextOwner === self && transition.since === begin.since;
@@ -44,7 +46,7 @@ export class TransferAcceptor implements TransferReceiver {
     return kind === 'resize' ? resize().ownVnode : vnodes.at(position);
   }
 
-  /** Of a resize: whether there are records anywhere in the future ring. */
+  /** For a resize, this checks for records anywhere in the future ring. */
   hasRecords({ kind, position }: TransferPlace): boolean {
     const { vnodes, resize } = this.#options;
     if (kind === 'resize') return resize().hasRecords;
@@ -56,7 +58,7 @@ export class TransferAcceptor implements TransferReceiver {
     try {
       if (!storage.get(key, keyStart, keyEnd, existing)) return false;
     } catch (error) {
-      // A damaged record is sent again.
+      // A corrupt record must be sent again.
       if (error instanceof StorageError) return false;
       throw error;
     }
@@ -79,21 +81,21 @@ export class TransferAcceptor implements TransferReceiver {
   }
 }
 
-// One view for all calls: nothing here is asynchronous.
+// One shared view is safe, because nothing here is asynchronous.
 const existing: RecordView = emptyRecordView();
 
 /**
- * The partitions that this node owns. One that came by a transfer is complete when that has arrived; one that came
- * without a transfer, for example since its owner was removed by force, lacks its records.
+ * Tracks the partitions that this node owns. One gained through a transfer is complete once that has arrived.
+ * One gained without a transfer, for example because its owner was force-removed, is missing its records.
  */
 export class OwnedPartitions {
   readonly #self: NodeName;
   readonly #ring: RingOwnership;
   #owned = new Set<number>();
   readonly #clusterId: () => string;
-  /** The cluster of the owned partitions, and whether this node was alone in it. */
+  /** Identifies the cluster that the owned partitions belong to, and whether this node was alone in it. */
   #cluster = '';
-  /** Partitions of which this node is the next owner: the epoch at which that was decided. */
+  /** Maps each partition that this node will own to the epoch at which that was decided. */
   #coming = new Map<number, number>();
   readonly #arrived = new Map<number, number>();
 
@@ -103,14 +105,14 @@ export class OwnedPartitions {
     this.#clusterId = clusterId;
   }
 
-  /** All records of a partition have come, by the transition of that epoch. */
+  /** Called when all of a partition's records have arrived for the transition of this epoch. */
   arrived(position: number, since: number): void {
     this.#arrived.set(position, since);
   }
 
-  /** Reads the ring, and returns the partitions that have become this node's without their records. */
+  /** Reads the ring, and returns the partitions that this node has gained without their records. */
   update(): number[] {
-    // Records of another cluster, or from when the node was alone, are not those of the cluster.
+    // Records from another cluster, or from when the node was alone, do not count as this cluster's.
     const cluster = `${this.#clusterId()} ${this.#ring.isAlone}`;
     if (cluster !== this.#cluster) this.#owned.clear();
     this.#cluster = cluster;

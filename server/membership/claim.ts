@@ -1,28 +1,31 @@
 /**
- * The claim: computes the owners of all partitions after members have joined or left. The result is always balanced:
- * members differ by one partition at most. It is also spaced, so that preference lists name distinct members: within
- * `targetN` neighbouring partitions, no member should own two. Rules, the most important first:
+ * The claim algorithm assigns partitions to members after joins and leaves. The result is always balanced, so
+ * members differ by at most one partition. It also aims for spacing, so that preference lists have distinct
+ * members: no member should own two of any `targetN` consecutive partitions. The rules, in order of priority:
  *
- * - A balanced ring that no member has to leave stays as it is, so claiming twice changes nothing.
- * - When members only join, at most ceil(Q/S) + target_n partitions move for each of them, and the ring gets the best
- *   spacing found within that. Fewer members than target_n get a plain stripe if that limit allows it; starting from a
- *   single member it always does.
- * - When a member leaves, or an operator wants a rebalance, spacing is more important than few moves: if few moves do
- *   not space the ring, it is striped again.
+ * - A balanced ring that no member is leaving stays as it is, so claiming is idempotent.
+ * - If members only join, at most ceil(Q/S) + target_n partitions move per member, with the best spacing
+ *   found within that limit. Fewer than target_n members get a plain stripe if the limit allows it, which
+ *   it always does when starting from a single member.
+ * - If a member leaves or an operator asks for a rebalance, spacing matters more than few moves. If a few
+ *   moves cannot space the ring, it is restriped.
  *
- * The claim moves as few partitions as balance needs, and then improves the spacing by a local search. It is
- * deterministic: the seed decides among equals, and the plan stores the seed.
+ * The claim first moves as few partitions as balance requires, then improves the spacing by local search. It
+ * is deterministic: ties are broken by a seed that the plan stores.
  */
 import assert from 'node:assert/strict';
 import { stripe, targetN as targetNDefault } from '../ring/index.js';
 
-/** In place of an owner: the partition needs a new one. */
+/** Marks a partition that needs a new owner. */
 export const unowned = -1;
 
 export interface ClaimOptions {
-  /** Current owners by position, as numbers of the members that may claim; `unowned` if the owner must give it up. */
+  /**
+   * The current owner of each position, as an index into the claiming members, or `unowned` if it must be
+   * given up.
+   */
   readonly before: Int16Array;
-  /** How many members may claim. */
+  /** The number of members that may own partitions. */
   readonly members: number;
   readonly seed: number;
   readonly targetN?: number;
@@ -30,10 +33,10 @@ export interface ClaimOptions {
   readonly isRebalance?: boolean | undefined;
 }
 
-/** Bounds the search: 20 steps for each partition take about 0.4 s on the largest ring. */
+/** Bounds the search. At 20 steps per partition, the largest ring takes about 0.4 s. */
 const stepsPerPartition = 20;
 
-/** The most partitions that may move when members join and none leaves. */
+/** Returns the maximum number of partitions that may move when members join and none leaves. */
 export function joinMovesMax(ringSize: number, members: number, joining: number, targetN: number): number {
   return joining * (Math.ceil(ringSize / members) + targetN);
 }
@@ -44,8 +47,8 @@ export function claim(options: ClaimOptions): Int16Array {
   const targetN = options.targetN ?? targetNDefault;
   assert(members > 0, 'a ring needs at least one member');
   const isFree = options.isRebalance === true || before.includes(unowned);
-  // A rebalance asks for no more distinct owners in a row than there are members: an impossible goal would hide the
-  // possible ones. Other changes place members as if more were to come.
+  // A rebalance asks for no more consecutive distinct owners than there are members, because an impossible
+  // goal would mask the achievable ones. Other changes leave space for future members.
   const distinct = options.isRebalance === true ? Math.min(targetN, members) : targetN;
   const table = new ClaimTable(before, members, distinct);
   if (!isFree && isBalanced(table)) return Int16Array.from(before);
@@ -79,7 +82,7 @@ function stripedTable(before: Int16Array, members: number, distinct: number): Cl
   return table;
 }
 
-/** How many partitions each member should have: those with most now may keep one more than the others. */
+/** Returns how many partitions each member should own. Those with the most now may keep one extra. */
 function quotas(table: ClaimTable): Int32Array {
   const [fewest] = evenShare(table);
   const quota = new Int32Array(table.counts.length).fill(fewest);
@@ -97,9 +100,9 @@ function fewestMoves(table: ClaimTable): number {
 }
 
 /**
- * Moves as few partitions as balance needs. The member that lacks most takes the next position, the one with the
- * lowest penalty; among equals the first one target_n behind its last, so that a member that joins a regular ring takes
- * every fourth position.
+ * Moves as few partitions as balance requires. The member furthest below its quota takes the position with
+ * the lowest penalty. Ties go to the first position target_n after its previous one, so a member that joins a
+ * regular ring takes every fourth position.
  */
 function balance(table: ClaimTable): void {
   const quota = quotas(table);
@@ -132,13 +135,13 @@ function neediest(table: ClaimTable, quota: Int32Array): number | undefined {
 }
 
 interface SearchLimits {
-  /** The most partitions that may change owner. */
+  /** Maximum number of partitions that may change owner. */
   readonly movesMax: number;
-  /** The most steps. */
+  /** Maximum number of search steps. */
   readonly stepsMax: number;
 }
 
-/** Improves the table in place, and leaves the best layout found in it. */
+/** Improves the table in place, leaving it with the best layout found. */
 function searchClaim(table: ClaimTable, limits: SearchLimits, random: SeededRandom): void {
   const search = new Search(table, limits, random);
   search.reducePenalty();
@@ -153,21 +156,21 @@ interface Change {
   moves: number;
 }
 
-/** For how many steps a member may not return to a position that it left. */
+/** For this many steps, a member may not return to a position that it left. */
 const tabuSteps = 12;
 
-/** How many other positions one step tries: enough to find a good one, since a large ring gets more steps. */
+/** How many other positions each step tries. This is enough, because a larger ring also gets more steps. */
 const triesMax = 128;
 
 /**
- * The local search (a tabu search): exchanges partitions between members while that lowers the spacing penalty, or
- * keeps it with fewer moves. Every step keeps the ring balanced. The number of moves never exceeds the limit; if it did
- * at the start, it never rises.
+ * A tabu search that exchanges partitions between members as long as that lowers the spacing penalty, or
+ * keeps it with fewer moves. Every step keeps the ring balanced. The number of moves never exceeds the limit,
+ * or never increases if it started above it.
  *
- * One step takes a position with a penalty and tries it against up to 128 other positions in two ways: swap the owners
- * of both, or return the first to its former owner and give the second in exchange. It makes the best change. If no
- * change is better, it may make one that is equally good, but a member may not return to a position for some steps
- * after it left it, so that the search does not go in circles.
+ * Each step picks a penalized position and tries it against up to 128 others in two ways: swapping their
+ * owners, or returning the first to its previous owner in exchange for the second. It applies the best
+ * change. If none is an improvement, it may apply an equally good one. To avoid cycles, a member may not
+ * return to a position for a few steps after leaving it.
  */
 class Search {
   readonly #table: ClaimTable;
@@ -217,7 +220,7 @@ class Search {
     }
   }
 
-  /** A random one of the positions whose owner has another partition too near. */
+  /** Picks a random position whose owner has another partition too close to it. */
   #penalizedPosition(): number {
     const table = this.#table;
     const start = this.#random.below(table.ringSize);
@@ -228,7 +231,7 @@ class Search {
     return start;
   }
 
-  /** The change with the lowest penalty, then with the fewest moves; a random one among equals. */
+  /** Returns the change with the lowest penalty, then the fewest moves. Ties are broken randomly. */
   #bestChange(first: number, avoidsTabu: boolean): Change {
     const table = this.#table;
     const best: Change = { kind: 'none', first, second: first, penalty: Infinity, moves: Infinity };
@@ -248,7 +251,7 @@ class Search {
     return best;
   }
 
-  /** The new owner of the first position, or `unowned` if the change would break the balance. */
+  /** Returns the first position's new owner, or `unowned` if the change would unbalance the ring. */
   #firstOwnerAfter(kind: 'swap' | 'return', first: number, second: number): number {
     const { owners, before, counts } = this.#table;
     const loser = owners[second]!;
@@ -266,7 +269,7 @@ class Search {
     );
   }
 
-  /** Notes the change if it is the best so far. */
+  /** Remembers the change if it is the best so far. */
   #keepIfBetter(
     kind: 'swap' | 'return',
     best: Change,
@@ -302,27 +305,30 @@ class Search {
 const changeKinds = ['swap', 'return'] as const;
 
 /**
- * The claim's working table: owners by position, partitions by member, the spacing penalty and the number of moves.
- * Each change updates all of them, so that the search can try millions of changes. Which changes are allowed is decided
- * by the search.
+ * The claim's working state: the owner of each position, each member's partition count, the spacing penalty
+ * and the number of moves. All are updated incrementally, so the search can try millions of changes. The
+ * search decides which changes are allowed.
  *
- * The penalty is a weighted sum over all pairs of partitions with the same owner at a distance below target_n, the wrap
- * of the ring included. Such a pair makes preference lists name a member twice: neighbours those of two, three and four
- * partitions, a pair at distance three only those of four. A list of two counts as much as ten of three, and one of
- * three as much as ten of four.
+ * The penalty is a weighted sum over all pairs of partitions that have the same owner and are less than
+ * target_n apart, including across the wrap. Such a pair puts a member in a preference list twice. Adjacent
+ * partitions affect lists of two, three and four, and a pair at distance three only lists of four. A list of
+ * two weighs as much as ten lists of three, and a list of three as much as ten of four.
  */
 class ClaimTable {
   readonly ringSize: number;
   readonly targetN: number;
   readonly owners: Int16Array;
   readonly before: Int16Array;
-  /** Partitions by member. */
+  /** The number of partitions that each member owns. */
   readonly counts: Int32Array;
   penalty = 0;
-  /** Positions with another owner than in `before`; those that had none count, too. */
+  /** The number of positions whose owner differs from `before`, including those that had none. */
   moves = 0;
   readonly #weights: Float64Array;
-  /** The largest distance that counts. On a small ring it is half the ring, so that no pair counts twice. */
+  /**
+   * The largest distance that is penalized. On a small ring it is half the ring, so that no pair counts
+   * twice.
+   */
   readonly #reach: number;
 
   constructor(before: Int16Array, members: number, targetN: number) {
@@ -342,7 +348,7 @@ class ClaimTable {
     }
   }
 
-  /** What the owner would add to the penalty at the position; 0 for `unowned`. */
+  /** Returns the penalty that this owner would add at this position, or 0 for `unowned`. */
   penaltyOf(position: number, owner: number): number {
     if (owner === unowned) return 0;
     const { owners, ringSize } = this;
@@ -356,7 +362,6 @@ class ClaimTable {
     return sum;
   }
 
-  /** Gives the position to the owner. */
   give(position: number, owner: number): void {
     const from = this.owners[position]!;
     if (from === owner) return;
@@ -368,7 +373,7 @@ class ClaimTable {
     this.moves += moves;
   }
 
-  /** By how much `moves` would change if the position were given to the owner. */
+  /** Returns how `moves` would change if the position were given to this owner. */
   movesOf(position: number, owner: number): number {
     const from = this.owners[position]!;
     const home = this.before[position]!;
@@ -377,27 +382,27 @@ class ClaimTable {
     return owner === home ? -1 : 0;
   }
 
-  /** The penalty if the first position went to the owner, and the second to the first one's owner. */
+  /** Returns the penalty after giving `first` to `owner`, and `second` to the previous owner of `first`. */
   penaltyAfter(first: number, owner: number, second: number): number {
     const { owners, ringSize } = this;
     const formerFirst = owners[first]!;
     const apart = Math.abs(first - second);
     const isNear = Math.min(apart, ringSize - apart) <= this.#reach;
     const given = this.penalty + this.penaltyOf(first, owner) - this.penaltyOf(first, formerFirst);
-    // If they are near, the second one's penalty depends on the first one's new owner.
+    // If the positions are close, the second one's penalty depends on the first one's new owner.
     if (isNear) owners[first] = owner;
     const both = given + this.penaltyOf(second, formerFirst) - this.penaltyOf(second, owners[second]!);
     if (isNear) owners[first] = formerFirst;
     return both;
   }
 
-  /** Takes over another layout for the same members. */
+  /** Adopts another layout of the same members. */
   copy(owners: Int16Array): void {
     for (let position = 0; position < this.ringSize; position++) this.give(position, owners[position]!);
   }
 }
 
-/** By distance: for target_n 4 a neighbour weighs 123, one at distance two 12, and one at distance three 1. */
+/** Returns the weight for each distance. For target_n 4, distances one, two and three weigh 123, 12 and 1. */
 function pairWeights(targetN: number): Float64Array {
   const weights = new Float64Array(targetN);
   for (let distance = 1; distance < targetN; distance++) {
@@ -409,8 +414,8 @@ function pairWeights(targetN: number): Float64Array {
 }
 
 /**
- * The random numbers of the search: the same seed gives the same numbers on every machine, so a plan can be made again
- * from the seed that it stores. Mulberry32 by Tommy Ettinger: its 32 bits of state are enough to choose among equals.
+ * Tommy Ettinger's Mulberry32 generator, whose 32 bits of state are enough for breaking ties. A seed gives
+ * the same numbers on every machine, so a plan can be reproduced from its stored seed.
  */
 export class SeededRandom {
   #state: number;
@@ -419,7 +424,7 @@ export class SeededRandom {
     this.#state = seed >>> 0;
   }
 
-  /** An integer from 0 to `limit` - 1, for a limit up to 2^32. */
+  /** Returns an integer in [0, limit), for a limit of up to 2^32. */
   below(limit: number): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = this.#state;

@@ -1,8 +1,8 @@
 /**
- * The changes that the claimant makes by itself, as one step from a decision to the next. It makes completed transitions
- * final, ends a resize, admits members that rejoin, assigns the partitions of removed members, finishes transitions
- * that a down member had interrupted, and removes members that have left. It moves nothing without a plan: on a balanced
- * ring whose owners are all members, a step changes nothing.
+ * The changes that the claimant makes on its own, each as one step from one decision to the next. It
+ * finalizes completed transitions, ends a resize, readmits members, reassigns the partitions of removed
+ * members, resumes transitions that a down member interrupted, and removes members that have left. It moves
+ * nothing without a plan, so a step on a balanced ring whose owners are all members changes nothing.
  */
 import type { NodeName } from '../ring/index.js';
 import {
@@ -26,7 +26,7 @@ export interface ClaimantView {
   readonly isHandoverDue: boolean;
 }
 
-/** One step at the claimant. Returns the same state when there is nothing to do. */
+/** Takes one step on the claimant. Returns the same state object if there is nothing to do. */
 export function claimantSteps(
   state: ClusterState,
   self: NodeName,
@@ -42,8 +42,8 @@ export function claimantSteps(
   if (next === state) {
     const unseen = unseenBy(state);
     if (unseen.length === 0 && state.decision.resize === undefined) next = withRestClaimed(next);
-    // An exiting member has seen a ring in which it owns nothing. So it may be removed even if it stopped before it
-    // has seen this state.
+    // An exiting member has already seen a ring in which it owns nothing, so it may be removed even if it
+    // stopped before seeing this state.
     const isExiting = (name: NodeName) => state.members.get(name)?.status === 'exiting';
     if (unseen.every((name) => isExiting(name) && isLost(name))) next = withExitedRemoved(next, self);
   }
@@ -51,7 +51,7 @@ export function claimantSteps(
   return { ...next, decision: { ...next.decision, epoch: state.decision.epoch + 1 } };
 }
 
-/** An exiting claimant leaves everything to its successor. If there is none, it still admits members that rejoin. */
+/** An exiting claimant leaves all decisions to its successor. If there is none, it still readmits members. */
 function mayDecide(state: ClusterState, self: NodeName): boolean {
   const candidates = membersWith(state, 'valid', 'leaving');
   const isLastVoter = candidates.length === 0 && state.members.get(self)?.status === 'exiting';
@@ -70,8 +70,9 @@ function withJoinsCancelled(state: ClusterState, self: NodeName): ClusterState {
 }
 
 /**
- * Admits members that rejoin, and joining members that own partitions. The latter were committed, and joined once more
- * at that moment, with an empty disk: they must not wait for a second commit, which an operator could clear.
+ * Admits rejoining members, and joining members that already own partitions. The latter were committed just
+ * as they joined again with an empty disk. They must not wait for a second commit, because an operator could
+ * clear it.
  */
 function withRejoinsAdmitted(state: ClusterState, self: NodeName): ClusterState {
   let next = state;
@@ -89,9 +90,9 @@ function withLastMemberKept(state: ClusterState, self: NodeName): ClusterState {
 }
 
 /**
- * Gives partitions that have been handed over to their new owners. Each decision costs every member a new ring and a
- * round of gossip, so completed transitions wait a little for the others. The old owners serve the partitions
- * meanwhile; if one of them goes down, nothing waits.
+ * Switches transferred partitions to their new owners. Each decision costs every member a new ring and a
+ * round of gossip, so completed transitions wait briefly for the others. The old owners keep serving in the
+ * meantime, and the wait ends if one of them goes down.
  */
 function withTransitionsDone(state: ClusterState, isDue: boolean): ClusterState {
   const { transitions } = state.decision;
@@ -105,7 +106,10 @@ function withTransitionsDone(state: ClusterState, isDue: boolean): ClusterState 
   return withDecision(state, { owners, transitions: left });
 }
 
-/** Cancels transitions from or to a member that is down or removed: its partitions stay until it is back. */
+/**
+ * Cancels transitions from or to a member that is down or removed. Those partitions stay put until it is
+ * back.
+ */
 function withTransitionsDropped(state: ClusterState): ClusterState {
   const { transitions } = state.decision;
   const kept = transitions.filter((transition) => !isStuck(state, transition));
@@ -119,7 +123,7 @@ function isStuck({ members }: ClusterState, { owner, nextOwner }: Transition): b
   });
 }
 
-/** Assigns the partitions of removed members at once: no member is left to hand them over. */
+/** Reassigns the partitions of removed members immediately, because nobody is left to hand them off. */
 function withRemovedOwnersReplaced(state: ClusterState): ClusterState {
   const { decision } = state;
   const gone = new Set(membersWith(state, 'invalid'));
@@ -129,10 +133,10 @@ function withRemovedOwnersReplaced(state: ClusterState): ClusterState {
   return withDecision(state, { owners, transitions: transitionsFor({ ...decision, owners }, claimed) });
 }
 
-/** States in which nothing is left to claim. States never change, so one try for each is enough. */
+/** States in which nothing is left to claim. States are immutable, so one attempt each is enough. */
 const claimedStates = new WeakSet<ClusterState>();
 
-/** Claims again what an interrupted transition has left, when nothing is in progress and no member is down. */
+/** Reclaims what an interrupted transition left undone, once nothing is in progress and no member is down. */
 function withRestClaimed(state: ClusterState): ClusterState {
   if (claimedStates.has(state)) return state;
   const { decision } = state;
@@ -144,7 +148,7 @@ function withRestClaimed(state: ClusterState): ClusterState {
   return state;
 }
 
-/** Removes exiting members that own nothing. The claimant never removes itself: its successor does. */
+/** Removes exiting members that own nothing. The claimant never removes itself; its successor does. */
 function withExitedRemoved(state: ClusterState, self: NodeName): ClusterState {
   let next = state;
   for (const name of membersWith(state, 'exiting')) {
@@ -155,7 +159,7 @@ function withExitedRemoved(state: ClusterState, self: NodeName): ClusterState {
   return next;
 }
 
-/** Whether a member owns a partition, or will after the transitions. */
+/** Whether a member owns a partition now or will after the transitions. */
 function ownsPartitions({ decision }: ClusterState, name: NodeName): boolean {
   return decision.owners.includes(name) || futureOwners(decision).includes(name);
 }

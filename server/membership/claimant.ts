@@ -1,14 +1,14 @@
 /**
- * The changes of the cluster's state that a node makes by itself, as one step of a pure function. The node notes the
- * state that it has seen, rejoins after it was down, exits when it has handed everything over, and votes for a new
- * claimant when there is none. If it is the claimant, it also makes the claimant's steps (claimant-steps.ts). A node
- * calls `tick` after every merge, and regularly.
+ * The changes that a node makes to the cluster state on its own, as one step of a pure function. The node
+ * records which state it has seen, rejoins after being down, exits once it has handed everything off, and
+ * votes for a new claimant if there is none. The claimant also takes the steps in claimant-steps.ts. A node
+ * calls `tick` after every merge and periodically.
  *
- * Only the claimant decides about owners, and a term has one claimant: a takeover needs the votes of a majority, and no
- * member votes twice in a term. So (term, epoch) identifies one decision, whatever the network does. An old claimant
- * that has not heard of the takeover decides in its old term, and any new term replaces that.
+ * Only the claimant assigns owners, and each term has one claimant, because a takeover needs a majority and
+ * no member votes twice in a term. So (term, epoch) identifies a decision, whatever the network does. An old
+ * claimant that has not heard of the takeover decides in its old term, which any newer term overrides.
  *
- * Exception: in a cluster of two, one member may take over alone, since the other is the claimant and is down.
+ * The exception is a two-member cluster, where one member may take over alone if the claimant is down.
  */
 import type { NodeName } from '../ring/index.js';
 import { claimantSteps } from './claimant-steps.js';
@@ -22,19 +22,22 @@ import {
 } from './cluster-state.js';
 import { isRingReady, noteSeen } from './ring-ready.js';
 
-/** What a step depends on beside the state. */
+/** The inputs to a step other than the state. */
 export interface MembershipView {
-  /** For how long the failure detector has seen the member as down, in milliseconds; 0 while it is up. */
+  /** Returns how long the failure detector has considered a member down, or 0 if it is up. */
   readonly downMs: (name: NodeName) => number;
-  /** How long a claimant must be down before another member takes over. Higher avoids needless takeovers. */
+  /**
+   * How long the claimant must be down before another member takes over. A higher value avoids needless
+   * takeovers.
+   */
   readonly takeoverTimeoutMs: number;
   /** Whether this node's vnodes hold no more records that another member needs. */
   readonly isDrained: () => boolean;
-  /** Whether completed transitions become final now, or wait for others that are in progress. */
+  /** Whether to finalize completed transitions now instead of waiting for those still in progress. */
   readonly isHandoverDue: boolean;
 }
 
-/** One step at `self`. Returns the same state when there is nothing to do. */
+/** Takes one step on `self`. Returns the same state object if there is nothing to do. */
 export function tick(state: ClusterState, self: NodeName, view: MembershipView): ClusterState {
   let next = withOwnStatus(state, self, view);
   next = vote(next, self, view);
@@ -47,8 +50,8 @@ export function tick(state: ClusterState, self: NodeName, view: MembershipView):
 }
 
 /**
- * Whether no member joins or leaves and no partition moves. Then, while all members are up and the state stays the same,
- * a step that changed nothing needs no repeating.
+ * Whether no member is joining or leaving and no partition is moving. In that case, a step that changed
+ * nothing need not be repeated while all members are up and the state is unchanged.
  */
 export const isAtRest = memoize(({ members, decision }: ClusterState): boolean => {
   const { transitions, resize } = decision;
@@ -57,8 +60,8 @@ export const isAtRest = memoize(({ members, decision }: ClusterState): boolean =
 });
 
 /**
- * Notes that the data of a partition is durable at its new owner, by a transition or the current resize. Called at the
- * partition's current owner.
+ * Records that a partition's data is durable on its new owner, for a transition or the current resize. The
+ * partition's current owner calls this.
  */
 export function completeTransition(state: ClusterState, position: number, owner: NodeName): ClusterState {
   const { transitions, resize, owners } = state.decision;
@@ -81,7 +84,7 @@ function withOwnStatus(state: ClusterState, self: NodeName, view: MembershipView
   return withMember(state, self, { status: 'exiting', writer: self });
 }
 
-/** Whether there is a claimant that may decide, and that has not been down for too long. */
+/** Whether there is a claimant that may decide and has not been down for too long. */
 function hasClaimant(state: ClusterState, self: NodeName, view: MembershipView): boolean {
   const { claimant } = state.decision;
   const status = state.members.get(claimant)?.status;
@@ -90,8 +93,9 @@ function hasClaimant(state: ClusterState, self: NodeName, view: MembershipView):
 }
 
 /**
- * Votes for the first member by name that is up, in the lowest term that is still open. A member that sees another first
- * one than before votes again, in a new term. Once all see the same members up, all vote for the same one.
+ * Votes for the first reachable member by name, in the lowest term that is still open. If a different member
+ * becomes first, the node votes again in a new term. Once all nodes agree on who is up, they all vote for the
+ * same member.
  */
 function vote(state: ClusterState, self: NodeName, view: MembershipView): ClusterState {
   if (!voters(state).includes(self) || hasClaimant(state, self, view)) return state;
@@ -130,7 +134,7 @@ function majority(state: ClusterState, electorate: readonly NodeName[]): number 
   return Math.floor(electorate.length / 2) + 1;
 }
 
-/** A claimant without a majority decides nothing: its decisions would be replaced by those of a new claimant. */
+/** A claimant without a majority makes no decisions, because a new claimant would override them. */
 function seesMajority(state: ClusterState, self: NodeName, view: MembershipView): boolean {
   const electorate = voters(state);
   const up = electorate.filter((name) => name === self || view.downMs(name) === 0);

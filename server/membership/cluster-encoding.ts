@@ -1,7 +1,7 @@
 /**
- * The encoding of a cluster state as JSON, for the ring file and for gossip, and the digests of its parts. It is
- * canonical: equal states give equal texts, so digests compare states. Reading checks everything, since a text may come
- * from a damaged disk or a node of another version.
+ * Encodes the cluster state as JSON for the ring file and for gossip, and computes digests of its parts. The
+ * encoding is canonical, so equal states have equal digests. Decoding validates everything, because the text
+ * may come from a corrupt disk or a node of another version.
  */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
@@ -28,7 +28,7 @@ const entries = <T extends z.ZodType>(entry: T) =>
     .transform((list): ReadonlyMap<NodeName, z.output<T>> => new Map(list as [NodeName, z.output<T>][]));
 const position = z.int().min(0);
 
-/** The parts of a state, which gossip sends one by one. */
+/** The parts of a state, which gossip sends separately. */
 const partSchemas = {
   members: entries(
     z.strictObject({
@@ -60,7 +60,8 @@ const partSchemas = {
         ...rest,
         owners: owners.map(nameOf),
         transitions: transitions.map(([at, owner, next, since]) => ({
-          // Makes it a small integer to V8. Beside an epoch it is read as a fraction, and slows all code for partitions.
+          // `| 0` makes this a small integer for V8. Next to an epoch it would be parsed as a float, which
+          // slows all partition code.
           position: at | 0,
           owner: nameOf(owner),
           nextOwner: nameOf(next),
@@ -104,16 +105,16 @@ const headSchema = {
 const stateSchema = z.strictObject({ ...headSchema, ...partSchemas });
 const deltaSchema = z.strictObject({ ...headSchema, ...z.object(partSchemas).partial().shape });
 
-/** Some parts of a state, with the fields that show whether they may be merged. */
+/** Some parts of a state, plus the fields that determine whether they may be merged. */
 export type ClusterDelta = Pick<ClusterState, 'clusterId' | 'hashVersion' | 'ringSize'> &
   Partial<Pick<ClusterState, PartName>>;
 
-/** The canonical JSON text of a state. */
+/** Encodes a state as canonical JSON. */
 export function encodeState(state: ClusterState): string {
   return encodeDelta(state);
 }
 
-/** The canonical JSON text of the parts that are there. */
+/** Encodes the parts that are present as canonical JSON. */
 export function encodeDelta(delta: ClusterDelta): string {
   const { clusterId, hashVersion, ringSize } = delta;
   const parts = partNames
@@ -123,19 +124,19 @@ export function encodeDelta(delta: ClusterDelta): string {
   return `${[head, ...parts].join(',')}}`;
 }
 
-/** Reads what encodeState wrote; throws a MembershipError that names the first thing that is wrong. */
+/** Decodes the output of `encodeState`. Throws a MembershipError that describes the first problem. */
 export function decodeState(text: string): ClusterState {
   const { format: _, ...state } = parsed(stateSchema, text);
   return checkedLengths(state);
 }
 
-/** Reads what encodeDelta wrote; throws a MembershipError that names the first thing that is wrong. */
+/** Decodes the output of `encodeDelta`. Throws a MembershipError that describes the first problem. */
 export function decodeDelta(text: string): ClusterDelta {
   const { format: _, ...delta } = parsed(deltaSchema, text);
   return checkedLengths(delta as ClusterDelta);
 }
 
-/** A digest of one part, 16 hex digits: equal parts have equal ones. */
+/** Returns a digest of one part, as 16 hex digits. */
 export function partDigest(state: ClusterState, part: PartName): string {
   let digest = digestsByPart.get(state[part]);
   if (digest === undefined) {
@@ -145,18 +146,18 @@ export function partDigest(state: ClusterState, part: PartName): string {
   return digest;
 }
 
-/** A digest of the parts that a plan depends on: members, decision, staged changes. */
+/** Returns a digest of the parts that a plan depends on: the members, the decision and the staged changes. */
 export const coreDigest = memoize((state: ClusterState): string =>
   ['members', 'decision', 'staged'].map((part) => partDigest(state, part as PartName)).join(''),
 );
 
-/** Parts are immutable, and most changes keep most of them, so each digest is computed once. */
+/** Parts are immutable and most changes leave most of them alone, so digests are cached. */
 const digestsByPart = new WeakMap<ClusterState[PartName], string>();
 
 function partText(state: ClusterState, part: PartName): string {
   if (part === 'decision') return decisionText(state);
   if (part === 'completions') return JSON.stringify(state.completions);
-  // Sorted, since entries may have their fields in any order.
+  // Sort for a canonical text, because insertion order can differ between nodes.
   const list = [...state[part]].sort(([a], [b]) => compareTexts(a, b));
   return JSON.stringify(list.map(([of, entry]) => [of, sorted(entry)]));
 }
@@ -169,7 +170,7 @@ function sorted(value: object): object {
   );
 }
 
-/** Owners as numbers into a list of names: a ring of 1024 takes kilobytes, not tens of them. */
+/** Owners are indices into a list of names, so a ring of 1024 takes a few kilobytes instead of tens. */
 function decisionText({ decision }: ClusterState): string {
   const { term, epoch, claimant, owners, transitions, resize, seed } = decision;
   const all = [

@@ -1,7 +1,8 @@
 /**
- * Merges two states of one cluster. Of each part, or entry of a part, the newer value wins, by a total order. So the
- * merge is commutative, associative and idempotent, and never goes back to an older value. If counters are equal, which
- * happens only after a disk was lost, the orders compare the whole content, so that every node chooses the same value.
+ * Merges two states of the same cluster. For each part or entry, the newer value wins according to a total
+ * order. The merge is therefore commutative, associative and idempotent, and never reverts to an older value.
+ * Counters can only be equal after a disk was lost. The whole content is then compared, so that every node
+ * picks the same value.
  */
 import assert from 'node:assert/strict';
 import type { NodeName } from '../ring/index.js';
@@ -15,10 +16,10 @@ import type {
   VoteEntry,
 } from './cluster-state.js';
 
-/** As a comparison for `sort`; zero only for equal content. */
+/** A comparator as for `sort`, which returns 0 only for equal content. */
 type Order<T> = (a: T, b: T) => number;
 
-/** Merges two states, for which `canMerge` must be true. */
+/** Merges two states. `canMerge` must be true for them. */
 export function mergeStates(a: ClusterState, b: ClusterState): ClusterState {
   assert(canMerge(a, b), 'states of two clusters');
   const decision = later(a.decision, b.decision, compareDecisions);
@@ -35,19 +36,19 @@ export function mergeStates(a: ClusterState, b: ClusterState): ClusterState {
   };
 }
 
-/** Whether two states belong to one cluster and hash keys in the same way. */
+/** Whether two states belong to the same cluster and hash keys the same way. */
 export function canMerge(a: ClusterState, b: ClusterState): boolean {
   return a.clusterId === b.clusterId && a.hashVersion === b.hashVersion;
 }
 
-/** Returns `a` itself if `b` has nothing newer. One list may belong to a larger ring than the other. */
+/** Returns `a` itself if `b` has nothing newer. The lists may belong to rings of different sizes. */
 function mergeCompletions(a: readonly number[], b: readonly number[]): readonly number[] {
   if (b.length <= a.length && b.every((since, position) => since <= a[position]!)) return a;
   const length = Math.max(a.length, b.length);
   return Array.from({ length }, (_, position) => Math.max(a[position] ?? 0, b[position] ?? 0));
 }
 
-/** If a member was changed twice at the same time, the status with the higher weight wins, as in Riak Core. */
+/** If a member was changed concurrently, the status with the higher weight wins, as in Riak Core. */
 const statusWeight: Readonly<Record<MemberStatus, number>> = {
   invalid: 6,
   down: 5,
@@ -109,7 +110,7 @@ function compareVotes(a: VoteEntry, b: VoteEntry): number {
   return a.term - b.term || compareTexts(a.candidate, b.candidate);
 }
 
-/** By code units: the same on every machine, whatever its language. */
+/** Compares by code unit, so that the order does not depend on the locale. */
 export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
@@ -118,7 +119,7 @@ function later<T>(a: T, b: T, order: Order<T>): T {
   return order(a, b) >= 0 ? a : b;
 }
 
-/** Returns `a` itself if `b` has nothing newer, so that its digest need not be computed again. */
+/** Returns `a` itself if `b` has nothing newer, so that its cached digest stays valid. */
 function mergeMaps<T>(
   a: ReadonlyMap<NodeName, T>,
   b: ReadonlyMap<NodeName, T>,

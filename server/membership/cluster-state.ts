@@ -1,16 +1,16 @@
 /**
- * The cluster's state, which every node keeps and gossips. A state is never modified: a change creates a new one. Two
- * states of one cluster merge (cluster-merge.ts), and the result does not depend on the order, number or route of
- * messages. For that, each part has defined writers, and a rule for which of two values is the newer one. No rule
- * compares wall clocks.
+ * The cluster state, which every node keeps and gossips. A state is immutable. Two states of the same cluster
+ * can be merged (cluster-merge.ts), and the result does not depend on the order, number or route of messages.
+ * To achieve that, each part has designated writers and a rule for which value is newer. No rule uses wall
+ * clocks.
  *
  * | part | written by | newer is |
  * |---|---|---|
- * | a member's entry | the member, the claimant, an operator at any node | the higher counter |
- * | the decision: claimant, owners, transitions, resize | the claimant of its term | the higher (term, epoch) |
- * | completions | the members that hand partitions over | the higher epoch, by position |
- * | staged changes | an operator at any node | the higher counter, by member |
- * | seen, votes | each member its own | the higher counter or term |
+ * | a member's entry | the member, the claimant, an operator on any node | the higher counter |
+ * | the decision: claimant, owners, transitions, resize | the term's claimant | the higher (term, epoch) |
+ * | completions | the members that hand off partitions | the higher epoch, per position |
+ * | staged changes | an operator on any node | the higher counter, per member |
+ * | seen, votes | each member, for itself | the higher counter or term |
  */
 import assert from 'node:assert/strict';
 import {
@@ -23,38 +23,41 @@ import {
 } from '../ring/index.js';
 
 /**
- * - joining: staged to join, and owns nothing; until the join is committed or cleared. Also a member that was down, for
- *   the moment in which it comes back, and a node that is alone since its cluster removed it.
+ * - joining: staged to join and owns nothing, until the join is committed or cleared. This is also the
+ *   status of a down member as it comes back, and of a node that its cluster has removed.
  * - valid: a full member.
- * - leaving: still owns partitions, and hands them over; until it owns none.
- * - exiting: has handed everything over and waits for its removal; for about one round of gossip.
- * - down: marked by an operator. It keeps its partitions and has no vote; until it is back.
- * - invalid: removed; for ever, unless it joins again.
+ * - leaving: still owns partitions and is handing them off.
+ * - exiting: has handed off everything, and waits about one round of gossip to be removed.
+ * - down: marked by an operator. It keeps its partitions but has no vote until it is back.
+ * - invalid: removed permanently, unless it joins again.
  */
 export type MemberStatus = 'joining' | 'valid' | 'leaving' | 'exiting' | 'down' | 'invalid';
 
 export interface MemberEntry {
   readonly status: MemberStatus;
-  /** Raised by every change of this entry. */
+  /** Incremented by every change to this entry. */
   readonly counter: number;
-  /** The node that made the change: tells apart two that raise one counter at the same time. */
+  /** The node that made the change. It breaks ties between concurrent increments of the counter. */
   readonly writer: NodeName;
-  /** host:clientPort/linkPort, written by the member itself; empty if it has none. */
+  /** host:clientPort/linkPort, written by the member itself. Empty if it has none. */
   readonly address: string;
-  /** Rejoins after it was down or has lost its data: the claimant admits it without a commit. */
+  /**
+   * True if the member is rejoining after being down or losing its data. The claimant admits it without a
+   * commit.
+   */
   readonly isRejoin: boolean;
 }
 
-/** A partition that goes from one member to another. */
+/** A partition that is moving from one member to another. */
 export interface Transition {
   readonly position: number;
   readonly owner: NodeName;
   readonly nextOwner: NodeName;
-  /** The ring epoch at which it was scheduled: its completion refers to it. */
+  /** The ring epoch at which it was scheduled. Its completion refers to this. */
   readonly since: number;
 }
 
-/** The ring that replaces the current one as soon as it is filled: see resize.ts. */
+/** The ring that replaces the current one once it is filled; see resize.ts. */
 export interface Resize {
   /** The owner of each position of the new ring. */
   readonly owners: readonly NodeName[];
@@ -62,27 +65,28 @@ export interface Resize {
   readonly since: number;
 }
 
-/** A decision of a claimant. A term has one claimant, so (term, epoch) identifies one decision. */
+/** A claimant's decision. Each term has one claimant, so (term, epoch) identifies it. */
 export interface Decision {
-  /** Counts claimants. Raised only by a takeover, for which a majority of the members has to vote. */
+  /** Incremented by each takeover, which needs the votes of a majority. */
   readonly term: number;
-  /** Counts decisions. */
+  /** Incremented by each decision. */
   readonly epoch: number;
   readonly claimant: NodeName;
   /** The owner of each position. */
   readonly owners: readonly NodeName[];
-  /** By position, each at most once. */
+  /** Sorted by position, with at most one per position. */
   readonly transitions: readonly Transition[];
-  /** Undefined unless the ring is being resized; there are no transitions then. */
+  /** Set while the ring is being resized, during which there are no transitions. */
   readonly resize: Resize | undefined;
-  /** The seed of the last plan, to claim again what it could not finish. */
+  /** The last plan's seed, used to reclaim whatever that plan could not finish. */
   readonly seed: number;
 }
 
 /**
- * The change that is staged for a member; `none` after it was committed or cleared. A cleared join is `cancel-join`
- * until the claimant has removed the member: if a commit and a clear meet, the claimant decides. Changes of the whole
- * ring (rebalance, resize, abort-resize) are staged for the member that received the command.
+ * The change staged for a member, which becomes `none` once it is committed or cleared. A cleared join is
+ * `cancel-join` until the claimant has removed the member, so the claimant resolves a race between commit and
+ * clear. Ring-wide changes (rebalance, resize, abort-resize) are staged under the member that received the
+ * command.
  */
 export type StagedAction =
   | { readonly kind: 'none' }
@@ -101,13 +105,13 @@ export interface StagedEntry {
   readonly writer: NodeName;
 }
 
-/** The core digest that a member has seen, with the member's own count of what it has seen. */
+/** The last core digest that a member has seen, with a counter that the member increments. */
 export interface SeenEntry {
   readonly counter: number;
   readonly digest: string;
 }
 
-/** A member's last vote for a new claimant; it gives one vote in a term. */
+/** A member's latest vote for a new claimant. It has one vote per term. */
 export interface VoteEntry {
   readonly term: number;
   readonly candidate: NodeName;
@@ -121,8 +125,8 @@ export interface ClusterState {
   readonly members: ReadonlyMap<NodeName, MemberEntry>;
   readonly decision: Decision;
   /**
-   * By position: the `since` of the last transition or resize that was completed there; 0 or missing if there was none.
-   * May be longer than the ring, after it was resized.
+   * For each position, the `since` of the last transition or resize completed there, or 0 or missing if there
+   * was none. After a resize it may be longer than the ring.
    */
   readonly completions: readonly number[];
   readonly staged: ReadonlyMap<NodeName, StagedEntry>;
@@ -131,15 +135,18 @@ export interface ClusterState {
 }
 
 /**
- * The state of a node that its cluster has removed: alone, and not serving clients until it joins another cluster, or
- * an operator admits it to its own by plan and commit.
+ * Creates the state of a node that its cluster has removed. It is alone, and does not serve clients until it
+ * joins another cluster or an operator admits it to its own with plan and commit.
  */
 export function createRemovedState(options: Parameters<typeof createClusterState>[0]): ClusterState {
   const { name } = options;
   return withMember(createClusterState(options), name, { status: 'joining', writer: name });
 }
 
-/** The state of a new cluster with one member, which owns everything and is the claimant. Throws a RingError. */
+/**
+ * Creates the state of a new single-member cluster, whose member owns everything and is the claimant. Throws
+ * a RingError for invalid options.
+ */
 export function createClusterState(options: {
   clusterId: string;
   ringSize: number;
@@ -170,8 +177,9 @@ export function createClusterState(options: {
 }
 
 /**
- * The state of a cluster that starts with a fixed list of members: all are valid, the ring is striped, and the first by
- * name is the claimant. Every member computes the same state from the same list. Throws a RingError.
+ * Creates the state of a cluster with a fixed member list. All members are valid, the ring is striped, and
+ * the first by name is the claimant. Every member computes the same state from the same list. Throws a
+ * RingError for invalid options.
  */
 export function createFormedState(options: {
   clusterId: string;
@@ -190,7 +198,7 @@ export function createFormedState(options: {
   return { ...first, members, decision: { ...first.decision, owners } };
 }
 
-/** The state with a member's entry changed by `writer`. */
+/** Returns the state with a member's entry changed by `writer`. */
 export function withMember(
   state: ClusterState,
   name: NodeName,
@@ -213,7 +221,10 @@ export function withMember(
   return { ...state, members };
 }
 
-/** The state with a new address of `name`, written by itself; the same state if it is no member or has not moved. */
+/**
+ * Returns the state with a member's own update of its address, or the same state if it is not a member or has
+ * not moved.
+ */
 export function withAddress(state: ClusterState, name: NodeName, address: string): ClusterState {
   const entry = state.members.get(name);
   if (entry === undefined || entry.address === address) return state;
@@ -221,24 +232,24 @@ export function withAddress(state: ClusterState, name: NodeName, address: string
   return withMember(state, name, { status, writer: name, address, isRejoin });
 }
 
-/** The names with one of the statuses, sorted. */
+/** Returns the sorted names of the members that have one of these statuses. */
 export function membersWith(state: ClusterState, ...statuses: MemberStatus[]): NodeName[] {
   const names: NodeName[] = [];
   for (const [name, { status }] of state.members) if (statuses.includes(status)) names.push(name);
   return names.sort();
 }
 
-/** Whether the cluster has one member, and no other is joining. */
+/** Whether the cluster has a single member and nobody is joining. */
 export function isAlone(state: ClusterState): boolean {
   return membersWith(state, 'joining', 'valid', 'leaving', 'exiting', 'down').length === 1;
 }
 
-/** The members that elect a claimant, and that must see a state before the ring is ready. */
+/** Returns the members that elect a claimant and must see a state before the ring is ready. */
 export const voters = memoize((state: ClusterState): readonly NodeName[] =>
   membersWith(state, 'valid', 'leaving', 'exiting'),
 );
 
-/** One number that rises with (term, epoch), to compare rings by. */
+/** Combines (term, epoch) into one increasing number for comparing rings. */
 export function ringEpoch(decision: Pick<Decision, 'term' | 'epoch'>): number {
   assert(decision.epoch < 2 ** 32 && decision.term < 2 ** 20, 'more decisions than a ring epoch can count');
   return decision.term * 2 ** 32 + decision.epoch;
@@ -248,7 +259,7 @@ export function isComplete(state: ClusterState, transition: Transition): boolean
   return (state.completions[transition.position] ?? 0) >= transition.since;
 }
 
-/** The owners after all transitions; during a resize, those of the new ring. */
+/** Returns the owners after all transitions, or those of the new ring during a resize. */
 export function futureOwners(decision: Decision): NodeName[] {
   if (decision.resize !== undefined) return [...decision.resize.owners];
   const owners = [...decision.owners];
@@ -257,32 +268,36 @@ export function futureOwners(decision: Decision): NodeName[] {
 }
 
 /**
- * Whether a node may serve clients by this state. A joining node may not: the others may have admitted it, and sent
- * clients to it, before it hears of that. Nor may an exiting one, which the others may have removed.
+ * Whether a node may serve clients in this state. A joining node may not, because the others may have
+ * admitted it and sent it clients before it knows. Nor may an exiting node, which the others may already have
+ * removed.
  */
 export function mayServe(state: ClusterState, self: NodeName): boolean {
   return !isOutside(state, self) && state.members.get(self)?.status !== 'exiting';
 }
 
-/** Joining, or removed by its cluster, and not in another one yet. */
+/** Whether the node is joining, or has been removed and is not in another cluster yet. */
 function isOutside(state: ClusterState, self: NodeName): boolean {
   const entry = state.members.get(self);
   return entry?.status === 'joining' && !entry.isRejoin;
 }
 
-/** Whether a node has left its cluster, or was removed from it, and is in no other one yet. */
+/** Whether a node has left or been removed from its cluster and is not in another one yet. */
 export function hasLeft(state: ClusterState, name: NodeName): boolean {
   return isOutside(state, name) && state.decision.claimant === name;
 }
 
-/** A member's status as people see it: a node that has left is `joining` in a cluster of its own, and wants nothing. */
+/**
+ * Returns the status shown to operators. Internally, a node that has left is `joining` its own cluster, which
+ * would be misleading.
+ */
 export function shownStatus(state: ClusterState, name: NodeName): MemberStatus | 'left' {
   return hasLeft(state, name) ? 'left' : state.members.get(name)!.status;
 }
 
 /**
- * The ring by which a node places its records. Until a joining member is admitted, it is the ring that it had alone,
- * with an epoch below that of any decision.
+ * Returns the ring that a node uses to place its records. Until a joining member is admitted, this is the
+ * ring it had on its own, with an epoch lower than any decision's.
  */
 export function servedRing(state: ClusterState, self: NodeName): Ring {
   if (!isOutside(state, self)) return ringOf(state);
@@ -298,8 +313,8 @@ export function servedRing(state: ClusterState, self: NodeName): Ring {
 }
 
 /**
- * The ring for requests: the members that have joined, and the current owners. A node may hear of a removal before it
- * hears of the new owners; until then the removed member is still in the ring.
+ * Returns the ring for requests, with the admitted members and the current owners. A node may learn of a
+ * removal before it learns the new owners, and until then the removed member stays in the ring.
  */
 export function ringOf(state: ClusterState): Ring {
   const { clusterId, hashVersion, ringSize, decision } = state;
@@ -311,8 +326,8 @@ export function ringOf(state: ClusterState): Ring {
 }
 
 /**
- * Remembers the results of a function of immutable values, such as states and their parts, for as long as the value
- * exists. Nodes compute the same of the same state many times a second.
+ * Caches a function of an immutable value, such as a state or one of its parts, for the lifetime of that
+ * value. Nodes derive the same results from the same state many times a second.
  */
 export function memoize<Value extends WeakKey, Result>(
   work: (value: Value) => Result,
@@ -330,11 +345,11 @@ export function memoize<Value extends WeakKey, Result>(
 
 export type MembershipErrorCode = 'bad-state-text';
 
-/** The error of reading a text that is no cluster state. Mistakes of operators are not errors, but replies. */
+/** Thrown for text that is not a valid cluster state. Operator errors are returned as replies instead. */
 export class MembershipError extends Error {
   override readonly name = 'MembershipError';
   readonly code: MembershipErrorCode;
-  /** Nothing was changed: a text is checked before it is used. */
+  /** Nothing was changed, because text is validated before it is used. */
   readonly definite = true;
 
   constructor(code: MembershipErrorCode, message: string, options?: ErrorOptions) {
@@ -343,19 +358,19 @@ export class MembershipError extends Error {
   }
 }
 
-/** One host, with a port for clients and one for other nodes. */
+/** A host with one port for clients and one for other nodes. */
 export interface MemberAddress {
   readonly host: string;
   readonly clientPort: number;
   readonly linkPort: number;
 }
 
-/** The address as text `host:clientPort/linkPort`, for example 127.0.0.1:7001/8001. */
+/** Formats an address as `host:clientPort/linkPort`, for example 127.0.0.1:7001/8001. */
 export function addressText({ host, clientPort, linkPort }: MemberAddress): string {
   return `${host}:${clientPort}/${linkPort}`;
 }
 
-/** Reads what `addressText` wrote; undefined for any other text. */
+/** Parses the output of `addressText`. Returns undefined for anything else. */
 export function parseAddress(text: string): MemberAddress | undefined {
   const match = /^(.+):([0-9]{1,5})\/([0-9]{1,5})$/.exec(text);
   if (match === null) return undefined;
@@ -365,5 +380,5 @@ export function parseAddress(text: string): MemberAddress | undefined {
   return { host, clientPort: ports[0], linkPort: ports[1] };
 }
 
-/** The address in a member's entry. */
+/** Parses the address in a member's entry. */
 export const addressOf = memoize(({ address }: Pick<MemberEntry, 'address'>) => parseAddress(address));

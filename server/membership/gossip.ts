@@ -1,7 +1,7 @@
 /**
- * Gossip: how two members exchange the cluster's state. A round is a digest from A to B, then the parts that differ and
- * B's digest from B to A, then A's differing parts to B. Any message may be lost, doubled or late: parts merge, and the
- * next round starts again.
+ * Gossip is how two members exchange the cluster state. In one round, A sends a digest, B replies with the
+ * differing parts and its own digest, and A sends its differing parts. Any message may be lost, duplicated or
+ * delayed, because parts merge and the next round starts afresh.
  */
 import * as z from 'zod';
 import type { NodeName } from '../ring/index.js';
@@ -9,7 +9,7 @@ import { type ClusterDelta, type PartName, partDigest, partNames } from './clust
 import { canMerge, mergeStates } from './cluster-merge.js';
 import { type ClusterState, MembershipError, memoize } from './cluster-state.js';
 
-/** A few hundred bytes that show which parts of two states differ. */
+/** A summary of a few hundred bytes that shows which parts of two states differ. */
 export interface ClusterDigest {
   readonly clusterId: string;
   readonly hashVersion: number;
@@ -18,7 +18,7 @@ export interface ClusterDigest {
 
 /**
  * - same: both states are equal.
- * - delta: the parts that differ, with a digest, so that the peer can send its parts back.
+ * - delta: the parts that differ, plus a digest so that the peer can send its parts back.
  * - refused: the peer belongs to another cluster, hashes keys differently, or was removed.
  */
 export type GossipReply =
@@ -42,7 +42,7 @@ const digestSchema = z.strictObject({
 
 export const encodeDigest = memoize((digest: ClusterDigest): string => JSON.stringify(digest));
 
-/** Reads what encodeDigest wrote; throws a MembershipError on anything else. */
+/** Decodes the output of `encodeDigest`. Throws a MembershipError for anything else. */
 export function decodeDigest(text: string): ClusterDigest {
   try {
     return digestSchema.parse(JSON.parse(text));
@@ -51,7 +51,7 @@ export function decodeDigest(text: string): ClusterDigest {
   }
 }
 
-/** The reply to the digest of a peer. */
+/** Computes the reply to a peer's digest. */
 export function replyToDigest(state: ClusterState, from: NodeName, digest: ClusterDigest): GossipReply {
   const code = refusal(state, from, digest);
   if (code !== undefined) return { kind: 'refused', code };
@@ -60,7 +60,10 @@ export function replyToDigest(state: ClusterState, from: NodeName, digest: Clust
   return { kind: 'delta', delta: deltaOf(state, differing), digest: digestOf(state) };
 }
 
-/** The state with a peer's parts merged in; the same state if they are not newer, or from another cluster. */
+/**
+ * Merges a peer's parts into the state. Returns the same state if they are not newer or belong to another
+ * cluster.
+ */
 export function mergeDelta(state: ClusterState, delta: ClusterDelta): ClusterState {
   const other: ClusterState = { ...state, ...delta };
   if (!canMerge(state, other)) return state;
@@ -72,7 +75,7 @@ export function isSameState(a: ClusterState, b: ClusterState): boolean {
   return canMerge(a, b) && partNames.every((part) => partDigest(a, part) === partDigest(b, part));
 }
 
-/** As isSameState, ignoring what others have seen: a node learns that again after a restart. */
+/** Like `isSameState`, but ignores what others have seen, which a node relearns after a restart. */
 export function isSameCluster(a: ClusterState, b: ClusterState): boolean {
   return (
     canMerge(a, b) &&
@@ -80,7 +83,7 @@ export function isSameCluster(a: ClusterState, b: ClusterState): boolean {
   );
 }
 
-/** The given parts of a state, to send. */
+/** Extracts parts of a state for sending. */
 export function deltaOf(state: ClusterState, parts: readonly PartName[] = partNames): ClusterDelta {
   const { clusterId, hashVersion, ringSize } = state;
   const some = Object.fromEntries(parts.map((part) => [part, state[part]]));
@@ -88,8 +91,8 @@ export function deltaOf(state: ClusterState, parts: readonly PartName[] = partNa
 }
 
 /**
- * The state of a removed member is ignored; it learns of its removal from its own entry, which any member may send. A
- * member that is marked down is accepted: the reply to its digest shows it that it must rejoin.
+ * A removed member's state is ignored. It learns of its removal from its own entry, which any member may
+ * send. A member marked as down is accepted, so that the reply tells it to rejoin.
  */
 function refusal(state: ClusterState, from: NodeName, digest: ClusterDigest): GossipRefusal | undefined {
   if (digest.clusterId !== state.clusterId) return 'other-cluster';

@@ -1,4 +1,4 @@
-/** Membership: members, owners of partitions, gossip, claim, staging, plan and commit. Sends and stores nothing. */
+/** Membership: members, partition owners, gossip, claim, staging, plan and commit. This code does no I/O. */
 export { type ClaimOptions, claim, joinMovesMax, unowned } from './claim.js';
 export { completeTransition, isAtRest, type MembershipView, tick } from './claimant.js';
 export {

@@ -1,6 +1,6 @@
 /**
- * The texts that operators read: the replies of `rkv admin` commands about members and the ring. Tables and sentences
- * are those of Riak Core wherever it has one, so that its manuals and scripts apply; tables are 79 columns wide.
+ * The replies of the `rkv admin` commands about members and the ring. Tables and sentences match Riak Core's
+ * wherever it has one, so that its manuals and scripts apply. Tables are 79 columns wide.
  */
 import { type NodeName, partitionName, stripe, targetN } from '../ring/index.js';
 import { compareTexts } from './cluster-merge.js';
@@ -29,7 +29,7 @@ import type { StageableAction, StagingRefusal } from './staging.js';
 /** The width of all tables and bars. */
 const columns = 79;
 
-/** Reply of `member-status`: a table of the members. `Pending` is a member's share after all transitions. */
+/** Formats the `member-status` table. `Pending` is a member's share after all transitions. */
 export function memberStatusText(state: ClusterState): string {
   const { decision, ringSize } = state;
   const isPending = decision.transitions.length > 0 || decision.resize !== undefined;
@@ -58,7 +58,9 @@ export function memberStatusText(state: ClusterState): string {
   );
 }
 
-/** Reply of `ring`: a letter for the owner of each partition, and a bar after every `targetN` of them. */
+/**
+ * Formats the `ring` reply: one letter for each partition's owner, and a bar after every `targetN` letters.
+ */
 export function ringText(
   state: ClusterState,
   options: { hasLegend?: boolean; isNumeric?: boolean } = {},
@@ -86,12 +88,15 @@ function count(owners: readonly NodeName[], name: NodeName): number {
   return owners.reduce((sum, owner) => sum + (owner === name ? 1 : 0), 0);
 }
 
-/** One decimal, halves rounded up: shares of a ring are exact in binary, so 31.25 prints 31.3 and never 31.2. */
+/**
+ * Rounds to one decimal, with halves rounded up. Ring shares are exact in binary, so 31.25 always prints as
+ * 31.3.
+ */
 function percent(owned: number, ringSize: number): string {
   return (Math.round((owned * 1000) / ringSize) / 10).toFixed(1);
 }
 
-/** Reply of `ring-status`: the claimant, the handoffs in progress, and the members that cannot be reached. */
+/** Formats the `ring-status` reply: the claimant, the handoffs in progress and the unreachable members. */
 export function ringStatusText(state: ClusterState, isUp: (name: NodeName) => boolean): string {
   return `${claimantText(state, isUp)}\n${handoffText(state, isUp)}\n${unreachableText(state, isUp)}`;
 }
@@ -173,7 +178,7 @@ function unreachableText(state: ClusterState, isUp: (name: NodeName) => boolean)
   );
 }
 
-/** Reply of `ringready`. */
+/** Formats the `ringready` reply. */
 export function ringReadyText(readiness: RingReadiness): string {
   const names = nameList(readiness.nodes);
   switch (readiness.kind) {
@@ -186,7 +191,7 @@ export function ringReadyText(readiness: RingReadiness): string {
   }
 }
 
-/** Reply of `plan`: the whole plan, or why there is none. `n` is the number of replicas of each key. */
+/** Formats the plan, or the reason why there is none. `n` is the number of replicas per key. */
 export function planText(result: PlanResult, n: number): string {
   if (result.kind === 'planned') return plannedText(result.plan, n);
   if (result.code === 'invalid_change') {
@@ -275,7 +280,7 @@ function warnings({ decision }: ClusterState, n: number): string[] {
   ];
 }
 
-/** The number of preference lists of `n` partitions that name a node twice. */
+/** Counts the preference lists of `n` partitions that contain a node twice. */
 export function listsWithRepeatedNodes(owners: ArrayLike<unknown>, n: number): number {
   let lists = 0;
   for (let start = 0; start < owners.length; start++) {
@@ -293,7 +298,7 @@ function movesText(title: string, verb: string, moves: readonly Moves[]): string
   return lines(`${title}: ${total}`, ...rows, '');
 }
 
-/** Reply of `commit`. */
+/** Formats the `commit` reply. */
 export function commitText(result: CommitResult): string {
   if (result.kind === 'committed') return lines('Cluster changes committed');
   switch (result.code) {
@@ -311,10 +316,10 @@ export function commitText(result: CommitResult): string {
   }
 }
 
-/** Reply of `clear`. */
+/** The `clear` reply. */
 export const clearText = lines('Cleared staged cluster changes');
 
-/** Reply of a command that has staged a change. */
+/** Formats the reply of a command that has staged a change. */
 export function stagedText(name: NodeName, action: StageableAction): string {
   switch (action.kind) {
     case 'leave':
@@ -332,7 +337,7 @@ export function stagedText(name: NodeName, action: StageableAction): string {
   }
 }
 
-/** Why a change of the member `name` was refused. */
+/** Explains why a change to the member `name` was refused. */
 export function refusalText(code: StagingRefusal, name: string, replacement = name): string {
   switch (code) {
     case 'self_join':
@@ -388,15 +393,15 @@ export function refusalText(code: StagingRefusal, name: string, replacement = na
   }
 }
 
-/** Reply of `join`. */
+/** Formats the `join` reply. */
 export function joinedText(name: NodeName, target: NodeName, isRejoin: boolean): string {
   if (isRejoin) return `Success: '${name}' has rejoined the cluster of '${target}' and is receiving its data`;
   return `Success: staged join request for '${name}' to '${target}'`;
 }
 
 /**
- * Reply to a command at a node that waits to join a cluster none of whose members can be reached. `reason` is why the
- * last link to the first of them failed, `outcome` a sentence about what the command did.
+ * Formats the reply on a node that is joining a cluster but cannot reach any of its members. `reason` is why
+ * the last link to the first of them failed, and `outcome` is a sentence about what the command did.
  */
 export function clusterUnreachableText(
   self: NodeName,
@@ -411,7 +416,7 @@ export function clusterUnreachableText(
   );
 }
 
-/** Added to the reply of a `join` while no member of the cluster can be reached. */
+/** Formats the warning added to a `join` reply while no member of the cluster is reachable. */
 export function noLinkYetText(members: readonly NodeName[], reason: string | undefined): string {
   return lines(
     `WARNING: this node has no link to ${nameList(members)} yet${inBrackets(reason)}`,
@@ -419,7 +424,7 @@ export function noLinkYetText(members: readonly NodeName[], reason: string | und
   );
 }
 
-/** Reply of `clear alone`; `isServing` is whether the node serves clients at once. */
+/** Formats the `clear alone` reply. `isServing` is whether the node serves clients right away. */
 export function joinCancelledText(self: NodeName, members: readonly NodeName[], isServing: boolean): string {
   return lines(
     `Success: '${self}' is a single-node cluster again and has kept its data`,
@@ -429,15 +434,15 @@ export function joinCancelledText(self: NodeName, members: readonly NodeName[], 
   );
 }
 
-/** Reply of `down`. */
+/** Formats the `down` reply. */
 export function downText(name: NodeName): string {
   return `Success: '${name}' marked as down`;
 }
 
-/** Reply of `resize abort`. */
+/** The `resize abort` reply. */
 export const abortText = 'Success: the resize is cancelled; the ring is unchanged';
 
-/** A title in the middle of a bar, as wide as the table. */
+/** Centres a title in a bar as wide as the table. */
 function titled(title: string): string {
   const free = columns - title.length - 2;
   const left = Math.floor(free / 2);
@@ -452,7 +457,7 @@ function inBrackets(reason: string | undefined): string {
   return reason === undefined ? '' : ` (${reason})`;
 }
 
-/** Joins lines, each with its line end. */
+/** Joins lines, ending each with a newline. */
 function lines(...list: string[]): string {
   return list.map((line) => `${line}\n`).join('');
 }

@@ -1,10 +1,10 @@
 /**
- * The plan computes the result of the staged changes, for the operator to read. The commit does exactly that, or
- * nothing. A plan has its seed and a digest of the state that it was made from, so every node computes the same plan
- * from the same state and seed.
+ * A plan shows the operator the result of the staged changes, and a commit applies exactly that or nothing. A
+ * plan stores its seed and a digest of the state it was made from, so every node computes the same plan from
+ * the same inputs.
  *
- * A plan has one transition, unlike Riak Core's, which may have several: the claim leads straight to a ring that it
- * would not change again. The plan is empty when nothing is staged.
+ * Unlike in Riak Core, a plan has at most one transition, because the claim goes straight to a stable ring.
+ * The plan is empty if nothing is staged.
  */
 import type { NodeName } from '../ring/index.js';
 import { coreDigest } from './cluster-encoding.js';
@@ -20,7 +20,7 @@ import {
   withStaged,
 } from './staging.js';
 
-/** The number of partitions that go from one member to another. */
+/** The number of partitions that move from one member to another. */
 export interface Moves {
   readonly from: NodeName;
   readonly to: NodeName;
@@ -28,11 +28,11 @@ export interface Moves {
 }
 
 export interface PlannedTransition {
-  /** The state after the commit: members, owners, and the transitions to be made. */
+  /** The state after the commit, with its members, owners and pending transitions. */
   readonly state: ClusterState;
-  /** Partitions of members removed by force: they get new owners at once, without their data. */
+  /** Partitions of force-removed members, which get new owners immediately and without their data. */
   readonly reassigned: readonly Moves[];
-  /** Partitions that are handed over with their data. */
+  /** Partitions that are handed off with their data. */
   readonly transfers: readonly Moves[];
 }
 
@@ -43,7 +43,7 @@ export interface ClusterPlan {
   readonly joins: readonly NodeName[];
   readonly changes: ReadonlyMap<NodeName, StageableAction>;
   readonly transitions: readonly PlannedTransition[];
-  /** Members that could not be reached, sorted; without those marked as down. */
+  /** The unreachable members, sorted, excluding those marked as down. */
   readonly unreached: readonly NodeName[];
 }
 
@@ -66,8 +66,8 @@ export type CommitResult =
     };
 
 /**
- * Plans the staged changes. The same state and seed give the same plan. All members must have seen the state, except
- * those that cannot be reached and will be removed by force.
+ * Plans the staged changes deterministically from the state and seed. All members must have seen the state,
+ * except unreachable ones that will be force-removed.
  */
 export function planChanges(
   state: ClusterState,
@@ -97,7 +97,7 @@ export function planChanges(
   };
 }
 
-/** Whether all voters have seen the state, except unreachable ones that are removed by force. */
+/** Whether all voters have seen the state, except unreachable ones that will be force-removed. */
 function isReadyExceptForced(
   state: ClusterState,
   { changes, unreached }: Pick<ClusterPlan, 'changes' | 'unreached'>,
@@ -105,14 +105,14 @@ function isReadyExceptForced(
   return unseenBy(state).every((name) => unreached.includes(name) && isForced(changes.get(name)));
 }
 
-/** Whether the member is removed at once, and its data lost. */
+/** Whether the member is removed immediately and its data is lost. */
 export function isForced(action: StageableAction | undefined): boolean {
   return action?.kind === 'force-remove' || action?.kind === 'force-replace';
 }
 
 /**
- * Commits the plan at the claimant, and clears the staged changes that it made. `plan` is the one that was printed last,
- * or undefined if there was none. Refused, with nothing changed, if the state has changed since.
+ * Commits the plan on the claimant, and clears the staged changes that it applied. `plan` is the last one
+ * shown, if any. If the state has changed since, the commit is refused and nothing changes.
  */
 export function commitPlan(state: ClusterState, plan: ClusterPlan | undefined, self: NodeName): CommitResult {
   const refused = (code: 'nothing_planned' | 'plan_changed' | 'ring_not_ready' | 'not_claimant') =>
@@ -121,9 +121,9 @@ export function commitPlan(state: ClusterState, plan: ClusterPlan | undefined, s
   if (stagedJoins(state).length === 0 && stagedChanges(state).size === 0) return refused('nothing_planned');
   if (plan === undefined || plan.transitions.length === 0) return refused('nothing_planned');
   if (!isReadyExceptForced(state, plan)) return refused('ring_not_ready');
-  // The same state and seed give the same plan: to compute it again would only delay requests.
+  // The same state and seed give the same plan, so recomputing it would only delay requests.
   if (plan.basis !== coreDigest(state)) return refused('plan_changed');
-  // Completions, votes and seen entries are no part of the plan, and may have changed since.
+  // Completions, votes and seen entries are not part of the plan, and may have changed since.
   const { members, decision, staged } = plan.transitions[0]!.state;
   return { kind: 'committed', state: { ...state, members, decision, staged } };
 }
@@ -155,7 +155,8 @@ function plannedTransition(
     const wasJoining = joins.includes(name);
     if (isAtOnce) forced.add(name);
     if ('replacement' in action) replaced.set(name, action.replacement);
-    // A member that was removed, and joined again before its partitions had new owners, hands them over.
+    // A member that was removed, but rejoined before its partitions were reassigned, still has to hand them
+    // off.
     const status = isAtOnce || (wasJoining && !owners.has(name)) ? 'invalid' : 'leaving';
     next = withMember(next, name, { status, writer: self });
   }
@@ -183,7 +184,7 @@ function withChangesCleared(state: ClusterState, changes: ClusterPlan['changes']
   return withStaged(state, actions, state.decision.claimant);
 }
 
-/** The moves between two lists of owners, sorted by names. */
+/** Counts the moves between two lists of owners, sorted by name. */
 function tally(before: readonly NodeName[], after: readonly NodeName[]): Moves[] {
   const counts = new Map<string, { from: NodeName; to: NodeName; partitions: number }>();
   for (const [position, from] of before.entries()) {

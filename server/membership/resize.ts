@@ -1,11 +1,11 @@
 /**
- * The owners after a change: of the same ring, by transitions, or of a ring with another number of partitions, by a
- * resize.
+ * Computes the owners after a change, either through transitions on the same ring or through a resize to a
+ * different number of partitions.
  *
- * A resize is staged, planned and committed like other changes. The commit creates a new ring, which all members fill
- * while the current one serves. When it is filled, the claimant replaces the current ring by it, in one decision. Until
- * then the resize can be aborted at any moment, since the current ring is untouched. No other change of owners is
- * possible during a resize.
+ * A resize is staged, planned and committed like any other change. The commit creates a new ring, which all
+ * members fill while they serve the current one. Once it is filled, the claimant switches to it in one
+ * decision. Until then the current ring is untouched, so the resize can be aborted at any time. No other
+ * ownership change is possible during a resize.
  */
 import { type NodeName, stripe, targetN } from '../ring/index.js';
 import { type ClaimOptions, claim, unowned } from './claim.js';
@@ -19,7 +19,7 @@ import {
 } from './cluster-state.js';
 import { type StagingResult, withStaged } from './staging.js';
 
-/** The decision with a new ring of this size, balanced and spaced over all members. */
+/** Returns the decision with a new ring of this size, balanced and spaced over all members. */
 export function resizedDecision(state: ClusterState, ringSize: number, seed: number): Decision {
   const { decision } = state;
   const members = membersWith(state, 'valid');
@@ -34,12 +34,12 @@ export function resizedDecision(state: ClusterState, ringSize: number, seed: num
   return { ...decision, epoch, resize: { owners, since }, seed };
 }
 
-/** Whether the new ring has all records of a partition, and receives every new write to it. */
+/** Whether the new ring has all of a partition's records and receives every new write to it. */
 export function isFilledFrom({ completions }: ClusterState, position: number, { since }: Resize): boolean {
   return (completions[position] ?? 0) >= since;
 }
 
-/** Stages the abort of the current resize, which the claimant makes as soon as it hears of it. */
+/** Stages an abort of the current resize, which the claimant applies as soon as it sees it. */
 export function abortResize(state: ClusterState, self: NodeName): StagingResult {
   const { resize } = state.decision;
   if (resize === undefined) return { kind: 'refused', code: 'not_resizing' };
@@ -47,7 +47,10 @@ export function abortResize(state: ClusterState, self: NodeName): StagingResult 
   return { kind: 'staged', state: withStaged(state, new Map([[self, action]]), self) };
 }
 
-/** The claimant's step for a resize: aborts it if that is staged, or switches to the new ring when it is filled. */
+/**
+ * The claimant's step for a resize: it applies a staged abort, or switches to the new ring once that is
+ * filled.
+ */
 export function withResizeEnded(state: ClusterState, self: NodeName): ClusterState {
   const { resize } = state.decision;
   const aborts = [...state.staged].filter(([, { action }]) => action.kind === 'abort-resize');
@@ -64,15 +67,15 @@ export function withResizeEnded(state: ClusterState, self: NodeName): ClusterSta
   return { ...next, ringSize: owners.length, decision: { ...decision, owners, resize: undefined } };
 }
 
-/** The members that may own partitions after all transitions. */
+/** Returns the members that may own partitions after all transitions. */
 export function claimingMembers(state: ClusterState): NodeName[] {
   return membersWith(state, 'valid', 'down');
 }
 
 /**
- * Claims partitions for the members that may own them: `future` are the owners so far, and partitions of other members,
- * and those that balance needs, get new ones. Nothing moves from or to a member that is down. Used by the plan, and by
- * the claimant to finish transitions that a down member had interrupted.
+ * Claims partitions for the members that may own them. `future` holds the owners so far. Partitions of other
+ * members, and any needed for balance, get new owners. Nothing moves from or to a member that is down. The
+ * plan uses this, and so does the claimant to finish interrupted transitions.
  */
 export function claimOwners(
   state: ClusterState,
@@ -95,13 +98,16 @@ export function claimOwners(
   });
 }
 
-/** A new owner for a partition whose owner was removed and whose claimed owner is down: members that are up, in turn. */
+/**
+ * Picks a reachable member, round-robin, for a partition whose owner was removed and whose claimed owner is
+ * down.
+ */
 function substitute(members: readonly NodeName[], down: ReadonlySet<NodeName>, position: number): NodeName {
   const up = members.filter((name) => !down.has(name));
   return up[position % up.length]!;
 }
 
-/** The transitions from the current owners to `owners`; those that are scheduled already stay as they are. */
+/** Returns the transitions from the current owners to `owners`, keeping those that are already scheduled. */
 export function transitionsTo(decision: Decision, owners: readonly NodeName[], since: number): Transition[] {
   const scheduled = new Map(decision.transitions.map((transition) => [transition.position, transition]));
   const transitions: Transition[] = [];

@@ -1,37 +1,37 @@
 /**
- * The ring file: the cluster's state as a node last knew it, so that after a restart it is the same member. Each save
- * creates a new file, and the last three are kept. If the newest is damaged, an older one will do, since gossip brings
- * the rest.
+ * The ring file stores a node's last known cluster state, so that it restarts as the same member. Each save
+ * creates a new file, and the last three are kept. If the newest is corrupt, an older one is enough, because
+ * gossip supplies the rest.
  *
- * A file is a line `rkv-ring <format> <checksum, 8 hex digits> <bytes>`, and that many bytes of JSON. The disk is an
- * argument: it must write a file completely or not at all, and durably.
+ * A file is the line `rkv-ring <format> <checksum, 8 hex digits> <bytes>` followed by that many bytes of
+ * JSON. The disk is passed in, and must write files atomically and durably.
  */
 import * as z from 'zod';
 import { isNodeName, type NodeName } from '../ring/index.js';
 import { decodeState, encodeState } from './cluster-encoding.js';
 import { type ClusterState, MembershipError } from './cluster-state.js';
 
-/** One folder; names have no path. Calls throw the errors of the disk. */
+/** Access to one directory, by file name. Methods throw the disk's errors. */
 export interface RingDisk {
   list(): string[];
   read(name: string): Buffer;
-  /** Returns when the file is complete and durable. */
+  /** Returns once the file is complete and durable. */
   write(name: string, bytes: Buffer): void;
   remove(name: string): void;
 }
 
 interface RingFileContent {
   readonly node: NodeName;
-  /** Copies of each of this node's records: fewer than n while it makes more of them. */
+  /** How many replicas this node's records have. This is below n while more are being created. */
   readonly copies: number;
   readonly state: ClusterState;
 }
 
-/** A file that cannot be read, and why. */
+/** An unreadable file, with the reason. */
 interface SkippedRingFile {
   readonly file: string;
   readonly why: string;
-  /** A later version of rkv wrote it: nothing is wrong with it. */
+  /** True if the file is intact but was written by a newer version of rkv. */
   readonly isNewer: boolean;
 }
 
@@ -56,7 +56,7 @@ export class RingFiles {
     this.#checksum = checksum;
   }
 
-  /** The newest readable content, if there is any, and the newer files that cannot be read. */
+  /** Returns the newest readable content, if any, and the newer files that could not be read. */
   load(): { content: RingFileContent | undefined; skipped: SkippedRingFile[] } {
     const skipped: SkippedRingFile[] = [];
     const numbers = this.#numbers();
@@ -72,14 +72,14 @@ export class RingFiles {
     return { content: undefined, skipped };
   }
 
-  /** Saves in a new file, and removes all but the last three. If it throws, the older files are still there. */
+  /** Saves to a new file and removes all but the last three. If it throws, the older files remain. */
   save(content: RingFileContent): void {
     this.#disk.write(nameOf(this.#next), encodeRingFile(content, this.#checksum));
     this.#next++;
     for (const number of this.#numbers().slice(ringFilesKept)) this.#disk.remove(nameOf(number));
   }
 
-  /** Newest first. */
+  /** Returns the file numbers, newest first. */
   #numbers(): number[] {
     return this.#disk
       .list()
@@ -100,7 +100,7 @@ export function encodeRingFile(
   return Buffer.concat([Buffer.from(`rkv-ring ${format} ${sum} ${body.length}\n`), body]);
 }
 
-/** Reads what encodeRingFile wrote; throws a MembershipError that says what is wrong. */
+/** Decodes the output of `encodeRingFile`. Throws a MembershipError that describes the problem. */
 export function decodeRingFile(bytes: Buffer, checksum: (bytes: Buffer) => number): RingFileContent {
   const headEnd = bytes.indexOf(10);
   const head = /^rkv-ring ([0-9]+) ([0-9a-f]{8}) ([0-9]+)$/.exec(

@@ -1,7 +1,6 @@
 /**
- * Whether the ring is ready: every voter has seen the members, the decision and the staged changes of this state.
- * Members that are down or joining do not count. Each member notes the digest of the state that it has seen in an entry
- * of its own.
+ * The ring is ready when every voter has seen this state's members, decision and staged changes. Members that
+ * are down or joining do not count. Each member records the digest of the last state it saw in its own entry.
  */
 import type { NodeName } from '../ring/index.js';
 import { coreDigest } from './cluster-encoding.js';
@@ -11,7 +10,10 @@ export function isRingReady(state: ClusterState): boolean {
   return unseenBy(state).length === 0;
 }
 
-/** The voters that have not seen this state yet, sorted; none in a cluster of one, which needs no gossip. */
+/**
+ * Returns the sorted voters that have not seen this state. A single-node cluster needs no gossip, so it has
+ * none.
+ */
 export const unseenBy = memoize((state: ClusterState): readonly NodeName[] => {
   const names = voters(state);
   if (names.length === 1) return [];
@@ -19,13 +21,15 @@ export const unseenBy = memoize((state: ClusterState): readonly NodeName[] => {
   return names.filter((name) => state.seen.get(name)?.digest !== digest);
 });
 
-/** As isRingReady, for a member that has just changed the state: whether all other voters have seen it. */
+/**
+ * Like `isRingReady`, for a member that has just changed the state: whether all other voters have seen it.
+ */
 export function isSeenByOthers(state: ClusterState, self: NodeName): boolean {
   const digest = coreDigest(state);
   return voters(state).every((name) => name === self || state.seen.get(name)?.digest === digest);
 }
 
-/** The state with a note that `self` has seen it; the same state if it is noted already. */
+/** Records that `self` has seen the state. Returns the same state if that is already recorded. */
 export function noteSeen(state: ClusterState, self: NodeName): ClusterState {
   const digest = coreDigest(state);
   const noted = state.seen.get(self);
@@ -35,13 +39,13 @@ export function noteSeen(state: ClusterState, self: NodeName): ClusterState {
   return { ...state, seen };
 }
 
-/** The result of `ringready`: the voters, or those that keep the ring from being ready. */
+/** The result of `ringready`: either all voters, or those that keep the ring from being ready. */
 export type RingReadiness =
   | { readonly kind: 'ready'; readonly nodes: readonly NodeName[] }
   | { readonly kind: 'nodes_down'; readonly nodes: readonly NodeName[] }
   | { readonly kind: 'different_owners'; readonly nodes: readonly NodeName[] };
 
-/** A voter that cannot be reached makes readiness unknown, so `nodes_down` comes first. */
+/** An unreachable voter makes readiness unknown, so `nodes_down` takes precedence. */
 export function ringReadiness(state: ClusterState, isUp: (name: NodeName) => boolean): RingReadiness {
   const names = voters(state);
   const down = names.filter((name) => !isUp(name));

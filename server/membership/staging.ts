@@ -1,7 +1,7 @@
 /**
- * Staging: the changes that operators want and have not committed yet, as entries of the cluster's state. They are
- * staged at any node and spread by gossip, so staging works while the claimant is down. The plan checks all of them
- * once more, together. Each function returns the new state, or why the change is refused.
+ * Staged changes are those that operators have requested but not committed. They are entries in the cluster
+ * state, staged on any node and spread by gossip, so staging works while the claimant is down. The plan
+ * validates them again as a whole. Each function returns the new state or the reason for refusing the change.
  */
 import type { NodeName } from '../ring/index.js';
 import {
@@ -37,18 +37,18 @@ export type StagingResult =
   | { readonly kind: 'refused'; readonly code: StagingRefusal };
 
 /**
- * A change that can be staged, of one member or of the ring (a rebalance or a resize). A join is staged by its joining
- * member. `down` and the abort of a resize take effect at once.
+ * A stageable change to one member or to the ring (a rebalance or resize). A join is staged by the joining
+ * member. `down` and aborting a resize take effect immediately.
  */
 export type StageableAction = Exclude<StagedAction, { kind: 'none' | 'cancel-join' | 'abort-resize' }>;
 
 /**
- * The state in which `self`, alone so far, is a joining member of the target's cluster. Its own data is not touched.
- * Refused if `self` has other members in its own cluster, or is a member of this one already. To stage the same join
- * again changes nothing, since the reply to the first one may have been lost.
+ * Returns the state in which `self`, a single-node cluster so far, is joining the target's cluster. Its data
+ * is untouched. The join is refused if `self` has other members or already belongs to this cluster. Repeating
+ * a join changes nothing, because the first reply may have been lost.
  *
- * A node that is still a member there, and has lost its own state, rejoins without a commit: it receives its data
- * again. If it had to be committed, an operator could clear the join, and with it the node's partitions.
+ * A node that is still a member but has lost its state rejoins without a commit, and gets its data back. If a
+ * commit were needed, an operator could clear the join, and the node's partitions with it.
  */
 export function joinCluster(own: ClusterState, target: ClusterState, self: NodeName): StagingResult {
   if (own.clusterId === target.clusterId && stagedJoins(own).includes(self)) return staged(own);
@@ -65,7 +65,7 @@ export function joinCluster(own: ClusterState, target: ClusterState, self: NodeN
   return staged(withMember(target, self, { status: 'joining', writer: self, address, isRejoin }));
 }
 
-/** Stages a change of `name`; `self` is the node that received the command. */
+/** Stages a change to the member `name`. `self` is the node that received the command. */
 export function stageChange(
   state: ClusterState,
   request: { name: NodeName; action: StageableAction; self: NodeName },
@@ -77,8 +77,8 @@ export function stageChange(
 }
 
 /**
- * Marks a member as down, at once and without a plan: it loses its vote and keeps its partitions. Refused while the
- * failure detector sees it up.
+ * Marks a member as down, immediately and without a plan. It loses its vote but keeps its partitions. This is
+ * refused while the failure detector sees it as up.
  */
 export function markDown(
   state: ClusterState,
@@ -94,9 +94,9 @@ export function markDown(
 }
 
 /**
- * Clears all staged changes. The claimant removes members that were joining; they keep running with their data, each
- * as a cluster of its own. Exception: a node that is alone and joining was removed from its cluster before, and its
- * join makes it serve again, so it stays staged.
+ * Clears all staged changes. The claimant removes joining members, which keep running with their data as
+ * single-node clusters. The exception is a node that is alone and joining because its cluster removed it.
+ * That join lets it serve again, so it stays staged.
  */
 export function clearStaged(state: ClusterState, self: NodeName): ClusterState {
   const actions = new Map<NodeName, StagedAction>();
@@ -107,7 +107,10 @@ export function clearStaged(state: ClusterState, self: NodeName): ClusterState {
   return actions.size === 0 ? state : withStaged(state, actions, self);
 }
 
-/** The members that a commit would admit, sorted. Members that rejoin need no commit and are not among them. */
+/**
+ * Returns the sorted members that a commit would admit. Rejoining members need no commit and are not
+ * included.
+ */
 export function stagedJoins(state: ClusterState): NodeName[] {
   return membersWith(state, 'joining').filter(
     (name) =>
@@ -115,7 +118,7 @@ export function stagedJoins(state: ClusterState): NodeName[] {
   );
 }
 
-/** The staged changes of current members, sorted by name; without joins. */
+/** Returns the staged changes of current members, sorted by name and excluding joins. */
 export function stagedChanges(state: ClusterState): ReadonlyMap<NodeName, StageableAction> {
   const changes: [NodeName, StageableAction][] = [];
   for (const [name, { action }] of state.staged) {
@@ -126,9 +129,9 @@ export function stagedChanges(state: ClusterState): ReadonlyMap<NodeName, Stagea
 }
 
 /**
- * The voters that `self` waits for to decide about its join, if none of them can be reached; otherwise empty. They may
- * have committed the join and sent clients to `self`, so it cannot cancel the join by itself: only an operator knows
- * that they will not come back. See `withOwnJoinCancelled`.
+ * If `self` is waiting for its join to be decided and cannot reach any voter, returns those voters. Otherwise
+ * returns an empty list. They may have committed the join and sent clients to `self`, so only an operator who
+ * knows that they will not return can cancel it. See `withOwnJoinCancelled`.
  */
 export function unreachableVoters(
   state: ClusterState,
@@ -142,14 +145,14 @@ export function unreachableVoters(
 }
 
 /**
- * The state in which `self` was removed, for `self` alone: it is not gossiped. If the cluster comes back, `self` is in
- * another one and does not count as its member.
+ * Returns a local state in which `self` has been removed. It is not gossiped. If the cluster comes back,
+ * `self` is in a different cluster and does not count as a member.
  */
 export function withOwnJoinCancelled(state: ClusterState, self: NodeName): ClusterState {
   return withMember(state, self, { status: 'invalid', writer: self });
 }
 
-/** The state with new staged actions for some members. */
+/** Returns the state with new staged actions for some members. */
 export function withStaged(
   state: ClusterState,
   actions: ReadonlyMap<NodeName, StagedAction>,
@@ -162,7 +165,10 @@ export function withStaged(
   return { ...state, staged: entries };
 }
 
-/** Why a change cannot be staged, or cannot stay staged beside the others; undefined if it can. */
+/**
+ * Returns why a change cannot be staged, or cannot stay staged alongside the others. Undefined means that it
+ * can.
+ */
 export function changeRefusal(
   state: ClusterState,
   name: NodeName,
@@ -183,7 +189,7 @@ export function changeRefusal(
   return isLastMember(state, name) ? 'only_member' : undefined;
 }
 
-/** A resize needs a cluster with no other change and no member down. */
+/** A resize requires that no other change is pending and no member is down. */
 function resizeRefusal(state: ClusterState, name: NodeName, ringSize: number): StagingRefusal | undefined {
   if (ringSize === state.ringSize) return 'same_size';
   const others = [...stagedChanges(state)].filter(([other, { kind }]) => other !== name || kind !== 'resize');

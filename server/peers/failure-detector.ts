@@ -1,13 +1,13 @@
 /**
- * Decides when a member is suspected, and so taken for down: when nothing was received from it for `suspectMs`, or when
- * what is received may have been sent more than `lateMs` ago.
+ * Decides when a member is considered down: when it has been silent for `suspectMs`, or when its messages may
+ * be more than `lateMs` old.
  *
- * A stopped member is silent; a late link need not be, since what waits in it still arrives. So a heartbeat carries its
- * sender's time, and returns the newest time that the sender has received from the other side. Whatever comes behind it
- * was sent after that time, by the receiver's own clock: no two clocks need agree. A link on which something older than
- * `lateMs` may come is ended, so no message takes effect later than that.
+ * A stopped member is silent, but a slow link is not, because its backlog keeps arriving. Each heartbeat
+ * therefore carries the sender's time and echoes the latest time received from the other side. Everything
+ * after it was sent later than the echoed time on the receiver's own clock, so clocks need not agree. A link
+ * that might deliver anything older than `lateMs` is closed, so no message takes effect later than that.
  *
- * Connecting, and ending the links of suspected members, is left to peer-links.ts.
+ * peer-links.ts opens connections and closes those of suspected members.
  */
 import type { LinkTimes } from '../node-options.js';
 import { flagHeard, type LinkMessage } from '../protocol/index.js';
@@ -22,13 +22,16 @@ export class FailureDetector {
     this.#times = times;
   }
 
-  /** Why a peer, or a node that is no member, is suspected for its silence; undefined while it is not. */
+  /** Returns the reason if a peer or non-member has been silent for too long, otherwise undefined. */
   silence({ receivedMs }: Pick<Peer | IncomingLink, 'receivedMs'>, nowMs: number): string | undefined {
     const { suspectMs } = this.#times;
     return nowMs - receivedMs > suspectMs ? `nothing was received for ${suspectMs} ms` : undefined;
   }
 
-  /** Why the link of a member must be ended, if its messages may be too old; undefined while they are not. */
+  /**
+   * Returns the reason if a member's messages may be too old and its link must be closed, otherwise
+   * undefined.
+   */
   lateness({ sentAfterMs }: IncomingLink, nowMs: number): string | undefined {
     const { lateMs } = this.#times;
     return nowMs - sentAfterMs > lateMs
@@ -37,8 +40,8 @@ export class FailureDetector {
   }
 
   /**
-   * Excuses silence while this node itself stood still: what the others sent meanwhile is still to be read. To be
-   * called in each tick, before `silence`.
+   * Discounts time during which this node itself was stalled, because the others' messages are still waiting
+   * to be read. Call this on every tick, before `silence`.
    */
   excusePause(links: Iterable<Peer | IncomingLink>, nowMs: number): void {
     const pausedMs = nowMs - (this.#tickedMs ?? nowMs);
@@ -47,7 +50,7 @@ export class FailureDetector {
     for (const link of links) link.receivedMs = Math.min(link.receivedMs + pausedMs, nowMs);
   }
 
-  /** Whether heartbeats are due; true once for each interval. */
+  /** Returns true once per heartbeat interval. */
   isHeartbeatDue(nowMs: number): boolean {
     if (nowMs < this.#heartbeatAtMs) return false;
     this.#heartbeatAtMs = nowMs + this.#times.heartbeatMs;
@@ -60,7 +63,8 @@ export class FailureDetector {
   ): void {
     peer.clockMs = slot;
     if ((flags & flagHeard) === 0) return;
-    // In 32 bits, as it was sent. A time of an earlier incarnation of this node may look long ago, and changes nothing.
+    // Times are sent modulo 2^32. A time from an earlier incarnation of this node may look very old, which
+    // has no effect.
     const agoMs = (Math.floor(nowMs) - generation) >>> 0;
     link.sentAfterMs = Math.max(link.sentAfterMs, nowMs - agoMs);
   }

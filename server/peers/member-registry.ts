@@ -1,23 +1,23 @@
 /**
- * The numbers that this node gives to members, in the order in which it learns of them; its own is 0. A member keeps
- * its number for as long as the process runs, whatever members join or leave, so that tables of requests, of links and
- * of the members that are up can be arrays. Numbers mean nothing to other nodes: names do.
+ * Assigns numbers to members in the order in which this node learns of them, starting with 0 for itself. A
+ * number is stable for the life of the process, so tables of requests, links and liveness can be arrays.
+ * Numbers are local, and other nodes only know names.
  *
- * Also the 32 bits that stand for a node in versions, which are made of its name and the same at every node.
+ * This file also derives the 32-bit node ID used in versions, which depends only on the name.
  */
 
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import type { NodeName } from '../ring/index.js';
 
-/** The largest number of names in one process: what fits the columns of the request table. */
+/** Maximum number of names per process, limited by the request table's 16-bit columns. */
 const memberNumbersMax = 0x7fff;
 
-/** The number of this node. */
+/** This node's member number. */
 export const selfNumber = 0;
 
 export class MemberRegistry {
-  /** 1 for this node and each member that is up; the links keep it up to date. */
+  /** 1 for this node and each member that is up. The links keep it up to date. */
   readonly isUp = new Uint8Array(memberNumbersMax);
   /** 1 for each member, this node included, whose disk was full when it last reported. */
   readonly isDiskFull = new Uint8Array(memberNumbersMax);
@@ -29,7 +29,7 @@ export class MemberRegistry {
     this.isUp[selfNumber] = 1;
   }
 
-  /** The number of a name, given to it now if it had none. */
+  /** Returns a name's number, assigning one if necessary. */
   numberOf(name: NodeName): number {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
@@ -40,12 +40,12 @@ export class MemberRegistry {
     return number;
   }
 
-  /** The number of a name, if it has one. */
+  /** Returns a name's number without assigning one. */
   find(name: string): number | undefined {
     return this.#numbers.get(name);
   }
 
-  /** The numbers of all members that are up, this node included. */
+  /** Returns the numbers of all members that are up, including this node. */
   allUp(): number[] {
     const up: number[] = [];
     for (let number = 0; number < this.#names.length; number++) if (this.isUp[number] === 1) up.push(number);
@@ -60,14 +60,15 @@ export class MemberRegistry {
 }
 
 /**
- * The 32 bits that stand for a node in versions. Names with the same bits cannot be in one cluster, since two nodes
- * could issue the same version; with 64 members that happens once in two million clusters.
+ * Returns the 32-bit ID that identifies a node in versions. Two names with the same ID cannot share a
+ * cluster, because they could issue the same version. With 64 members, that affects one cluster in two
+ * million.
  */
 export function nodeIdOf(name: string): number {
   return Number.parseInt(hash('sha256', name, 'hex').slice(0, 8), 16);
 }
 
-/** Two of the names that have the same id, if there are such. */
+/** Returns two names that have the same ID, if there are any. */
 export function nodeIdCollision(names: readonly string[]): readonly [string, string] | undefined {
   const namesById = new Map<number, string>();
   for (const name of names) {

@@ -1,16 +1,15 @@
 /**
- * The links to the other members: connects, accepts, and keeps note of which members are up. Each node opens one
- * connection to each other member and sends all its messages on it, requests and replies alike, one frame per tick; it
- * receives on the connection that the other opened. So two nodes have two connections, one per direction.
+ * Manages the links to other members and tracks which are up. Each node opens one connection to every other
+ * member and sends all its requests and replies on it, one frame per tick. It receives on the connection that
+ * the other opened, so each pair of nodes has one connection per direction.
  *
- * The members to connect to are given by `setPeers`. A node of the same cluster that this node does not know as a
- * member, because it is joining or was removed, may introduce itself and gossip, and nothing else. A node of another
- * cluster may do so while this one is alone: it may be of the cluster to which this node belonged before it lost its
- * data.
+ * `setPeers` specifies the members to connect to. A node in the same cluster that is not a known member,
+ * because it is joining or was removed, may only introduce itself and gossip. While this node is alone, so
+ * may a node from another cluster, which could be the one that this node belonged to before it lost its data.
  *
- * After a wrong message (a broken frame, another cluster, a protocol version that is not spoken here) the link is ended,
- * and the reason logged. Messages on a lost connection are lost, and not sent again. When a silent or late member is suspected is
- * decided in failure-detector.ts.
+ * An invalid message (a corrupt frame, another cluster or an unsupported protocol version) closes the link
+ * and is logged. Messages on a lost connection are not resent. failure-detector.ts decides when a silent or
+ * slow member is suspected.
  */
 import type { Environment, OutputPort } from '../environment.js';
 import type { MemberAddress } from '../membership/index.js';
@@ -33,10 +32,10 @@ import { type MemberRegistry, selfNumber } from './member-registry.js';
 import { batchBytesMax, IncomingLink, type IncomingPort, Peer } from './peer.js';
 
 /**
- * What the state of another cluster is to this node.
- * - other: this node is no member there.
- * - joined: it is, and belongs to that cluster from now on.
- * - asked: it is, and has asked that cluster for the rest of the state, which an older version does not send unasked.
+ * How another cluster's state relates to this node.
+ * - other: this node is not a member of it.
+ * - joined: this node is a member, and has now rejoined it.
+ * - asked: this node is a member, and has requested the rest of the state, which older versions omit.
  */
 export type ForeignState = 'other' | 'joined' | 'asked';
 
@@ -45,46 +44,54 @@ const heardIncarnationSince = 6;
 
 interface PeerLinksOptions {
   registry: MemberRegistry;
-  /** The first message of this node on a link, but for what it knows of the receiver. */
+  /** Returns this node's hello, without the field that depends on the receiver. */
   hello: () => Omit<Hello, 'heardIncarnation'>;
-  /** Whether this node has no other members, so that it may be one of another cluster without knowing. */
+  /** Whether this node has no other members, and so may unknowingly belong to another cluster. */
   isAlone(): boolean;
   times: LinkTimes;
   outputBytesMax: number;
   strangersMax: number;
   environment: Environment;
-  /** Takes a message of a member, of a kind that is not handled here; false if it is invalid. */
+  /** Handles a member's message of any kind not handled here. Returns false if it is invalid. */
   onMessage(peer: Peer, message: LinkMessage): boolean;
-  /** Takes gossip of a member or of another node of the cluster; either text may be empty. */
+  /** Handles gossip from any node in the cluster. Either text may be empty. */
   onGossip(from: NodeName, digest: string, delta: string): void;
-  /** Takes the state of another cluster, while this node is alone. */
+  /** Handles another cluster's state while this node is alone. */
   onForeignGossip(from: NodeName, delta: string): ForeignState;
-  /** A member has linked with an earlier process of this node, whose incarnation was this one or a later one. */
+  /**
+   * Called if a member has linked with an earlier process of this node that had the same or a higher
+   * incarnation.
+   */
   onLaterIncarnation(from: NodeName, incarnation: number): void;
-  /** A new process of a member has the incarnation of its last one. It cannot always tell that itself. */
+  /**
+   * Called if a member's new process has the same incarnation as its previous one, which it cannot always
+   * detect itself.
+   */
   onRepeatedIncarnation(member: NodeName, incarnation: number): void;
-  /** The epoch of the ring by which such a node sends its requests from here on. */
+  /** Called when a node announces the ring epoch that its later requests use. */
   onRingEpoch(from: NodeName, epoch: number): void;
-  /** Our connection to a member is open, and nothing but the hello has been sent on it. */
+  /** Called when the connection to a member has opened and only the hello has been sent. */
   onOpened(member: number): void;
   onUp(member: number): void;
   onDown(member: number): void;
-  /** A node that is no member has come, or an incoming link has ended: the peers may be others now. */
+  /**
+   * Called when a non-member connects or an incoming link closes, since the set of peers may have changed.
+   */
   onIncomingChanged(): void;
 }
 
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
-  /** By member number. */
+  /** Indexed by member number. */
   readonly #byMember: (Peer | undefined)[] = [];
   #peers: Peer[] = [];
-  /** Links of nodes that are no members. */
+  /** Links from nodes that are not members. */
   readonly #otherLinks = new Set<IncomingLink>();
-  /** The nodes that this process has sent a hello to: only they can know its incarnation. */
+  /** The nodes that this process has sent a hello to. Only they can know its incarnation. */
   readonly #greeted = new Set<NodeName>();
   readonly #message = new LinkMessage();
   readonly #checksum: Checksum;
-  /** Takes the messages for a member that has just been removed. */
+  /** Discards messages for a member that has just been removed. */
   readonly #discarded: FrameWriter;
   readonly #detector: FailureDetector;
 
@@ -95,7 +102,7 @@ export class PeerLinks {
     this.#detector = new FailureDetector(options.times);
   }
 
-  /** Links with these members, and with no others. */
+  /** Sets exactly which members to link with. */
   setPeers(targets: ReadonlyMap<number, MemberAddress>): void {
     const { environment, times } = this.#options;
     for (const peer of this.#peers) if (!targets.has(peer.member)) this.#remove(peer);
@@ -114,14 +121,14 @@ export class PeerLinks {
     for (const link of [...this.#otherLinks]) this.#attach(link);
   }
 
-  /** Ends all links, since this node belongs to another cluster now. */
+  /** Closes all links, because this node now belongs to another cluster. */
   endAll(): void {
     this.setPeers(new Map());
     for (const link of this.#otherLinks) this.#endIncoming(link);
     this.#otherLinks.clear();
   }
 
-  /** The frames for a member; they are sent with the next `flush`. */
+  /** Returns the frame writer for a member. Its frames are sent by the next `flush`. */
   framesTo(member: number): FrameWriter {
     const peer = this.#byMember[member];
     if (peer === undefined) {
@@ -141,24 +148,24 @@ export class PeerLinks {
     return this.#byMember[member]?.port !== undefined;
   }
 
-  /** The state of the links with a member, read-only. */
+  /** Returns the read-only link state for a member. */
   peerOf(member: number): Readonly<Peer> | undefined {
     return this.#byMember[member];
   }
 
-  /** When something was last received from a member, on the monotonic clock. */
+  /** Returns when data was last received from a member, on the monotonic clock. */
   receivedMsOf(member: number): number {
     return this.#byMember[member]?.receivedMs ?? 0;
   }
 
-  /** For how long a member has been down, in milliseconds; 0 while it is up, and for this node. */
+  /** Returns how long a member has been down, or 0 if it is up or is this node. */
   downMs(member: number): number {
     const peer = this.#byMember[member];
     if (member === selfNumber || peer?.isUp === true) return 0;
     return peer === undefined ? 1 : Math.max(1, this.#options.environment.nowMs() - peer.downSinceMs);
   }
 
-  /** Whether a node of this name has a connection to this one. */
+  /** Whether the named node has a connection to this one. */
   hasIncoming(name: NodeName): boolean {
     const peer = this.#byMember[this.#options.registry.find(name) ?? -1];
     if (peer?.incoming !== undefined) return true;
@@ -166,12 +173,12 @@ export class PeerLinks {
     return false;
   }
 
-  /** Announces to all members the ring by which the requests behind this message are sent. */
+  /** Tells all members which ring this node's later requests use. */
   sendRingEpoch(epoch: number): void {
     for (const peer of this.#peers) if (peer.port !== undefined) this.framesTo(peer.member).ringEpoch(epoch);
   }
 
-  /** Connects, sends heartbeats, and ends the links of suspected members, as far as it is time to. */
+  /** Connects, sends heartbeats and closes the links of suspected members, as each becomes due. */
   tick(nowMs: number): void {
     const detector = this.#detector;
     detector.excusePause([...this.#peers, ...this.#otherLinks], nowMs);
@@ -196,18 +203,18 @@ export class PeerLinks {
     }
   }
 
-  /** The connection to a member is open. */
+  /** Called when the connection to a member has opened. */
   opened(member: number, port: OutputPort): void {
     const peer = this.#byMember[member];
     if (peer === undefined || peer.port !== undefined) {
-      // Its member has been removed since, or it was opened twice.
+      // The member has been removed in the meantime, or this connection is a duplicate.
       port.destroy();
       return;
     }
     const { hello, onOpened, registry } = this.#options;
     peer.isConnecting = false;
     peer.port = port;
-    // Messages for the last connection were lost with it.
+    // Messages queued for the previous connection are lost with it.
     peer.frames.release(true);
     this.framesTo(member).hello({ ...hello(), heardIncarnation: peer.laterIncarnation ?? peer.incarnation });
     peer.laterIncarnation = undefined;
@@ -216,11 +223,11 @@ export class PeerLinks {
     this.#checkUp(peer);
   }
 
-  /** The connection to a member ended, or (without a port) could not be opened. */
+  /** Called when the connection to a member has closed, or with no port if it could not be opened. */
   closed(member: number, port: OutputPort | undefined, reason: string): void {
     const peer = this.#byMember[member];
     const { environment, times } = this.#options;
-    // The end of a connection that was given up before.
+    // Ignore the close of a connection that was already abandoned.
     if (peer === undefined || peer.port !== port) return;
     peer.isConnecting = false;
     peer.port = undefined;
@@ -235,7 +242,7 @@ export class PeerLinks {
     return new IncomingLink(port, this.#checksum);
   }
 
-  /** Takes bytes from a connection that another node has opened. */
+  /** Handles bytes received on a connection that another node opened. */
   received(link: IncomingLink, chunk: Buffer, start: number, end: number): void {
     if (link.isClosed) return;
     const { reader } = link;
@@ -254,7 +261,7 @@ export class PeerLinks {
     else reader.endChunk();
   }
 
-  /** A connection that another node has opened ended. */
+  /** Called when a connection that another node opened has closed. */
   incomingClosed(link: IncomingLink, reason: string): void {
     link.isClosed = true;
     const wasOther = this.#otherLinks.delete(link);
@@ -268,7 +275,7 @@ export class PeerLinks {
     this.#options.onIncomingChanged();
   }
 
-  /** Sends the frames of this tick. */
+  /** Sends this tick's frames. */
   flush(): void {
     for (const peer of this.#peers) {
       if (!peer.isDirty) continue;
@@ -279,7 +286,7 @@ export class PeerLinks {
     }
   }
 
-  /** Ends all connections, for a node that stops. */
+  /** Closes all connections when the node stops. */
   close(): void {
     for (const peer of this.#peers) {
       peer.port?.end();
@@ -288,7 +295,7 @@ export class PeerLinks {
     for (const link of this.#otherLinks) link.port.destroy();
   }
 
-  /** Handles the messages of one frame; returns a mistake in them. */
+  /** Handles the messages in one frame. Returns an error message if one is invalid. */
   #onFrame(link: IncomingLink, body: Buffer, start: number, end: number): string | undefined {
     const message = this.#message;
     const nowMs = this.#options.environment.nowMs();
@@ -300,7 +307,7 @@ export class PeerLinks {
       if (at === malformed) return 'malformed message';
       const mistake = this.#onMessage(link, message);
       if (mistake !== undefined) return mistake;
-      // The message may have ended the link, for example of a member that has left.
+      // The message may have closed the link, for example if the member has left.
       if (link.isClosed) return undefined;
     }
     link.receivedMs = nowMs;
@@ -328,13 +335,15 @@ export class PeerLinks {
         this.#options.onGossip(link.name, message.digest, message.delta);
         return undefined;
       default:
-        // Requests of a node that is no member, or is not known as one yet, get no reply.
+        // Requests from a node that is not yet known as a member get no reply.
         if (peer === undefined || this.#options.onMessage(peer, message)) return undefined;
         return 'invalid message';
     }
   }
 
-  /** The first message of a link must be the hello of another node of this cluster, or of one that may be this node's. */
+  /**
+   * A link must start with a hello from another node in this cluster, or in one that this node may belong to.
+   */
   #onHello(link: IncomingLink, message: LinkMessage): string | undefined {
     const { environment, strangersMax, onIncomingChanged } = this.#options;
     const own = this.#options.hello();
@@ -361,8 +370,9 @@ export class PeerLinks {
   }
 
   /**
-   * A data directory that is put back from a copy repeats an incarnation. If it repeats the last one, the side that gets
-   * the first hello notices: a new process has heard of nobody, and nobody has heard of it.
+   * A data directory restored from a copy repeats an incarnation. If it repeats the most recent one,
+   * whichever side gets the first hello notices, because a new process has heard of nobody and nobody has
+   * heard of it.
    */
   #checkIncarnations(hello: Hello & { readonly name: NodeName }, own: number): void {
     const { name, incarnation, heardIncarnation, protocolVersion } = hello;
@@ -377,7 +387,7 @@ export class PeerLinks {
     }
   }
 
-  /** Of a node of another cluster only the state counts, and only if it names this node. */
+  /** From a node in another cluster, only its state is used, and only if it lists this node. */
   #onForeign(link: IncomingLink, { kind, delta }: LinkMessage): string | undefined {
     if (kind !== messageKind.gossip || delta === '') return undefined;
     switch (this.#options.onForeignGossip(link.name!, delta)) {
@@ -390,7 +400,7 @@ export class PeerLinks {
     }
   }
 
-  /** Makes the link of a node that of the peer with its name, if there is one. */
+  /** Attaches a link to the peer with the same name, if there is one. */
   #attach(link: IncomingLink): void {
     if (link.foreignCluster !== undefined) return;
     const { registry, environment } = this.#options;
@@ -400,7 +410,7 @@ export class PeerLinks {
     this.#otherLinks.delete(link);
     const former = peer.incoming;
     if (peer.isUp && peer.incarnation !== link.incarnation) {
-      // The process was started again before its old link was seen to end.
+      // The process restarted before its old link was seen to close.
       peer.incoming = undefined;
       this.#checkUp(peer, 'it restarted');
     }
@@ -430,7 +440,7 @@ export class PeerLinks {
     link.port.destroy();
   }
 
-  /** Ends the links with a member that was removed. */
+  /** Closes the links with a removed member. */
   #remove(peer: Peer): void {
     this.#byMember[peer.member] = undefined;
     const { port, incoming } = peer;
@@ -441,7 +451,7 @@ export class PeerLinks {
     this.#checkUp(peer, 'it was removed from the cluster');
   }
 
-  /** Ends both connections with a member; the outgoing one is opened again by `tick`. */
+  /** Closes both connections with a member. `tick` reopens the outgoing one. */
   #disconnect(peer: Peer, reason: string): void {
     const { port, incoming } = peer;
     peer.incoming = undefined;
@@ -461,7 +471,8 @@ export class PeerLinks {
     const member = registry.nameOf(peer.member);
     if (now) {
       peer.receivedMs = environment.nowMs();
-      // Not when the outgoing one is open: a node that refuses this one accepts the connection first.
+      // Reset the backoff only now. An open outgoing connection is not enough, because a node that rejects
+      // this one accepts it first.
       peer.retryWaitMs = times.retryFirstMs;
       environment.log({ level: 'info', event: 'link-up', member });
       onUp(peer.member);
@@ -476,8 +487,9 @@ export class PeerLinks {
 }
 
 /**
- * Reads the first message of a link: returns what it says, or a mistake. `own` is the hello of this node: the other must
- * speak a version of the protocol that this node knows, and have another name, which its connection must allow.
+ * Validates a link's first message, and returns the hello or an error message. `own` is this node's hello.
+ * The other node must share a protocol version, and have a different name that its connection is allowed to
+ * use.
  */
 function readHello(
   { kind, hello }: LinkMessage,

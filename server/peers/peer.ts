@@ -1,46 +1,49 @@
 /**
- * The links with one other member, as plain state; peer-links.ts decides on it. A member is up while both connections
- * are open, the one to it and the one from it, and it is not suspected.
+ * The state of the links with one member, which peer-links.ts acts on. A member is up while both its incoming
+ * and outgoing connections are open and it is not suspected.
  */
 import type { OutputPort } from '../environment.js';
 import type { MemberAddress } from '../membership/index.js';
 import { type Checksum, FrameReader, FrameWriter, linkProtocolOldest } from '../protocol/index.js';
 import type { NodeName } from '../ring/index.js';
 
-/** A longer batch leaves before its tick ends: the other side begins with it, and its memory can be used again. */
+/**
+ * A larger batch is sent before the tick ends, so the other side can start on it and the memory can be
+ * reused.
+ */
 export const batchBytesMax = 256 * 1024;
 
 export class Peer {
-  /** The number that this node has given to it. */
+  /** The member number that this node assigned to it. */
   readonly member: number;
-  /** Messages of this tick. */
+  /** The messages queued during this tick. */
   readonly frames: FrameWriter;
   address: MemberAddress;
-  /** The connection to it: all messages for it go there, requests and replies alike. */
+  /** The outgoing connection, which carries all requests and replies to the member. */
   port: OutputPort | undefined;
-  /** Why the last one ended, or could not be opened. */
+  /** Why the last outgoing connection closed or failed to open. */
   closedBecause: string | undefined;
-  /** An attempt to connect is under way. */
+  /** Whether a connection attempt is in progress. */
   isConnecting = false;
-  /** The connection from it, once its hello has come. */
+  /** The incoming connection, once its hello has arrived. */
   incoming: IncomingLink | undefined;
   /** The incarnation of its process, from its hello. */
   incarnation = 0;
-  /** A higher incarnation that it had before this one, until the next hello tells it so. */
+  /** A higher incarnation that it had earlier. This is kept until the next hello reports it back. */
   laterIncarnation: number | undefined;
-  /** Its last incarnation that has answered a heartbeat, and so has had the hello of this node. */
+  /** Its last incarnation that answered a heartbeat, and so has received this node's hello. */
   answeredIncarnation = 0;
-  /** The newest link protocol that both nodes know; what a newer one brought may not be sent. */
+  /** The newest link protocol that both nodes support. Features of newer versions must not be sent. */
   protocolVersion = linkProtocolOldest;
-  /** When something was last received from it. */
+  /** When data was last received from it. */
   receivedMs = 0;
-  /** Its clock, from its last heartbeat on this link; undefined before the first. */
+  /** The time in its last heartbeat on this link, if there has been one. */
   clockMs: number | undefined;
-  /** The epoch of the ring by which it sends its requests; 0 before it has announced one. */
+  /** The ring epoch that its requests use, or 0 until it announces one. */
   ringEpoch = 0;
-  /** Since when it has been down; meaningless while it is up. */
+  /** When it went down. This is meaningless while it is up. */
   downSinceMs: number;
-  /** When the next attempt to connect may begin, and the wait after that. */
+  /** When the next connection attempt may start, and the backoff after that. */
   retryAtMs = 0;
   retryWaitMs: number;
   isUp = false;
@@ -60,16 +63,16 @@ export class Peer {
     this.frames = new FrameWriter(options.checksum);
   }
 
-  /** Without a connection the messages are lost, and their requests end by quorum or deadline. */
+  /** Without a connection the messages are dropped, and their requests finish by quorum or timeout. */
   sendFrames(): void {
     const frames = this.frames.take();
     if (frames !== undefined) this.frames.release(this.port === undefined || this.port.write(frames));
   }
 }
 
-/** The receiving end of a link; the node never writes to it. */
+/** The receiving end of a link. The node never writes to it. */
 export interface IncomingPort {
-  /** Why the node at the other end may not have a name; absent where every name is allowed. */
+  /** Returns an error if the other end may not use this node name. Undefined if any name is allowed. */
   readonly nameMistake?: (name: NodeName) => string | undefined;
   destroy(): void;
 }
@@ -78,18 +81,18 @@ export interface IncomingPort {
 export class IncomingLink {
   readonly port: IncomingPort;
   readonly reader: FrameReader;
-  /** The node at the other end; undefined until its hello has come. */
+  /** The other node's name, once its hello has arrived. */
   name: NodeName | undefined;
-  /** Its member number; -1 until its hello has come, and while this node does not know it as a member. */
+  /** Its member number, or -1 until it is known to be a member. */
   member = -1;
-  /** The incarnation of that node's process, and the newest link protocol that both know, from its hello. */
+  /** From its hello: its incarnation, and the newest link protocol that both nodes support. */
   incarnation = 0;
   protocolVersion = linkProtocolOldest;
-  /** The id of its cluster if that is another one, which may have this node among its members. */
+  /** Its cluster ID, if that is a different cluster that may list this node as a member. */
   foreignCluster: string | undefined;
-  /** When something was last received on it. */
+  /** When data was last received on this link. */
   receivedMs = 0;
-  /** Whatever comes on it was sent after this time, by this node's clock; kept for members alone. */
+  /** Everything still to arrive was sent after this time on this node's clock. Only tracked for members. */
   sentAfterMs = 0;
   isClosed = false;
 

@@ -1,6 +1,7 @@
 /**
- * The ring by which a node serves: by names, as it is sent to others, and by member numbers, as requests use it. It
- * follows from the cluster's state; a node that is joining or has left serves no keys (`closedBecause`).
+ * The ring that a node serves, derived from the cluster state. It is kept both by name, for sending to
+ * others, and by member number, for requests. A node that is joining or has left serves no keys
+ * (`closedBecause`).
  */
 
 import { type Quorum, type RequestRing, type RingHolder, requestRing } from '../coordinator/index.js';
@@ -40,44 +41,47 @@ export class ServedRing implements RingHolder {
     return this.#current;
   }
 
-  /** Why this node serves no keys; undefined while it does. */
+  /** Why this node is not serving keys, or undefined if it is. */
   get closedBecause(): string | undefined {
     if (this.#closedBecause !== undefined || !this.#isReturning) return this.#closedBecause;
     return 'this node has lost its data and is restoring it from the other members';
   }
 
-  /** This node has lost its data, and the cluster with this id still counts on it. It serves nobody until `returned`. */
+  /**
+   * Records that this node has lost its data but is still a member of this cluster. It serves nobody until
+   * `returned`.
+   */
   set formerCluster(clusterId: string) {
     this.#formerCluster = clusterId;
     this.#isReturning = true;
     this.#closedBecause = this.#whyClosed(this.#state);
   }
 
-  /** Whether it was taken back, and still has to be refilled. */
+  /** Whether the node has rejoined but has not been refilled yet. */
   get isReturning(): boolean {
     return this.#isReturning && this.#closedBecause === undefined;
   }
 
-  /** The other members have refilled this node. */
+  /** Called when the other members have refilled this node. */
   returned(): void {
     this.#isReturning = false;
   }
 
-  /** Whether a partition is one of this ring, and not of another that is being filled or was left. */
+  /** Whether a partition belongs to this ring, and not to a future or retired one. */
   has(partition: number): boolean {
     return ringSizeOf(partition) === this.#current.ringSize;
   }
 
-  /** Whether this node owns a partition, by its id. */
+  /** Whether this node owns the partition with this ID. */
   owns(partition: number): boolean {
     return this.has(partition) && this.#current.owners[positionOf(partition)] === selfNumber;
   }
 
-  /** Takes the ring of a state; false if it is the same. */
+  /** Updates the ring from a state. Returns false if it is unchanged. */
   update(state: ClusterState): boolean {
     const { clusterId, members, decision } = this.#state;
     this.#state = state;
-    // Most new states only note which members have seen the ring.
+    // Most new states only record which members have seen the ring.
     if (state.clusterId === clusterId && state.members === members && state.decision === decision)
       return false;
     if (state.clusterId !== clusterId) this.#formerCluster = undefined;
@@ -96,7 +100,7 @@ export class ServedRing implements RingHolder {
     return requestRing({
       epoch,
       owners: owners.map((owner) => numbers[owner]!),
-      // A member that is joining serves alone, and nothing of that ring is handed over.
+      // A joining member still serves its own ring, from which nothing is handed off.
       nextOwners: isOwnRing
         ? owners.map((owner) => numbers[owner]!)
         : Int16Array.from(futureOwners(state.decision), (name) => registry.numberOf(name)),
@@ -106,7 +110,7 @@ export class ServedRing implements RingHolder {
     });
   }
 
-  /** A client of a node that is no member would take that node's own few keys, or none, for those of the cluster. */
+  /** A non-member must not serve keys, or clients would mistake its few local keys for the cluster's. */
   #whyClosed(state: ClusterState): string | undefined {
     const { self } = this.#options;
     if (mayServe(state, self)) return undefined;

@@ -1,17 +1,17 @@
 /**
- * The names and numbers of a ring's parts, and their checks. A partition has three:
+ * Identifiers for a ring's parts, and their validation. A partition has three:
  *
- * - position: 0 to ringSize-1. The code counts with it.
- * - index: position * 2^160 / ringSize, as in Riak Core. People see it, and the Redis commands.
- * - id: position + ringSize. It also tells the size of the partition's ring.
+ * - position: 0 to ringSize - 1. The code computes with this.
+ * - index: position * 2^160 / ringSize, as in Riak Core. Users and command replies see this.
+ * - id: position + ringSize, which also encodes the size of the partition's ring.
  */
 
 import assert from 'node:assert/strict';
 import { RkvError } from '../../platform/rkv-error.js';
 
 /**
- * The bounds of the ring size, those of Riak's configuration. A ring size is a power of two, so that a partition is the
- * top bits of a hash and no boundary needs rounding.
+ * The ring size limits match Riak's. A ring size is a power of two, so a partition is just the top bits of a
+ * hash and boundaries need no rounding.
  */
 export const ringSizeMin = 8;
 export const ringSizeMax = 1024;
@@ -21,7 +21,7 @@ export function isRingSize(size: number): boolean {
   return Number.isInteger(Math.log2(size)) && size >= ringSizeMin && size <= ringSizeMax;
 }
 
-/** Returns the size; throws a RingError unless it is a power of two from 8 to 1024. */
+/** Returns the size, or throws a RingError unless it is a power of two from 8 to 1024. */
 export function checkedRingSize(size: number): number {
   if (!isRingSize(size)) {
     throw new RingError(
@@ -32,10 +32,10 @@ export function checkedRingSize(size: number): number {
   return size;
 }
 
-/** The number of SHA-1 hashes, and so of points on the ring. */
+/** The number of possible SHA-1 hashes, and so of points on the ring. */
 export const hashSpace = 2n ** 160n;
 
-/** The index of the partition at a position: position * 2^160 / ringSize. */
+/** Returns the index of the partition at a position: position * 2^160 / ringSize. */
 export function partitionIndex(position: number, ringSize: number): bigint {
   assert(
     Number.isInteger(position) && position >= 0 && position < ringSize,
@@ -44,7 +44,10 @@ export function partitionIndex(position: number, ringSize: number): bigint {
   return BigInt(position) * partitionSpan(ringSize);
 }
 
-/** The index in decimal, as replies and logs print it. Computed once per ring size, since many replies need it. */
+/**
+ * Returns the index in decimal, as shown in replies and logs. Names are cached per ring size, because many
+ * replies need them.
+ */
 export function partitionName(position: number, ringSize: number): string {
   let names = namesBySize.get(ringSize);
   if (names === undefined) {
@@ -57,7 +60,10 @@ export function partitionName(position: number, ringSize: number): string {
   return name;
 }
 
-/** The position of a partition's index; throws a RingError unless the index is exactly a boundary of the ring. */
+/**
+ * Converts a partition index to a position. Throws a RingError unless the index is exactly on a partition
+ * boundary.
+ */
 export function positionOfPartition(index: bigint, ringSize: number): number {
   const span = partitionSpan(ringSize);
   if (index < 0n || index >= hashSpace || index % span !== 0n) {
@@ -69,7 +75,7 @@ export function positionOfPartition(index: bigint, ringSize: number): number {
   return Number(index / span);
 }
 
-/** The number of hashes that belong to one partition: 2^160 / ringSize. */
+/** Returns the number of hashes per partition: 2^160 / ringSize. */
 function partitionSpan(ringSize: number): bigint {
   return hashSpace / BigInt(checkedRingSize(ringSize));
 }
@@ -81,10 +87,10 @@ const namesBySize = new Map<number, readonly string[]>();
 export const partitionIdEnd = 2 * ringSizeMax;
 
 /**
- * The id of a partition: its position plus the size of its ring. Rings of two sizes have no id in common, which matters
- * while a ring is resized, and the ring size follows from the id.
+ * Returns a partition's ID, which is its position plus its ring's size. Rings of different sizes share no
+ * IDs, which matters during a resize, and the ring size can be derived from the ID.
  *
- * Worked example: position 5 of a ring of 16 has the id 21 (10101 in binary), and position 5 of one of 64 the id 69.
+ * For example, position 5 has ID 21 (binary 10101) in a ring of 16, and ID 69 in a ring of 64.
  */
 export function partitionId(position: number, ringSize: number): number {
   return ringSize + position;
@@ -94,7 +100,7 @@ export function isPartitionId(id: number): boolean {
   return id >= ringSizeMin && id < partitionIdEnd;
 }
 
-/** The size of the partition's ring: the highest bit of its id. */
+/** Returns the size of a partition's ring, which is the highest set bit of its ID. */
 export function ringSizeOf(id: number): number {
   return 1 << (31 - Math.clz32(id));
 }
@@ -103,14 +109,14 @@ export function positionOf(id: number): number {
   return id - ringSizeOf(id);
 }
 
-/** For people: `5 of 16`. */
+/** Formats a partition ID as `5 of 16`. */
 export function partitionText(id: number): string {
   return `${positionOf(id)} of ${ringSizeOf(id)}`;
 }
 
 /**
- * A checked node name, `name@host` as in Erlang, for example node1@127.0.0.1. It identifies the node and sorts it, so
- * a node must have one spelling: a name is never trimmed, lower-cased or resolved.
+ * A validated node name in Erlang's `name@host` form, for example node1@127.0.0.1. Names identify and order
+ * nodes, so each must have one spelling and is never trimmed, lowercased or resolved.
  */
 export type NodeName = string & { readonly brand: 'NodeName' };
 
@@ -122,7 +128,7 @@ export function isNodeName(text: string): text is NodeName {
   return text.length <= nodeNameLengthMax && pattern.test(text);
 }
 
-/** Returns the text as a node name; throws a RingError unless it reads `name@host`. */
+/** Validates a node name. Throws a RingError unless it has the form `name@host`. */
 export function nodeName(text: string): NodeName {
   if (!isNodeName(text)) {
     throw new RingError(
@@ -142,13 +148,13 @@ export type RingErrorCode =
   | 'bad-ring-text';
 
 /**
- * The error of input that describes no ring: a wrong size or node name, or a damaged ring text. The message is one
- * sentence with what was given and what is right.
+ * Thrown for an invalid ring size, node name or encoded ring. The message says what was given and what is
+ * expected.
  */
 export class RingError extends RkvError {
   override readonly name = 'RingError';
   readonly code: RingErrorCode;
-  /** Nothing was changed: a ring is checked before it is used. */
+  /** Nothing was changed, because a ring is validated before it is used. */
   readonly definite = true;
 
   constructor(code: RingErrorCode, message: string, options?: ErrorOptions) {

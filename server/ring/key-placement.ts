@@ -1,10 +1,11 @@
 /**
- * Finds the partition that is responsible for a key. The key's hash is SHA-1 over the pair {<<"rkv">>, Key} in Erlang's
- * external term format, so keys land where Riak Core Lite puts them. The responsible partition is the next boundary
- * strictly above the hash. Changing the encoding would move every key, so it has a version, which the ring carries.
+ * Finds the partition responsible for a key. The hash is the SHA-1 of the pair {<<"rkv">>, Key} in Erlang's
+ * external term format, so keys land where Riak Core Lite puts them. The responsible partition is the next
+ * boundary strictly above the hash. Changing the encoding would move every key, so the ring records its
+ * version.
  *
- * Worked example on a ring of 64: key `ping1` is hashed as 83 68 02 | 6d 00000003 "rkv" | 6d 00000005 "ping1",
- * its SHA-1 begins with 18c = 0001 1000 1100, the top six bits are 6, and so it belongs to position 7.
+ * For example, key `ping1` is hashed as 83 68 02 | 6d 00000003 "rkv" | 6d 00000005 "ping1". Its SHA-1 starts
+ * with 18c = 0001 1000 1100. On a ring of 64, the top six bits are 6, so it belongs to position 7.
  */
 import { hash } from 'node:crypto';
 import { checkedRingSize } from './identifiers.js';
@@ -13,12 +14,12 @@ import { sha1BlockMessageBytesMax, sha1BlockTop } from './sha1-block.js';
 /** The version of the key encoding and hash. */
 export const hashVersion = 1;
 
-// {Bucket, Key}: version 131, small tuple of 2, then two binaries with 32-bit lengths; the bucket is "rkv".
-// Its twelve bytes, and the length of the key, are whole words: a key begins at word 4.
+// The encoding of {Bucket, Key}: version 131, a small tuple of 2, then two binaries with 32-bit lengths. The
+// bucket is "rkv". These twelve bytes plus the key length fill four words, so the key starts at word 4.
 const prefix = Buffer.from([131, 104, 2, 109, 0, 0, 0, 3, 0x72, 0x6b, 0x76, 109]);
 const keyWord = 4;
 const keyStartBytes = keyWord * 4;
-/** Points of the ring, as numbers, are below this one. */
+/** The exclusive upper bound of ring points. */
 export const pointMax = 2 ** 52;
 /** The number of points that share the first 32 bits of a hash. */
 const pointsPerTop = 2 ** 20;
@@ -32,7 +33,7 @@ export class KeyPlacement {
   readonly #mask: number;
   readonly #block = new Int32Array(16);
 
-  /** Throws a RingError on a bad ring size. */
+  /** Throws a RingError if the ring size is invalid. */
   constructor(ringSize: number) {
     this.ringSize = checkedRingSize(ringSize);
     this.#shift = 32 - Math.log2(ringSize);
@@ -40,15 +41,15 @@ export class KeyPlacement {
     for (let word = 0; word < 3; word++) this.#block[word] = prefix.readInt32BE(word * 4);
   }
 
-  /** The position (0..ringSize-1) that is responsible for the key in `key[start..end)`. */
+  /** Returns the position responsible for the key in `key[start..end)`. */
   position(key: Buffer, start: number, end: number): number {
     const top = end - start <= blockKeyBytesMax ? this.#shortTop(key, start, end) : longTop(key, start, end);
     return this.positionOfTop(top);
   }
 
   /**
-   * The first 52 bits of the key's hash: its point on the ring, which does not depend on members, epoch or ring size.
-   * `positionOfPoint` gives the partition of a point.
+   * Returns the key's point on the ring, which is the first 52 bits of its hash. It does not depend on the
+   * members, epoch or ring size. `positionOfPoint` maps it to a partition.
    */
   point(key: Buffer, start: number, end: number): number {
     if (end - start > blockKeyBytesMax) return Number.parseInt(longHash(key, start, end).slice(0, 13), 16);
@@ -57,8 +58,8 @@ export class KeyPlacement {
   }
 
   /**
-   * The first 32 bits of the key's hash, unsigned; leaves the next 32, signed, in `lowWord`. Faster than `point`, which
-   * needs floating-point arithmetic.
+   * Returns the first 32 bits of the key's hash, unsigned, and stores the next 32, signed, in `lowWord`. This
+   * is faster than `point`, which needs floating-point arithmetic.
    */
   topWord(key: Buffer, start: number, end: number): number {
     if (end - start <= blockKeyBytesMax) {
@@ -71,23 +72,26 @@ export class KeyPlacement {
     return Number.parseInt(digits.slice(0, 8), 16);
   }
 
-  /** The position that is responsible for the keys whose hashes begin with these 32 bits. */
+  /** Returns the position responsible for hashes that start with these 32 bits. */
   positionOfTop(top: number): number {
     return ((top >>> this.#shift) + 1) & this.#mask;
   }
 
-  /** The position that is responsible for the keys at a point. */
+  /** Returns the position responsible for a point. */
   positionOfPoint(point: number): number {
     return this.positionOfTop(Math.floor(point / pointsPerTop));
   }
 
-  /** The last point with the same responsible partition as `point`. */
+  /** Returns the last point in the same partition as `point`. */
   lastPointOfPartition(point: number): number {
     const span = pointMax / this.ringSize;
     return (Math.floor(point / span) + 1) * span - 1;
   }
 
-  /** The first 32 bits of the hash of a key of up to 39 bytes, which fits one SHA-1 block with its prefix. */
+  /**
+   * Returns the first 32 bits of the hash for a key of up to 39 bytes, which fits into one SHA-1 block with
+   * its prefix.
+   */
   #shortTop(key: Buffer, start: number, end: number): number {
     const block = this.#block;
     block[keyWord - 1] = end - start;

@@ -1,42 +1,47 @@
-/** The owners of partitions, now and after the changes in progress, as handoff and tombstone collection need them. */
+/** The current and future owners of partitions, in the form that handoff and tombstone collection need. */
 import type { NodeName } from './identifiers.js';
 
-/** A partition that goes to another member. */
+/** A partition that is moving to another member. */
 export interface RingTransition {
   readonly nextOwner: NodeName;
   /** The ring epoch at which it was scheduled. */
   readonly since: number;
 }
 
-/** The ring that replaces the current one when it is filled. */
+/** The ring that replaces the current one once it is filled. */
 export interface RingResize {
-  /** By position of the new ring. */
+  /** The owner of each position in the new ring. */
   readonly owners: readonly NodeName[];
   /** The ring epoch at which it was decided. */
   readonly since: number;
 }
 
 export interface RingOwnership {
-  /** Whether this node is in no cluster but its own, or still waits for its admission. It then owns all partitions. */
+  /**
+   * Whether this node is a single-node cluster or is still waiting to be admitted. It then owns all
+   * partitions.
+   */
   readonly isAlone: boolean;
   readonly ringSize: number;
   /** Whether every voting member uses this ring, as far as this node knows. */
   readonly hasConverged: boolean;
-  /** The members that may hold records now: without those that are joining, marked down, or removed. */
+  /**
+   * The members that may hold records now, which excludes those that are joining, marked as down or removed.
+   */
   readonly members: readonly NodeName[];
-  /** All members that are not removed: they may hold records, or come back with some. */
+  /** All members that have not been removed, since any of them may hold records or come back with some. */
   readonly allMembers: readonly NodeName[];
-  /** Rises with each decision about owners and transitions. */
+  /** Increases with each decision about owners and transitions. */
   readonly epoch: number;
-  /** Copies of each key in a cluster with enough members. */
+  /** Replicas per key, if the cluster has enough members. */
   readonly n: number;
-  /** The least number of copies of an acknowledged write. */
+  /** The minimum number of replicas of an acknowledged write. */
   readonly w: number;
-  /** Copies that each key has: n, or fewer if the cluster has never had n members. */
+  /** The actual replicas per key: n, or fewer if the cluster has never had n members. */
   readonly copies: number;
   ownerOf(position: number): NodeName;
-  /** By position: the partitions that go to another member. */
+  /** The partitions that are moving to another member, by position. */
   readonly transitions: ReadonlyMap<number, RingTransition>;
-  /** Undefined unless the ring is being resized. There are no transitions then. */
+  /** Set while the ring is being resized, during which there are no transitions. */
   readonly resize: RingResize | undefined;
 }

@@ -1,15 +1,15 @@
 /**
- * The preference list of a key: the vnodes that should hold it. Primaries that are up come first, in ring order. Then
- * each primary that is down is replaced by a fallback: a vnode of the same partition at another member. A primary that
- * is up never has a fallback, and members that are down are never listed.
+ * A key's preference list names the vnodes that should hold it. Reachable primaries come first, in ring
+ * order. Each primary that is down is then replaced by a fallback, which is a vnode for the same partition on
+ * another member. Members that are down are never listed.
  *
- * Riak Core takes any member that is up as a fallback, even one that is in the list already, so its n replicas may be on
- * fewer machines than possible. Here, members that are not in the list yet come first.
+ * Riak Core picks any reachable member as a fallback, even one that is already in the list, so its n replicas
+ * may be on fewer machines than possible. rkv prefers members that are not in the list yet.
  */
 import assert from 'node:assert/strict';
 import { partitionId } from './identifiers.js';
 
-/** A reusable list: entry i is the partition with the id `partitions[i]` at member number `members[i]`. */
+/** A reusable list. Entry i is the partition with ID `partitions[i]` on member number `members[i]`. */
 export class PreferenceList {
   count = 0;
   readonly partitions: Int32Array;
@@ -17,7 +17,7 @@ export class PreferenceList {
   /** 1 for a primary, 0 for a fallback. */
   readonly isPrimary: Uint8Array;
 
-  /** `capacity` is the number of entries: at least the largest n that will be used. */
+  /** `capacity` must be at least the largest n that will be used. */
   constructor(capacity: number) {
     this.partitions = new Int32Array(capacity);
     this.members = new Int16Array(capacity);
@@ -28,11 +28,11 @@ export class PreferenceList {
 export class PreferenceLists {
   readonly #owners: Int16Array;
   readonly #ringSize: number;
-  /** By position, the last selection that used it for a fallback: none is used twice in one selection. */
+  /** For each position, the last selection that used it as a fallback, so that no selection uses it twice. */
   readonly #usedBy: Uint32Array;
   #selection = 0;
 
-  /** `owners` has the number of the owner of each position. */
+  /** `owners` holds the member number of each position's owner. */
   constructor(owners: Int16Array) {
     this.#owners = owners;
     this.#ringSize = owners.length;
@@ -40,9 +40,9 @@ export class PreferenceLists {
   }
 
   /**
-   * Fills `out` with the preference list of a key at `position` and returns its length: n (at most the ring
-   * size), or fewer when not enough ring entries of members that are up are left; 0 when nobody is up.
-   * `isUp[member]` is 1 or 0. Allocates nothing.
+   * Fills `out` with the preference list for `position`, without allocating, and returns its length. That is
+   * n (capped at the ring size), or less if too few positions have reachable owners. `isUp[member]` is 1 or
+   * 0.
    */
   select(position: number, n: number, isUp: Uint8Array, out: PreferenceList): number {
     const mask = this.#ringSize - 1;
@@ -64,7 +64,10 @@ export class PreferenceLists {
     return out.count;
   }
 
-  /** Walks over the ring behind the primaries twice: first for members not yet listed, then for any that are up. */
+  /**
+   * Walks the ring after the primaries twice: first for members that are not listed yet, then for any that
+   * are up.
+   */
   #addFallbacks(position: number, wanted: number, isUp: Uint8Array, out: PreferenceList): void {
     this.#selection = (this.#selection + 1) >>> 0;
     if (this.#selection === 0) {
@@ -88,7 +91,7 @@ export class PreferenceLists {
     }
   }
 
-  /** The next step from `step` on whose primary is down; `wanted` if there is none. */
+  /** Returns the first step at or after `step` whose primary is down, or `wanted` if there is none. */
   #nextDown(position: number, step: number, wanted: number, isUp: Uint8Array): number {
     const mask = this.#ringSize - 1;
     let next = step;

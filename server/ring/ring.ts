@@ -1,7 +1,7 @@
 /**
- * The ring: the members and the owners of all partitions, at one epoch. A ring is never modified: a change of owners is
- * a new ring with a higher epoch. Which members are up is no part of it. This file also has the first ring of a cluster,
- * and its encoding as JSON.
+ * A ring lists the members and the owner of each partition at one epoch. It is immutable, so an ownership
+ * change creates a new ring with a higher epoch. It does not say which members are up. This file also creates
+ * a cluster's first ring and encodes rings as JSON.
  */
 import assert from 'node:assert/strict';
 import * as z from 'zod';
@@ -11,22 +11,22 @@ import { hashVersion } from './key-placement.js';
 export interface Ring {
   /** Rings of different clusters are never compared or merged. */
   readonly clusterId: string;
-  /** Counts ownership decisions: of two rings of one cluster, the higher epoch is the newer. */
+  /** Increases with each ownership decision, so the newer of two rings in a cluster has the higher epoch. */
   readonly epoch: number;
   /** The number of partitions. */
   readonly ringSize: number;
-  /** How keys are hashed; a node refuses a ring whose version it does not know. */
+  /** The version of the key hash. A node rejects a ring with a version that it does not know. */
   readonly hashVersion: number;
-  /** Sorted by name, without repeats. A member's number is its place in this list, and differs between rings. */
+  /** Unique names in sorted order. A member's number is its index here, which can differ between rings. */
   readonly members: readonly NodeName[];
-  /** By position: the number of the owner. */
+  /** The member number of each position's owner. */
   readonly owners: Int16Array;
 }
 
-/** The most members of one cluster: one for each partition of the largest ring. */
+/** The maximum cluster size, which is one member per partition of the largest ring. */
 export const membersMax = 1024;
 
-/** Creates the first ring of a cluster, with striped owners. Throws a RingError if an option is wrong. */
+/** Creates a cluster's first ring, with striped owners. Throws a RingError if an option is invalid. */
 export function createRing(options: {
   clusterId: string;
   ringSize: number;
@@ -44,7 +44,9 @@ export function createRing(options: {
   };
 }
 
-/** Returns the id; throws a RingError unless it is 1 to 64 letters, digits, dots, dashes or underscores. */
+/**
+ * Returns the ID, or throws a RingError unless it is 1 to 64 letters, digits, dots, dashes or underscores.
+ */
 export function checkedClusterId(clusterId: string): string {
   if (!/^[A-Za-z0-9._-]{1,64}$/.test(clusterId)) {
     throw new RingError(
@@ -55,7 +57,7 @@ export function checkedClusterId(clusterId: string): string {
   return clusterId;
 }
 
-/** Returns a sorted list of members; throws a RingError if it is empty, too long, out of order or repetitive. */
+/** Returns the list, or throws a RingError if it is empty, too long, unsorted or has duplicates. */
 function checkedMembers(members: readonly NodeName[]): readonly NodeName[] {
   if (members.length === 0 || members.length > membersMax) {
     throw new RingError('bad-members', `A ring must have 1 to ${membersMax} members, got ${members.length}.`);
@@ -72,18 +74,17 @@ function checkedMembers(members: readonly NodeName[]): readonly NodeName[] {
   return Object.freeze([...members]);
 }
 
-/** The number of neighbouring partitions that should have distinct owners: one more than the usual n of 3. */
+/** How many consecutive partitions should have distinct owners. This is one more than the usual n of 3. */
 export const targetN = 4;
 
 /**
- * Owners by position, as member numbers 0..members-1, when all members are placed at once: Riak Core's sequential claim.
- * Members differ by one partition at most. With four members or more, any four neighbouring partitions have distinct
- * owners, also around the wrap from the last partition to the first. It ignores earlier owners: to move few partitions
- * when members join or leave is the task of the claim (membership/claim.ts).
+ * Assigns all positions to members 0..members-1 at once, like Riak Core's sequential claim. Members differ by
+ * at most one partition. With four or more members, any four consecutive partitions have distinct owners,
+ * even across the wrap. Previous owners are ignored; minimizing moves is the job of membership/claim.ts.
  *
- * Three members on a ring of 16 give `abcabcabcabcabca` (37.5 %, 31.3 %, 31.3 %). Five on 16 would end in
- * `...e|a` and meet `abc` around the wrap, so the last round is filled up to four and the earlier rounds give
- * one each: `abce abde acde abcd`.
+ * Three members on a ring of 16 give `abcabcabcabcabca` (37.5%, 31.3%, 31.3%). Five would end in `...e|a` and
+ * meet `abc` across the wrap, so the last round is padded to four and each earlier round gives up one: `abce
+ * abde acde abcd`.
  */
 export function stripe(ringSize: number, members: number): Int16Array {
   assert(Number.isInteger(ringSize) && ringSize > 0, `ring size ${ringSize}`);
@@ -91,7 +92,8 @@ export function stripe(ringSize: number, members: number): Int16Array {
   const rounds = Math.floor(ringSize / members);
   const rest = ringSize % members;
   const missing = rest > 0 && rest < targetN ? targetN - rest : 0;
-  // Fewer than four members cannot be spaced; else a round may lose members only while four stay in it.
+  // Fewer than four members cannot be spaced. Otherwise, a round may only give up members while four remain
+  // in it.
   const canFill = missing > 0 && rounds * (members - targetN) >= missing;
   return canFill ? filledStripe(ringSize, members) : plainStripe(ringSize, members);
 }
@@ -101,9 +103,9 @@ function plainStripe(ringSize: number, members: number): Int16Array {
 }
 
 /**
- * The last round becomes members 0..3; those of them that the plain stripe would not have placed there leave
- * one earlier round each. The lowest leaves the last of the full rounds, the next ones the rounds before it:
- * in this order no member loses distance twice between two of its partitions, so all keep four.
+ * The last round becomes members 0..3. Each of those that the plain stripe would not have put there leaves
+ * one earlier round. The lowest leaves the last full round, and the next ones the rounds before it. In this
+ * order, no gap between a member's partitions shrinks twice, so all gaps stay at least four.
  */
 function filledStripe(ringSize: number, members: number): Int16Array {
   const rounds = Math.floor(ringSize / members);
@@ -136,7 +138,7 @@ const schema = z.strictObject({
   owners: z.array(z.int().min(0)),
 });
 
-/** The ring as JSON, in which clients get it (RKV.RING). The text is canonical: equal rings give equal texts. */
+/** Encodes the ring as canonical JSON, which is how clients receive it (RKV.RING). */
 export function encodeRing(ring: Ring): string {
   const { clusterId, epoch, ringSize, hashVersion, members } = ring;
   return JSON.stringify({
@@ -151,8 +153,8 @@ export function encodeRing(ring: Ring): string {
 }
 
 /**
- * Reads what encodeRing wrote, and checks everything, since it may come from a node of another version. Throws a
- * RingError that names the first mistake.
+ * Decodes and fully validates the output of `encodeRing`, which may come from another version. Throws a
+ * RingError that describes the first problem.
  */
 export function decodeRing(text: string): Ring {
   const parsed = schema.safeParse(parseJson(text));

@@ -1,18 +1,18 @@
 /**
- * Votes on tombstones that another member wants to delete: which of them must stay, and the state in which this node
- * has checked them. The state is a *stamp*: if a member returns the same stamp twice, nothing has happened in between
- * that may have brought older records, so the quarantine between the two checks was undisturbed.
+ * Votes on tombstones that another member wants to delete. A vote lists those that must stay, and includes a
+ * *stamp* of this node's state. If a member returns the same stamp twice, nothing in between could have
+ * brought in older records, so the quarantine was undisturbed.
  *
- * A member votes only while no records are on their way to or from it: all members are up, the ring is settled and no
- * partition moves, nothing is refilled, repaired or handed over, and it has no records of others' partitions.
+ * A member only votes while no records are moving to or from it: all members are up, the ring is settled, no
+ * refill, repair or handoff is in progress, and it holds no hints.
  *
- * A request is
+ * The request layout is:
  *
- *   0  1 to check, 2 to delete    1  length of the stamp (2)    3  stamp, and then the tombstones as a chunk of records
+ *   0  1 to check, 2 to delete    1  stamp length (2)    3  stamp, then the tombstones as a record chunk
  *
- * with the stamp that the receiver has returned (empty to check; transfer/record-chunk.ts has the chunk). The reply
- * to a check is JSON: the stamp, and the places in the chunk of those that must stay; or why all must. A request to
- * delete has no reply.
+ * The stamp is the one that the receiver returned, or empty for a check. transfer/record-chunk.ts defines the
+ * chunk. The reply to a check is JSON with the stamp and the indices of the tombstones that must stay, or the
+ * reason why all must. A delete request has no reply.
  */
 import * as z from 'zod';
 import type { KeyPlacement, NodeName } from '../ring/index.js';
@@ -23,22 +23,21 @@ import type { Vnode, VnodeTable } from '../vnode/index.js';
 
 export interface ReapVotesOptions {
   readonly self: NodeName;
-  /** The incarnation of this node. */
   readonly incarnation: number;
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
   readonly placement: KeyPlacement;
   incarnationOf(member: NodeName): number | undefined;
   checksum(bytes: Buffer): number;
-  /** Whether there are no transfers from or to this node, and none wait. */
+  /** Whether this node has no running or queued transfers. */
   isQuiet(): boolean;
 }
 
 export class ReapVotes {
-  /** Tombstones that were deleted here. */
+  /** Counts the tombstones deleted on this node. */
   reaped = 0;
   readonly #options: ReapVotesOptions;
-  /** How often a member went down. */
+  /** Counts how often any member has gone down. */
   #downs = 0;
 
   constructor(options: ReapVotesOptions) {
@@ -49,7 +48,7 @@ export class ReapVotes {
     this.#downs++;
   }
 
-  /** The stamp of the current state; undefined while no tombstone may be deleted. */
+  /** Returns the stamp of the current state, or undefined while no tombstone may be deleted. */
   stamp(): string | undefined {
     const { self, incarnation, ring, incarnationOf, checksum, isQuiet } = this.#options;
     const incarnations: string[] = [];
@@ -62,7 +61,7 @@ export class ReapVotes {
     return `${ring.epoch} ${this.#downs} ${checksum(Buffer.from(incarnations.join(',')))}`;
   }
 
-  /** Which of the tombstones must stay. */
+  /** Determines which of the tombstones must stay. */
   check(records: Buffer): ReapReply {
     const stamp = this.stamp();
     if (stamp === undefined) return { why: 'records are being transferred, or a member is down' };
@@ -85,7 +84,7 @@ export class ReapVotes {
         try {
           if (vnode.remove(records, keyStart, keyEnd)) this.reaped++;
         } catch (error) {
-          // A tombstone that cannot be deleted now stays, and is found again.
+          // A tombstone that cannot be deleted now is found again later.
           if (!(error instanceof StorageError)) throw error;
         }
       }
@@ -93,7 +92,10 @@ export class ReapVotes {
     });
   }
 
-  /** Whether all primaries here have the tombstone or a newer record, durably, and no vnode here has an older one. */
+  /**
+   * Whether every local primary durably has the tombstone or a newer record, and no local vnode has an older
+   * one.
+   */
   #mayBeDeleted(key: Buffer, keyStart: number, keyEnd: number, tombstone: RecordView): boolean {
     const { ring, placement, self, vnodes } = this.#options;
     const home = placement.position(key, keyStart, keyEnd);
@@ -110,13 +112,14 @@ export class ReapVotes {
       if (held === 'nothing') return !isPrimary;
       const { version, versionOffset } = found;
       const order = compareVersions(version, versionOffset, tombstone.version, tombstone.versionOffset);
-      // The same version may still be an expired value: it becomes a tombstone first, or it would stay alone.
+      // The same version may still be an expired value. It must become a tombstone first, or it would be left
+      // behind.
       const isNewEnough = order > 0 || (order === 0 && found.tombstone);
       return isNewEnough && vnode.storage.isDurable(key, keyStart, keyEnd);
     });
   }
 
-  /** The vnodes here that may have a key. */
+  /** Returns the local vnodes that may hold a key. */
   #near(key: Buffer, keyStart: number, keyEnd: number): Vnode[] {
     const { ring, placement, vnodes } = this.#options;
     const home = placement.position(key, keyStart, keyEnd);
@@ -144,13 +147,13 @@ function holdsExactly(vnode: Vnode, key: Buffer, start: number, end: number, rec
   return compareVersions(found.version, found.versionOffset, record.version, record.versionOffset) === 0;
 }
 
-// One view for all calls: nothing here is asynchronous.
+// One shared view is safe, because nothing here is asynchronous.
 const found: RecordView = emptyRecordView();
 
 export interface ReapRequest {
   readonly reaps: boolean;
   readonly stamp: string;
-  /** The tombstones, as a chunk. */
+  /** The tombstones, as a record chunk. */
   readonly records: Buffer;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Garbage collection of tombstones at one node: votes on those that other members want to delete, has its own deleted
- * (TombstoneReaper), and turns expired values into tombstones.
+ * Tombstone garbage collection on one node. It votes on tombstones that other members want to delete, reaps
+ * its own (TombstoneReaper), and turns expired values into tombstones.
  */
 import type { NodeName } from '../ring/index.js';
 import { neverExpires } from '../storage/index.js';
@@ -20,7 +20,7 @@ import { TombstoneReaper, type TombstoneReaperOptions } from './tombstone-reaper
 
 interface TombstoneGcOptions extends ReapVotesOptions, Omit<TombstoneReaperOptions, 'request' | 'isQuiet'> {
   send(to: NodeName, message: TransferMessage): void;
-  /** Calls back when all changes until now are durable, or with an error. */
+  /** Calls `done` once all changes so far are durable, or with an error. */
   sync(done: (error?: Error) => void): void;
 }
 
@@ -41,7 +41,7 @@ export class TombstoneGc {
     this.#expiredValues = new ExpiredValues({ ringSize: options.ring.ringSize, ...options });
   }
 
-  /** Lines for INFO, as name and value. */
+  /** Returns name-value pairs for INFO. */
   counters(): readonly (readonly [name: string, value: number])[] {
     return [
       ['tombstones_reaped', this.#votes.reaped],
@@ -58,7 +58,7 @@ export class TombstoneGc {
     this.#reaper.reset();
   }
 
-  /** Takes a message of another member; false if it is of another kind. */
+  /** Handles another member's message. Returns false if it is not about tombstones. */
   onMessage(from: NodeName, fromIncarnation: number, message: TransferMessage): boolean {
     const { incarnation, send } = this.#options;
     if (message.kind === transferMessageKind.reapReply) {
@@ -95,7 +95,9 @@ export class TombstoneGc {
     else this.#check(request.records, (reply) => this.#reaper.onReply(self, id, reply));
   }
 
-  /** Replies when all deletes are durable: a power loss might bring older records back. */
+  /**
+   * Replies only once all deletes are durable, because a power loss could otherwise bring older records back.
+   */
   #check(records: Buffer, done: (reply: ReapReply) => void): void {
     const reply = this.#votes.check(records);
     if ('why' in reply) done(reply);
@@ -103,35 +105,35 @@ export class TombstoneGc {
   }
 }
 
-/** Records read in one tick. */
+/** Records read per tick. */
 const scanRecords = 250;
-/** The wait between two scans of all vnodes. Longer saves scans where values expire all the time. */
+/** The pause between two scans of all vnodes. A longer one saves work when values expire constantly. */
 const restMs = 5000;
 
 interface ExpiredValuesOptions {
   readonly ringSize: number;
   readonly vnodes: VnodeTable;
-  /** How long ago a value must have expired; 0: expired values stay for ever. */
+  /** How long ago a value must have expired. With 0, expired values are kept forever. */
   graceMs(): number;
   nowMs(): number;
   wallMs(): number;
 }
 
 /**
- * Frees the space of expired values: each node turns them into tombstones of the same version, in its own vnodes,
- * whichever other members are up. Such a tombstone hides older records as the value did, and is deleted like any
- * other.
+ * Frees the space of expired values. Each node turns those in its own vnodes into tombstones with the same
+ * version, regardless of which members are up. Such a tombstone hides older records just as the value did,
+ * and is reaped like any other.
  *
- * It waits for the grace time after the expiry, as tombstones do: by then the value has expired by every clock, so no
- * member still returns it, whichever of the two it has. Vnodes in which nothing is due are not scanned: each knows
- * its first expiry.
+ * It first waits for the grace period. By then the value has expired on every clock, so it makes no
+ * difference whether a member has the value or the tombstone. Each vnode knows its earliest expiry, so those
+ * with nothing due are not scanned.
  */
 export class ExpiredValues {
-  /** Values that became tombstones. */
+  /** Counts the values turned into tombstones. */
   reclaimed = 0;
   readonly #options: ExpiredValuesOptions;
   #scanAtMs = 0;
-  /** The vnode that is being scanned, and the last key that was read there; undefined before the first. */
+  /** The vnode being scanned, and the last key read from it, if any. */
   #position = 0;
   #after: Buffer | undefined;
 
@@ -150,7 +152,7 @@ export class ExpiredValues {
         this.#after = undefined;
         continue;
       }
-      // The scan, and writes meanwhile, find the next expiry.
+      // The scan and any concurrent writes recompute the earliest expiry.
       if (!hasBegun) vnode.firstExpiryMs = Number.POSITIVE_INFINITY;
       this.#scanSome(this.#position, expiredMs);
       if (this.#after === undefined) this.#position++;
@@ -170,7 +172,7 @@ export class ExpiredValues {
       if (expiresMs <= expiredMs) expired.push(Buffer.from(key));
       else vnode.firstExpiryMs = Math.min(vnode.firstExpiryMs, expiresMs);
     });
-    // A copy, and before anything is written: the key is a view.
+    // The key is a view, so copy it before anything is written.
     this.#after = hasMore && last !== undefined ? Buffer.from(last) : undefined;
     const before = this.reclaimed;
     for (const key of expired) if (vnode.expire(key, expiredMs)) this.reclaimed++;

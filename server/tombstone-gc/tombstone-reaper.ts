@@ -1,14 +1,14 @@
 /**
- * Has tombstones deleted everywhere, those of keys whose home partition this node owns. It scans its vnodes, a little
- * in each tick, and takes tombstones that are old enough in batches through these steps:
+ * Coordinates the cluster-wide deletion of tombstones whose home partition this node owns. It scans its
+ * vnodes a little on each tick, and takes batches of sufficiently old tombstones through these steps:
  *
- *   check       every member replies which of them must stay, with a stamp of its state
- *   quarantine  longer than any message can take that was on its way then
- *   check       again: is the stamp of every member the same?
- *   reap        each member deletes those on which all agreed, if its stamp is still the same
+ *   check       every member replies with those that must stay, and a stamp of its state
+ *   quarantine  wait until every message that was in flight has arrived or been dropped
+ *   check       verify that every member's stamp is unchanged
+ *   reap        each member deletes those that all agreed on, if its stamp is still the same
  *
- * Any event in between ends the batch; its tombstones are found again. server/ARCHITECTURE.md explains under
- * Tombstones why no deleted key can come back.
+ * Any event in between aborts the batch, and its tombstones are found again later. The architecture
+ * documentation explains why a deleted key cannot come back.
  */
 import type { KeyPlacement, NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -17,15 +17,15 @@ import { ChunkBuilder, readChunk } from '../transfer/record-chunk.js';
 import type { VnodeTable } from '../vnode/index.js';
 import type { ReapReply, ReapRequest } from './reap-votes.js';
 
-/** The most bytes of a batch: some hundred keys, so that checking them takes only a part of a tick. */
+/** Maximum size of a batch. A few hundred keys can be checked in a fraction of a tick. */
 const batchBytes = 16 * 1024;
-/** Batches in quarantine at once, 4 MiB: more allow more deletes and expiries in a second, and take memory. */
+/** Maximum number of batches in quarantine (4 MiB). A higher value reaps faster but uses more memory. */
 const batchesMax = 256;
-/** Records read in one tick. */
+/** Records read per tick. */
 const scanRecords = 250;
-/** A member that has not replied by then has not agreed. */
+/** A member that does not reply within this time counts as disagreeing. */
 const replyTimeoutMs = 5000;
-/** The wait between two scans of all vnodes, beside that for the batches of the first. */
+/** The pause between two scans of all vnodes, in addition to waiting for the first scan's batches. */
 const restMs = 2000;
 
 export interface TombstoneReaperOptions {
@@ -40,7 +40,10 @@ export interface TombstoneReaperOptions {
   wallMs(): number;
   /** Whether this node itself would vote now. */
   isQuiet(): boolean;
-  /** Sends a request to a member, perhaps this node; the reply to a check comes to `onReply` with this number. */
+  /**
+   * Sends a request to a member, which may be this node. The reply to a check reaches `onReply` with the same
+   * ID.
+   */
   request(member: NodeName, id: number, request: ReapRequest): void;
 }
 
@@ -50,11 +53,11 @@ interface Batch {
   readonly count: number;
   /** Members that have not replied to the current check. */
   awaited: Set<NodeName>;
-  /** By member: its stamp at the first check. */
+  /** Each member's stamp at the first check. */
   readonly stamps: Map<NodeName, string>;
   readonly kept: Set<number>;
   isSecond: boolean;
-  /** When the check fails, or the quarantine ends. */
+  /** When the check times out or the quarantine ends. */
   dueMs: number;
 }
 
@@ -63,7 +66,7 @@ export class TombstoneReaper {
   readonly #batches = new Map<number, Batch>();
   #nextId = 1;
   #scanAtMs: number;
-  /** The vnode that is being scanned, and the last key that was read there. */
+  /** The vnode being scanned, and the last key read from it. */
   #position = 0;
   #after: Buffer | undefined;
   #chunk = new ChunkBuilder(batchBytes);
@@ -73,7 +76,7 @@ export class TombstoneReaper {
     this.#scanAtMs = options.nowMs() + restMs;
   }
 
-  /** An event may bring older records: all votes so far are void. */
+  /** Discards all votes so far, after an event that may bring in older records. */
   reset(): void {
     this.#batches.clear();
     this.#chunk = new ChunkBuilder(batchBytes);

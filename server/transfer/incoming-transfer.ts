@@ -1,7 +1,7 @@
 /**
- * One transfer at its receiver. It merges the records by version, so that a record that comes twice, or late, changes
- * nothing, and acknowledges a chunk when it is durable. Chunks must come in their order: a gap ends the transfer,
- * since the missing chunk would never come.
+ * The receiving side of one transfer. Records are merged by version, so duplicates and late arrivals change
+ * nothing, and a chunk is acknowledged once it is durable. Chunks must arrive in order. A gap ends the
+ * transfer, because the missing chunk would never come.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RecordView, Storage } from '../storage/index.js';
@@ -27,23 +27,23 @@ interface IncomingOptions {
   readonly id: number;
   readonly kind: TransferKind;
   readonly position: number;
-  /** Of ownership and resize: the epoch at which the move was decided. */
+  /** For ownership and resize transfers, the epoch at which the move was decided. */
   readonly since: number;
   readonly dataId: string;
-  /** Whether there are records already where these go. */
+  /** Whether the destination already has records. */
   readonly hasRecords: boolean;
-  /** Whether an offered record, or a newer one, is here. */
+  /** Whether this node has an offered record or a newer one. */
   readonly has: HasRecord;
-  /** Applies a record unless a newer one is there; false if it could not be stored. */
+  /** Applies a record unless a newer one exists. Returns false if it could not be stored. */
   apply(bytes: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
-  /** A storage to which the records go; for its sync. */
+  /** Returns one of the destination storages, for syncing. */
   storage(): Storage;
   checksum(bytes: Buffer): number;
   /** Counts the records that were newer than the stored ones. */
   changes(): number;
   send(message: TransferMessage): void;
   readonly throttle: TransferThrottle;
-  /** All records have come, and changes at the sender follow. */
+  /** Called when all records have arrived and only changes will follow. */
   onArrived(): void;
 }
 
@@ -51,19 +51,19 @@ export class IncomingTransfer {
   readonly options: IncomingOptions;
   readonly startedMs: number;
   isOver = false;
-  /** All records have come, and changes at the sender follow. */
+  /** True once all records have arrived and only changes follow. */
   isFollowing = false;
-  /** Why it failed; empty if it did not. */
+  /** Why the transfer failed, or empty if it has not. */
   reason = '';
   records = 0;
   bytes = 0;
-  /** Records that were newer than the stored ones. */
+  /** Counts the records that were newer than the stored ones. */
   newerRecords = 0;
   #receivedMs: number;
   #nextChunk = 0;
-  /** Acknowledgements and replies that wait for the throttle, since they make the sender send more. */
+  /** Acknowledgements and replies held back by the throttle, because they make the sender send more. */
   #unsent: { readonly kind: number; readonly content: Buffer }[] = [];
-  /** Of all chunks that are durable. */
+  /** Totals over all durable chunks. */
   readonly #durable: RecordTotals = { number: 0, count: 0, digest: 0 };
 
   constructor(options: IncomingOptions, nowMs: number) {
@@ -73,7 +73,7 @@ export class IncomingTransfer {
     this.accept();
   }
 
-  /** Replies to the begin of this transfer; also when it comes again. */
+  /** Accepts the transfer. This is repeated if the begin message arrives again. */
   accept(): void {
     const { dataId, hasRecords } = this.options;
     this.#send(transferMessageKind.accept, jsonContent({ dataId, hasRecords }));
@@ -128,7 +128,7 @@ export class IncomingTransfer {
       return;
     }
     const number = content.readUInt32BE(0);
-    // A chunk that came twice was acknowledged, or will be.
+    // This is a duplicate of a chunk that has been or will be acknowledged.
     if (number < this.#nextChunk) return;
     if (number > this.#nextChunk) {
       this.refuse('bad-chunk', `expected chunk ${this.#nextChunk}, got chunk ${number}`);
@@ -167,11 +167,12 @@ export class IncomingTransfer {
     const { has, throttle } = this.options;
     const want = throttle.run(() => wantContent(content, has));
     if (want === undefined) this.refuse('bad-chunk', 'an offer cannot be read');
-    // A record that is not wanted counts as acknowledged, and may have been written a moment ago.
+    // An unwanted record counts as acknowledged, but may have been written just now, so wait until it is
+    // durable.
     else this.#whenDurable(() => ({ kind: transferMessageKind.want, content: want }));
   }
 
-  /** Sends a message when all records that are stored by now are durable. */
+  /** Sends a message once all records stored so far are durable. */
   #whenDurable(message: () => { kind: number; content: Buffer }): void {
     this.options.storage().sync((error) => {
       if (this.isOver) return;
@@ -184,7 +185,7 @@ export class IncomingTransfer {
     });
   }
 
-  /** Sends the messages that wait, as soon as the throttle allows the sender to send more. */
+  /** Sends the held messages as soon as the throttle allows. */
   acknowledge(): void {
     if (this.isOver || !(this.isFollowing || this.options.throttle.isOpen())) return;
     for (const { kind, content } of this.#unsent) this.#send(kind, content);
@@ -192,7 +193,7 @@ export class IncomingTransfer {
   }
 
   #onEnd(sent: RecordTotals | undefined): void {
-    // It came twice, and more may have followed since.
+    // This is a duplicate, and more chunks may have followed the original.
     if (this.isFollowing) return;
     const { number, count, digest } = this.#durable;
     // The sender waits for all acknowledgements before it ends.

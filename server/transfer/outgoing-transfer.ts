@@ -1,8 +1,8 @@
 /**
- * One transfer at its sender. It asks the receiver to accept it, sends chunks as far as the window and the throttle
- * allow, and ends when the receiver has confirmed, durably, the count and digest of all that was sent.
+ * The sending side of one transfer. It asks the receiver to accept, sends chunks as the window and throttle
+ * allow, and completes when the receiver has durably confirmed the count and digest of everything sent.
  *
- * Any error ends the transfer. Its owner (handoff/) begins another one, which continues from the state of the record
+ * Any error ends the transfer. Handoff then starts another, which resumes from the state of the record
  * source.
  */
 import type { NodeName } from '../ring/index.js';
@@ -28,19 +28,19 @@ import type { HandoffLimits, TransferThrottle } from './transfer-throttle.js';
 
 interface OutgoingOptions {
   readonly id: number;
-  /** The incarnation of this node. */
+  /** This node's incarnation. */
   readonly incarnation: number;
   readonly clusterId: string;
   readonly kind: TransferKind;
   readonly position: number;
   readonly target: NodeName;
   readonly targetIncarnation: number;
-  /** Of ownership: the epoch at which the transition was scheduled; else 0. */
+  /** For an ownership transfer, the epoch at which the transition was scheduled. Otherwise 0. */
   readonly since: number;
   readonly source: RecordSource;
-  /** Of a repair. */
+  /** Set for a repair. */
   readonly request: RepairRequest | undefined;
-  /** The same source, if the transfer is to follow changes when all records have arrived. */
+  /** The same source again, if the transfer should follow changes once all records have arrived. */
   readonly following: FollowingSource | undefined;
   readonly limits: HandoffLimits;
   readonly throttle: TransferThrottle;
@@ -49,11 +49,11 @@ interface OutgoingOptions {
 }
 
 /**
- * - beginning: until the receiver accepts the transfer.
+ * - beginning: waiting for the receiver to accept.
  * - sending: until the source is exhausted and all chunks are acknowledged.
- * - ending: until the receiver confirms the count and digest.
- * - following: all records have arrived, and changes are sent on; until the receiver owns the partition.
- * - complete, failed: over.
+ * - ending: waiting for the receiver to confirm the count and digest.
+ * - following: all records have arrived, and changes are forwarded until the receiver owns the partition.
+ * - complete, failed: finished.
  */
 type OutgoingState = 'beginning' | 'sending' | 'ending' | 'following' | 'complete' | 'failed';
 
@@ -61,18 +61,18 @@ export class OutgoingTransfer {
   readonly options: OutgoingOptions;
   readonly startedMs: number;
   state: OutgoingState = 'beginning';
-  /** Why it failed. */
+  /** Why the transfer failed. */
   reason = '';
-  /** It failed because the receiver was busy. */
+  /** True if it failed because the receiver was busy. */
   isRefusedBusy = false;
-  /** Records that are at the receiver, and the bytes that had to be sent for them. */
+  /** How many records the receiver has, and how many bytes had to be sent for them. */
   ackedRecords = 0;
   ackedBytes = 0;
   #receivedMs: number;
   #sentMs: number;
   readonly #queue = new ChunkQueue();
   readonly #sent: RecordTotals = { number: 0, count: 0, digest: 0 };
-  /** Of a following transfer: the source's mark when it began to follow. */
+  /** The source's mark when the transfer started following. */
   #mark = 0;
 
   constructor(options: OutgoingOptions, nowMs: number) {
@@ -92,12 +92,12 @@ export class OutgoingTransfer {
     return this.state === 'complete' || this.state === 'failed';
   }
 
-  /** Whether it counts towards the limit of transfers: one that follows does not. */
+  /** Whether it counts towards the transfer limit. A transfer that is only following does not. */
   get isActive(): boolean {
     return !this.isOver && this.state !== 'following';
   }
 
-  /** The receiver has everything but changes since the transfer began to follow. */
+  /** Whether the receiver has everything except changes made since following started. */
   get hasArrived(): boolean {
     return this.state === 'following' && this.options.following?.isPast(this.#mark) === true;
   }
@@ -142,7 +142,7 @@ export class OutgoingTransfer {
     if (nowMs - this.#sentMs > silenceMs / 4) this.#send(transferMessageKind.alive, nothing, nowMs);
   }
 
-  /** Sends chunks as far as the window and the throttle allow. */
+  /** Sends chunks as far as the window and throttle allow. */
   pump(nowMs: number): void {
     if (this.state !== 'sending' && this.state !== 'following') return;
     const { throttle } = this.options;
@@ -162,21 +162,24 @@ export class OutgoingTransfer {
     }
   }
 
-  /** Whether there are records to send in this state: changes, which may never end, wait for the confirmation. */
+  /**
+   * Whether there are records to send in this state. Changes may never stop, so they wait until after the
+   * confirmation.
+   */
   get #hasMore(): boolean {
     const { source, following } = this.options;
     if (this.state === 'sending' && following?.isScanned === true) return false;
     return !source.isExhausted;
   }
 
-  /** Fails this transfer, and notifies the receiver. */
+  /** Fails this transfer and notifies the receiver. */
   cancel(reason: string, nowMs: number): void {
     if (this.isOver) return;
     this.#send(transferMessageKind.cancel, jsonContent({ why: reason.slice(0, 500) }), nowMs);
     this.fail(reason);
   }
 
-  /** Fails this transfer; the receiver knows, or cannot be reached. */
+  /** Fails this transfer without notifying the receiver, which either knows or is unreachable. */
   fail(reason: string): void {
     if (this.isOver) return;
     this.state = 'failed';
@@ -185,7 +188,7 @@ export class OutgoingTransfer {
     this.options.source.failed();
   }
 
-  /** Sends one chunk; false if there is nothing to send now. */
+  /** Sends one chunk. Returns false if there is nothing to send right now. */
   #sendNext(nowMs: number): boolean {
     const { source, throttle } = this.options;
     const chunk = this.#queue.newBuilder(throttle.chunkBytes);
@@ -196,7 +199,7 @@ export class OutgoingTransfer {
       this.cancel(error.message, nowMs);
       return false;
     }
-    // The scan found no record to send so far: it continues with the next tick.
+    // The scan has found nothing to send yet, and continues on the next tick.
     if (chunk.count === 0) {
       this.#queue.giveBack(chunk);
       return false;
@@ -213,7 +216,7 @@ export class OutgoingTransfer {
       this.cancel(`the reply of ${this.options.target} cannot be read`, nowMs);
       return;
     }
-    // A second reply to a message that came twice.
+    // Ignore a second reply to a duplicated message.
     if (this.state !== 'beginning') return;
     this.options.source.accepted(accepted.dataId);
     this.#queue.isOffering = accepted.hasRecords;
@@ -260,7 +263,7 @@ export class OutgoingTransfer {
   }
 
   #onDone(done: RecordTotals | undefined, nowMs: number): void {
-    // It came twice.
+    // Ignore a duplicate.
     if (this.state === 'following') return;
     if (this.state !== 'ending') {
       this.fail(`${this.options.target} confirmed a transfer that had not finished`);
@@ -281,7 +284,7 @@ export class OutgoingTransfer {
     this.pump(nowMs);
   }
 
-  /** Completes a transfer that follows: the receiver owns the partition, and nothing is left to send. */
+  /** Completes a following transfer once the receiver owns the partition and nothing is left to send. */
   finish(nowMs: number): void {
     this.#send(transferMessageKind.cancel, jsonContent({ why: 'the partition has been handed over' }), nowMs);
     this.state = 'complete';
@@ -293,7 +296,7 @@ export class OutgoingTransfer {
     this.#send(transferMessageKind.offer, content, nowMs);
   }
 
-  /** Sends a chunk, or the wanted records of it. */
+  /** Sends a chunk, or just its wanted records. */
   #sendChunk(queued: QueuedChunk, wanted: Pick<QueuedChunk, 'records' | 'count'>, nowMs: number): void {
     const { records, count } = wanted;
     const number = this.#sent.number++;
@@ -317,10 +320,13 @@ const nothing = Buffer.alloc(0);
 
 interface QueuedChunk {
   readonly builder: ChunkBuilder;
-  /** All records of the chunk, and how many. */
+  /** All of the chunk's records, and their count. */
   readonly records: Buffer;
   readonly count: number;
-  /** The totals of the sent records; `offered` until the receiver replies to the offer, `arrived` when it has all. */
+  /**
+   * The totals of the records sent. It is `offered` until the receiver answers the offer, and `arrived` once
+   * it has them all.
+   */
   state: RecordTotals | 'offered' | 'arrived';
   sentBytes: number;
 }
@@ -332,25 +338,26 @@ interface WantedRecords {
   readonly count: number;
 }
 
-/** Offers stop after so many in a row of which all records were wanted: new writes cause single ones in between. */
+/**
+ * Offering stops after this many consecutive offers in which every record was wanted. New writes can cause
+ * isolated ones.
+ */
 const redundantOffersMax = 4;
 
 /**
- * The chunks that a transfer has taken from its source and whose records are not all at the receiver: in their order,
- * those that were sent before those that are offered.
+ * The chunks that a transfer has taken from its source and that have not fully arrived. They are kept in
+ * order, with sent chunks before offered ones.
  *
- * Chunks are offered to a receiver that has records already, until several offers in a row were redundant: then the
- * records of a former transfer have been passed.
+ * If the receiver already has records, chunks are offered first. This stops after several consecutive offers
+ * saved nothing, which means that the records from an earlier transfer have been passed.
  */
 class ChunkQueue {
-  /** Bytes of all chunks in it. */
+  /** The total size of the queued chunks. */
   bytes = 0;
-  /** The receiver has records already, and may have the next ones. */
+  /** True while the receiver may already have the next records. */
   isOffering = false;
   #chunks: QueuedChunk[] = [];
-  /**
-   * Builders of chunks that have arrived, to use again: new memory for each chunk keeps the garbage collector busy.
-   */
+  /** Builders of arrived chunks, reused to avoid an allocation per chunk. */
   #spare: ChunkBuilder[] | undefined = [];
   #offers = 0;
   #offersAnswered = 0;
@@ -360,29 +367,29 @@ class ChunkQueue {
     return this.#chunks.length === 0;
   }
 
-  /** Whether another chunk may be taken from the source: one that is sent must not overtake one that is offered. */
+  /** Whether another chunk may be taken from the source. A sent chunk must not overtake an offered one. */
   get isOpen(): boolean {
     return this.isOffering || this.#chunks.at(-1)?.state !== 'offered';
   }
 
-  /** A builder for the next chunk: call `add` or `giveBack` with it. */
+  /** Returns a builder for the next chunk. Pass it to `add` or `giveBack` afterwards. */
   newBuilder(bytesMax: number): ChunkBuilder {
     const spare = this.#spare?.pop();
     return spare?.bytesMax === bytesMax ? spare : new ChunkBuilder(bytesMax);
   }
 
-  /** Call when the builder's records are not in use any more. */
+  /** Call this when the builder's records are no longer in use. */
   giveBack(builder: ChunkBuilder): void {
     builder.clear();
     this.#spare?.push(builder);
   }
 
-  /** Keeps no spare memory from now on: there may be hundreds of transfers that only follow changes. */
+  /** Stops keeping spare builders, because hundreds of transfers may be only following changes. */
   keepNothing(): void {
     this.#spare = undefined;
   }
 
-  /** Adds a chunk that is sent or offered next. */
+  /** Adds the next chunk to send or offer. */
   add(builder: ChunkBuilder): QueuedChunk {
     const { bytes: records, count } = builder;
     const chunk: QueuedChunk = { builder, records, count, state: 'offered', sentBytes: 0 };
@@ -395,7 +402,10 @@ class ChunkQueue {
     return offerContent(this.#offers++, records);
   }
 
-  /** The reply to the oldest offer. `again`: it came before; undefined: it belongs to no offer. */
+  /**
+   * Handles the reply to the oldest offer. Returns `again` for a duplicate, or undefined if it matches no
+   * offer.
+   */
   wanted(want: Buffer): WantedRecords | 'again' | undefined {
     const chunk = this.#chunks.find(({ state }) => state === 'offered');
     const number = wantNumber(want);
@@ -410,7 +420,10 @@ class ChunkQueue {
     return { chunk, ...wanted };
   }
 
-  /** The oldest chunk that was sent is acknowledged. `again`: it was before; undefined: no such chunk was sent. */
+  /**
+   * Handles the acknowledgement of the oldest sent chunk. Returns `again` for a duplicate, or undefined if no
+   * such chunk was sent.
+   */
   acknowledged(acked: RecordTotals | undefined): 'arrived' | 'again' | undefined {
     const first = this.#chunks[0];
     const sent = typeof first?.state === 'object' ? first.state : undefined;
@@ -421,7 +434,7 @@ class ChunkQueue {
     return 'arrived';
   }
 
-  /** The content of the message that sends a chunk, or the wanted records of it, under that number. */
+  /** Builds the message content for a chunk, or its wanted records, with this sequence number. */
   message(
     { builder, records }: QueuedChunk,
     wanted: Pick<WantedRecords, 'records' | 'count'>,
@@ -434,7 +447,7 @@ class ChunkQueue {
     return content;
   }
 
-  /** Takes out the oldest chunk if it has arrived; give its builder back. */
+  /** Removes and returns the oldest chunk if it has arrived. The caller must give its builder back. */
   takeArrived(): QueuedChunk | undefined {
     if (this.#chunks[0]?.state !== 'arrived') return undefined;
     const chunk = this.#chunks.shift()!;

@@ -1,20 +1,19 @@
 /**
- * Chunks of records, and the offers that avoid sending a chunk twice.
+ * Record chunks, and the offers that avoid sending a record twice.
  *
- * A chunk has records one behind the other, as a transfer sends them and as the sender keeps them until the receiver
- * has acknowledged them. A record is
+ * A chunk is a sequence of records. The sender keeps it until the receiver acknowledges it. Each record is:
  *
  *   0  flags (1 = tombstone, 2 = expires)    1  version (16)    17  key length (4)    21  value length (4)
  *   25 key; the expiry (8), if it expires; value
  *
- * To a receiver that has records already, perhaps of a transfer that was broken off, the sender first offers the keys
- * and versions of a chunk, and then sends only the records that the receiver lacks. So a transfer continues where the
- * former one was, whatever either side has forgotten or lost.
+ * If the receiver already has records, perhaps from an interrupted transfer, the sender first offers a
+ * chunk's keys and versions, and then sends only the missing records. A transfer thus resumes where the last
+ * one stopped, whatever either side has lost.
  *
- *   offer   sequence (4), count (4); of each record its version (16), key length (4), key
- *   want    sequence (4) of the offer; a bit for each of its records, the first one lowest
+ *   offer   sequence (4), count (4); for each record its version (16), key length (4) and key
+ *   want    the offer's sequence (4); one bit per record, starting with the lowest
  *
- * Offers have sequences of their own, apart from those of chunks.
+ * Offers are numbered separately from chunks.
  */
 import {
   emptyRecordView,
@@ -39,8 +38,8 @@ export function chunkRecordBytes(keyBytes: number, record: RecordView): number {
 }
 
 /**
- * Packs records until it is full: then, and only then, `add` refuses. It takes one record whatever its size. It keeps
- * room before them for the header of the message that sends them.
+ * Packs records into a chunk. `add` only refuses when the chunk is full, and always accepts the first record,
+ * whatever its size. Space for the message header is reserved in front.
  */
 export class ChunkBuilder {
   count = 0;
@@ -54,12 +53,12 @@ export class ChunkBuilder {
     this.#buffer = Buffer.allocUnsafe(chunkHeaderBytes + bytesMax);
   }
 
-  /** Begins anew, in the same memory: views of the records become invalid. */
+  /** Resets the builder, reusing its memory. Existing views of the records become invalid. */
   clear(): void {
     this.count = 0;
     this.#end = chunkHeaderBytes;
     this.#isFull = false;
-    // A buffer that grew for a single large record is not kept.
+    // Release a buffer that grew for a single large record.
     const bytes = chunkHeaderBytes + this.#bytesMax;
     if (this.#buffer.length > bytes) this.#buffer = Buffer.allocUnsafe(bytes);
   }
@@ -72,18 +71,21 @@ export class ChunkBuilder {
     return this.#bytesMax;
   }
 
-  /** The records so far, as a view. */
+  /** A view of the records so far. */
   get bytes(): Buffer {
     return this.#buffer.subarray(chunkHeaderBytes, this.#end);
   }
 
-  /** The content of the message that sends them as the chunk of that number, as a view. */
+  /** Returns a view of the message content for this chunk, with the given sequence number. */
   message(number: number): Buffer {
     writeChunkHeader(this.#buffer, number, this.count);
     return this.#buffer.subarray(0, this.#end);
   }
 
-  /** Copies a record into the chunk; false if it has no room for it. After that, nothing fits any more. */
+  /**
+   * Copies a record into the chunk. Returns false if it does not fit, after which the chunk accepts nothing
+   * more.
+   */
   add(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean {
     if (this.#isFull) return false;
     const keyBytes = keyEnd - keyStart;
@@ -111,8 +113,8 @@ export class ChunkBuilder {
 }
 
 /**
- * Visits the records of a chunk in `bytes[start..end)`, as views into it. Returns how many there were, or -1 if
- * the bytes are no chunk; a visitor that returns false ends the walk, and -1 is returned, too.
+ * Visits the records in `bytes[start..end)` as views, and returns their count. Returns -1 if the chunk is
+ * malformed or the visitor returns false.
  */
 export function readChunk(
   bytes: Buffer,
@@ -120,7 +122,8 @@ export function readChunk(
   end: number,
   visit: (keyStart: number, keyEnd: number, record: RecordView) => boolean,
 ): number {
-  // Of the shape that all records have: a copy of one would have its own, and slow down what stores both.
+  // Use the standard record shape. A spread copy would get its own V8 shape, and slow down code that handles
+  // both.
   const record = emptyRecordView();
   record.version = bytes;
   record.value = bytes;
@@ -147,9 +150,9 @@ export function readChunk(
 const headerBytes = 8;
 const keyLengthBytes = 4;
 
-/** The offer of a chunk. */
+/** Builds the offer for a chunk. */
 export function offerContent(number: number, chunk: Buffer): Buffer {
-  // Each record takes less here than in the chunk.
+  // Each record takes less space in an offer than in the chunk.
   const offer = Buffer.allocUnsafe(headerBytes + chunk.length);
   let at = headerBytes;
   const count = readChunk(chunk, 0, chunk.length, (keyStart, keyEnd, { versionOffset }) => {
@@ -166,7 +169,7 @@ export function offerContent(number: number, chunk: Buffer): Buffer {
 /** Whether the key in `offer[keyStart..keyEnd)` has the version at `versionOffset`, or a newer one. */
 export type HasRecord = (offer: Buffer, keyStart: number, keyEnd: number, versionOffset: number) => boolean;
 
-/** The reply to an offer: the records that are missing; undefined if the offer cannot be read. */
+/** Builds the reply to an offer, marking the missing records. Returns undefined if the offer is malformed. */
 export function wantContent(offer: Buffer, has: HasRecord): Buffer | undefined {
   if (offer.length < headerBytes) return undefined;
   const count = offer.readUInt32BE(4);
@@ -185,17 +188,17 @@ export function wantContent(offer: Buffer, has: HasRecord): Buffer | undefined {
   return at === offer.length ? want : undefined;
 }
 
-/** The sequence of the offer that a reply belongs to; undefined if it cannot be read. */
+/** Returns the sequence number of the offer that a reply answers, or undefined if it is malformed. */
 export function wantNumber(want: Buffer): number | undefined {
   return want.length >= 4 ? want.readUInt32BE(0) : undefined;
 }
 
-/** Whether a reply has a bit for each of so many records. */
+/** Whether a reply has exactly enough bits for `count` records. */
 export function isWantOf(want: Buffer, count: number): boolean {
   return want.length === 4 + Math.ceil(count / 8);
 }
 
-/** The records of a chunk that a reply wants, as a chunk; the same bytes if it wants all. */
+/** Returns the wanted records as a chunk, or the same bytes if all are wanted. */
 export function wantedRecords(chunk: Buffer, want: Buffer): { records: Buffer; count: number } {
   const parts: Buffer[] = [];
   let count = 0;

@@ -1,35 +1,40 @@
 /**
- * Sources of transfers: where the records come from, and what happens to them when the receiver has them.
- * PartitionScan reads the records of a partition, chunk by chunk, while the partition changes.
+ * A transfer's source supplies its records and decides what happens to them once the receiver has them.
+ * PartitionScan reads a partition chunk by chunk while it is being modified.
  */
 import type { Storage } from '../storage/index.js';
 import { type ChunkBuilder, chunkRecordHeaderBytes } from './record-chunk.js';
 
 export interface RecordSource {
-  /** The receiver has accepted the transfer. `dataId` names its data: it changes when some may be lost. */
+  /**
+   * Called when the receiver accepts the transfer. `dataId` identifies its data, and changes whenever some
+   * may have been lost.
+   */
   accepted(dataId: string): void;
   /**
-   * Adds the next records to the chunk, until it is full or there are no more for now. Throws an
-   * UnreadableRecordError at a damaged record: none is left out silently.
+   * Adds records to the chunk until it is full or none are available. Throws an UnreadableRecordError for a
+   * corrupt record, so none is skipped silently.
    */
   fill(chunk: ChunkBuilder): void;
-  /** Whether there is nothing to send for now. */
+  /** Whether there is nothing to send right now. */
   readonly isExhausted: boolean;
-  /** The records of the oldest chunk that was not acknowledged (record-chunk.ts) are durable at the receiver. */
+  /** Called when the oldest unacknowledged chunk (record-chunk.ts) is durable on the receiver. */
   acknowledged(records: Buffer): void;
-  /** The transfer has failed: records that were not acknowledged must be sent again. */
+  /** Called when the transfer has failed. Unacknowledged records must be sent again. */
   failed(): void;
-  /** About how many records there are to send in total, to report the progress. */
+  /** The estimated total number of records, for progress reports. */
   readonly expectedRecords: number;
 }
 
-/** A source that continues with changes when all records were sent, until the receiver is the owner. */
+/**
+ * A source that keeps supplying changes after all records have been sent, until the receiver is the owner.
+ */
 export interface FollowingSource extends RecordSource {
-  /** Whether the scan is complete: only changes are left, which may never end. */
+  /** Whether the scan is complete, so that only changes remain. */
   readonly isScanned: boolean;
-  /** A mark for all changes so far. */
+  /** Returns a marker for all changes so far. */
   mark(): number;
-  /** Whether all changes before a mark are durable at the receiver. */
+  /** Whether all changes before a marker are durable on the receiver. */
   isPast(mark: number): boolean;
 }
 
@@ -41,7 +46,9 @@ export class UnreadableRecordError extends Error {
   }
 }
 
-/** The most records read at once: a visitor cannot stop a scan, and requests wait meanwhile. */
+/**
+ * Maximum number of records per read, because a visitor cannot stop a scan and requests wait while it runs.
+ */
 const scanRecordsMax = 1024;
 
 export class PartitionScan {
@@ -65,15 +72,16 @@ export class PartitionScan {
     return this.#after;
   }
 
-  /** Continues behind a key; without one, from the first record on. */
+  /** Resumes after a key, or from the start if it is undefined. */
   continueAfter(after: Buffer | undefined): void {
     this.#after = after;
     this.#isAtEnd = false;
   }
 
   /**
-   * Adds records to the chunk until it is full, the partition ends, or enough were read. Skips those that `isWanted`
-   * refuses. Throws an UnreadableRecordError at a damaged one, unless `onDamaged` takes its key.
+   * Adds records to the chunk until it is full, the partition ends or enough have been read. It skips records
+   * that `isWanted` rejects. A corrupt record is passed to `onDamaged`, or throws an UnreadableRecordError
+   * without it.
    */
   fill(chunk: ChunkBuilder, isWanted?: (key: Buffer) => boolean, onDamaged?: (key: Buffer) => void): void {
     if (this.#isAtEnd || chunk.isFull) return;
@@ -92,12 +100,15 @@ export class PartitionScan {
       },
     );
     if (hasUnreadable && onDamaged === undefined) throw new UnreadableRecordError(this.#position);
-    // A copy: the key is a view that the next write may change.
+    // Copy the key, because the next write may change the view.
     if (passed !== undefined) this.#after = Buffer.from(passed);
     this.#isAtEnd = !hasMore && !chunk.isFull;
   }
 
-  /** About as many records as fit: a scan of many large ones would read far more than the chunk takes. */
+  /**
+   * Estimates how many records fit, because scanning many large ones would read far more than the chunk
+   * holds.
+   */
   #recordsFor(chunk: ChunkBuilder): number {
     const average = this.#storage.bytesUsed / Math.max(1, this.#storage.count);
     const fitting = Math.ceil(chunk.bytesMax / Math.max(average, chunkRecordHeaderBytes)) + 1;

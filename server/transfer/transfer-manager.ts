@@ -1,7 +1,7 @@
 /**
- * All transfers of a node, in both directions: begins them, passes each message to its transfer, keeps the limits,
- * and ends transfers whose other side is gone. `handoff/` decides what is sent, and when; a TransferReceiver decides
- * what may be received.
+ * Manages all of a node's incoming and outgoing transfers. It starts them, routes their messages, enforces
+ * the limits, and ends those whose other side is gone. `handoff/` decides what to send and when, and a
+ * TransferReceiver decides what may be received.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RecordView } from '../storage/index.js';
@@ -21,7 +21,7 @@ import {
 } from './transfer-message.js';
 import { type HandoffLimits, TransferThrottle } from './transfer-throttle.js';
 
-/** Where the records of a transfer belong: its kind, the partition, and the epoch at which the move was decided. */
+/** A transfer's destination: its kind, the partition, and the epoch at which the move was decided. */
 export interface TransferPlace {
   readonly kind: TransferKind;
   readonly position: number;
@@ -30,45 +30,45 @@ export interface TransferPlace {
 
 /** Decides what this node receives, and stores it. */
 export interface TransferReceiver {
-  /** Why a transfer must not be received now; undefined if it may be. */
+  /** Returns why a transfer must be refused right now, or undefined if it is acceptable. */
   refusal(from: NodeName, position: number, begin: TransferBegin): Refusal | undefined;
-  /** One of the vnodes to which the records go. All storages of a node become durable together. */
+  /** Returns one of the destination vnodes. All of a node's storages become durable together. */
   vnodeOf(place: TransferPlace): Vnode;
-  /** Whether there are records already where those of the transfer go. */
+  /** Whether the destination already has records. */
   hasRecords(place: TransferPlace): boolean;
   /**
-   * Whether a key has the version at `key[versionOffset..]`, or a newer one, so that `store` would change nothing.
+   * Whether a key already has the version at `key[versionOffset..]` or a newer one, so that `store` would
+   * change nothing.
    */
   has(place: TransferPlace, key: Buffer, keyStart: number, keyEnd: number, versionOffset: number): boolean;
-  /** Merges a record; false if it could not be stored. */
+  /** Merges a record. Returns false if it could not be stored. */
   store(place: TransferPlace, key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
-  /** All records for this node have come from a partition, and changes follow. */
+  /** Called when all of a partition's records for this node have arrived and only changes will follow. */
   arrived(place: TransferPlace): void;
 }
 
 interface TransferManagerOptions {
   readonly self: NodeName;
   clusterId(): string;
-  /** The incarnation of this node. */
   readonly incarnation: number;
-  /** Names the data of this node: changes when it may have lost some. */
+  /** Identifies this node's data. It changes whenever some may have been lost. */
   readonly dataId: string;
   limits: HandoffLimits;
   nowMs(): number;
-  /** Whether the node has more than a few requests. */
+  /** Whether the node is busy with requests. */
   isBusy(): boolean;
-  /** The share of the processor time that the node needed lately and got, from 0 to 1. */
+  /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
   processorShare(): number;
   checksum(bytes: Buffer): number;
-  /** Sends to a member; lost if it cannot be reached. */
+  /** Sends a message to a member. It is dropped if the member is unreachable. */
   send(to: NodeName, message: TransferMessage): void;
   readonly receiver: TransferReceiver;
-  /** A transfer has ended, well or not. */
+  /** Called when an outgoing transfer has completed or failed. */
   onSent(transfer: OutgoingTransfer): void;
   onReceived(transfer: IncomingTransfer): void;
 }
 
-/** A transfer to begin. */
+/** Describes a transfer to start. */
 export interface TransferTask {
   readonly kind: TransferKind;
   readonly position: number;
@@ -76,7 +76,7 @@ export interface TransferTask {
   readonly targetIncarnation: number;
   readonly since: number;
   readonly source: RecordSource;
-  /** Of a repair. */
+  /** Set for a repair. */
   readonly request: RepairRequest | undefined;
   readonly following: FollowingSource | undefined;
 }
@@ -114,8 +114,8 @@ export class TransferManager {
   }
 
   /**
-   * Only ownership transfers are not urgent. The others send records that their owner lacks, or belong to a resize,
-   * which holds up all other changes of the ring.
+   * Every transfer except an ownership transfer is urgent. The others either carry records that their owner
+   * lacks, or belong to a resize, which blocks all other ring changes.
    */
   get #isUrgent(): boolean {
     for (const { options } of this.#outgoing.values()) if (options.kind !== 'ownership') return true;
@@ -129,7 +129,7 @@ export class TransferManager {
     return this.incoming.some((transfer) => transfer.options.position === position);
   }
 
-  /** Changes the limits. What exceeds them now is ended, the newest first: it is tried again later. */
+  /** Changes the limits. Transfers over the new limit are ended, newest first, and retried later. */
   setLimits(limits: HandoffLimits): void {
     this.#options.limits = limits;
     this.throttle.limitsChanged();
@@ -140,7 +140,7 @@ export class TransferManager {
     this.#endOver();
   }
 
-  /** Begins to send; there must be a free slot. */
+  /** Starts sending. There must be a free slot. */
   start(task: TransferTask): OutgoingTransfer {
     const { incarnation, clusterId, limits, checksum, send, nowMs } = this.#options;
     const id = this.#nextId++;
@@ -203,19 +203,19 @@ export class TransferManager {
     this.#endOver();
   }
 
-  /** Sends changes since the last call. */
+  /** Sends the changes made since the last call. */
   pump(): void {
     for (const transfer of this.#outgoing.values()) transfer.pump(this.#options.nowMs());
     this.#endOver();
   }
 
-  /** Completes a transfer that follows. */
+  /** Completes a following transfer. */
   finish(transfer: OutgoingTransfer): void {
     transfer.finish(this.#options.nowMs());
     this.#endOver();
   }
 
-  /** Fails an outgoing transfer that is not needed any more. */
+  /** Cancels an outgoing transfer that is no longer needed. */
   cancel(transfer: OutgoingTransfer, reason: string): void {
     transfer.cancel(reason, this.#options.nowMs());
     this.#endOver();
@@ -228,7 +228,7 @@ export class TransferManager {
     this.#endOver();
   }
 
-  /** Ends all transfers: those that follow are complete. */
+  /** Ends all transfers. Those that are only following count as complete. */
   close(reason: string): void {
     for (const transfer of this.#outgoing.values())
       if (transfer.state === 'following') transfer.finish(this.#options.nowMs());
@@ -252,7 +252,7 @@ export class TransferManager {
     const { position, id } = message;
     const place = { kind: begin.kind, position, since: begin.since };
     const { dataId, receiver, checksum, send, nowMs } = this.#options;
-    // The sender has begun anew, and the message that ended the former transfer was lost or never sent.
+    // The sender has started over, and the message that ended the previous transfer was lost or never sent.
     for (const former of this.#incoming.values())
       if (isFormer(former, from, position, begin)) former.end('the sender restarted the transfer');
     this.#endOver();
@@ -316,7 +316,7 @@ export class TransferManager {
     });
   }
 
-  /** Removes the transfers that are over, and reports them. */
+  /** Removes and reports finished transfers. */
   #endOver(): void {
     for (const [id, transfer] of this.#outgoing) {
       if (!transfer.isOver) continue;
@@ -331,7 +331,7 @@ export class TransferManager {
   }
 }
 
-/** Whether a transfer is an earlier one of the same records. */
+/** Whether a transfer is an earlier attempt to send the same records. */
 function isFormer(
   { options }: IncomingTransfer,
   from: NodeName,

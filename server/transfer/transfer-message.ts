@@ -1,28 +1,28 @@
 /**
- * Messages of transfers between two members, and of the requests that lead to them. A message names a transfer by the
- * number that its sender gave it and by the incarnation of that sender, so messages of a former incarnation match
- * nothing. Contents, by kind:
+ * The messages of transfers between two members, and of the requests that trigger them. A message identifies
+ * its transfer by the sender's transfer number and incarnation, so messages from an earlier incarnation match
+ * nothing. The content depends on the kind:
  *
- *   begin   JSON, see TransferBegin: the records to come, and the node that they are for
- *   accept  JSON {dataId, hasRecords}: names the receiver's data, by another id when it may have lost some; and whether
- *           it has records where these go
- *   refuse  JSON {code, why}: the receiver does not take this transfer, or no longer
- *   chunk   sequence (4), count of records (4), records as in record-chunk.ts
- *   ack     sequence (4), count (4), digest (4): this chunk, and all before it, are durable
- *   offer   keys and versions of the next chunk, see record-chunk.ts; only to a receiver that has records
- *   want    the records of an offer that the receiver lacks
- *   end     chunks (4), count (4), digest (4) of all records that were sent
- *   done    the same of all that were received and are durable
- *   cancel  JSON {why}: the sender gives up
- *   alive   -
- *   repairRequest  JSON {positions, part}: asks the receiver for its records of the keys of these partitions, or of a
- *           part of them, see LeafPart
- *   repairReply    JSON {empty}: partitions of which the sender has no records; those of the others will follow
- *   treeRequest, treeReply  digests of a vnode's Merkle tree, see anti-entropy/tree-message.ts; a reply has the number
+ *   begin   JSON (TransferBegin): which records are coming, and for which node
+ *   accept  JSON {dataId, hasRecords}: an ID of the receiver's data that changes if it may have lost some,
+ *           and whether the destination already has records
+ *   refuse  JSON {code, why}: the receiver rejects or abandons this transfer
+ *   chunk   sequence (4), record count (4), records as in record-chunk.ts
+ *   ack     sequence (4), count (4), digest (4): this chunk and all earlier ones are durable
+ *   offer   keys and versions of the next chunk (record-chunk.ts), if the receiver already has records
+ *   want    which of the offered records the receiver lacks
+ *   end     chunks (4), count (4), digest (4) of all records sent
+ *   done    the same totals for all records received and durable
+ *   cancel  JSON {why}: the sender abandons the transfer
+ *   alive   no content
+ *   repairRequest  JSON {positions, part}: asks for the receiver's records of these partitions, or of a
+ *           part of them (LeafPart)
+ *   repairReply    JSON {empty}: the partitions for which the sender has no records; the rest will follow
+ *   treeRequest, treeReply  Merkle tree digests (anti-entropy/tree-message.ts); a reply repeats the number
  *           of its request
- *   reapRequest, reapReply  tombstones that may be deleted, see tombstone-gc/reap-votes.ts; numbered likewise
+ *   reapRequest, reapReply  tombstones to delete (tombstone-gc/reap-votes.ts), numbered the same way
  *
- * Numbers are big-endian. The digest of a transfer folds those of its chunks, in their order (foldDigest).
+ * Numbers are big-endian. A transfer's digest folds those of its chunks in order (foldDigest).
  */
 import * as z from 'zod';
 import { type KeyPlacement, type NodeName, nodeName } from '../ring/index.js';
@@ -48,11 +48,11 @@ export const transferMessageKind = {
   want: 17,
 } as const;
 
-/** Its content is a view into the frame that it came in, or a buffer of its own. */
+/** The content is either a view into the received frame or a separate buffer. */
 export interface TransferMessage {
   /** One of transferMessageKind. */
   readonly kind: number;
-  /** The partition at the receiver. */
+  /** The partition on the receiver. */
   readonly position: number;
   readonly id: number;
   /** The incarnation of the transfer's sender. */
@@ -64,7 +64,7 @@ export interface TransferMessage {
  * - hinted: a fallback returns records to their owner.
  * - ownership: an owner sends its partition to the next owner.
  * - repair: a replica sends records that another one may lack.
- * - resize: an owner sends the records of its partition that belong to another member in the future ring.
+ * - resize: an owner sends the records that belong to another member in the future ring.
  */
 export const transferKinds = ['hinted', 'ownership', 'repair', 'resize'] as const;
 export type TransferKind = (typeof transferKinds)[number];
@@ -75,21 +75,21 @@ const name = z.string().transform((text): NodeName => nodeName(text));
 const beginSchema = z.strictObject({
   kind: z.enum(transferKinds),
   clusterId: z.string().max(64),
-  /** The receiver's name and, as `targetLife`, its incarnation, as the sender knows them. */
+  /** The receiver's name and incarnation (`targetLife`), as the sender knows them. */
   target: name,
   targetLife: word,
-  /** Of ownership and resize: the epoch at which the move was decided. */
+  /** For ownership and resize transfers, the epoch at which the move was decided. */
   since: z.int().min(0),
 });
 export type TransferBegin = z.output<typeof beginSchema>;
 
 /**
- * - wrong-target: the message was for another node, cluster or incarnation.
- * - not-owner: in the receiver's ring it is neither the owner of the partition nor the next one.
- * - busy: the receiver takes no more transfers for now.
- * - unknown: the receiver has no such transfer, or no longer.
+ * - wrong-target: the message was meant for another node, cluster or incarnation.
+ * - not-owner: in its own ring, the receiver is neither the partition's owner nor its next owner.
+ * - busy: the receiver is at its transfer limit.
+ * - unknown: the receiver does not know this transfer.
  * - storage: the receiver could not store a record.
- * - bad-chunk: a message could not be read, or was not the next one.
+ * - bad-chunk: a message was malformed or out of order.
  */
 const refusalCodes = ['wrong-target', 'not-owner', 'busy', 'unknown', 'storage', 'bad-chunk'] as const;
 export type RefusalCode = (typeof refusalCodes)[number];
@@ -118,12 +118,12 @@ export const readCancel = (content: Buffer) => parsed(cancelSchema, content);
 export const readRepairRequest = (content: Buffer) => parsed(repairRequestSchema, content);
 export const readRepairReply = (content: Buffer) => parsed(repairReplySchema, content);
 
-/** Undefined if the content is not JSON of that shape. */
+/** Returns undefined unless the content is JSON that matches the schema. */
 function parsed<T extends z.ZodType>(schema: T, content: Buffer): z.output<T> | undefined {
   try {
     return schema.safeParse(JSON.parse(content.toString())).data;
   } catch {
-    // Not JSON, or an invalid node name.
+    // The content is not JSON, or has an invalid node name.
     return undefined;
   }
 }
@@ -149,8 +149,8 @@ export function writeChunkHeader(content: Buffer, number: number, count: number)
 }
 
 /**
- * Count and digest of the records of one chunk, with its sequence as `number`; or of a whole transfer, with the
- * number of its chunks.
+ * The count and digest of a set of records. For one chunk, `number` is its sequence number. For a whole
+ * transfer, it is the number of chunks.
  */
 export interface RecordTotals {
   number: number;
@@ -177,12 +177,12 @@ export function readTotals(content: Buffer): RecordTotals | undefined {
   };
 }
 
-/** The digest of a transfer with one more chunk: it depends on the order of the chunks. */
+/** Folds a chunk's digest into the transfer's. The result depends on the order of the chunks. */
 export function foldDigest(digest: number, chunkDigest: number): number {
   return (Math.imul(digest, 0x01000193) ^ chunkDigest) >>> 0;
 }
 
-/** A part of a home partition's records: those whose keys are in some leaves of its Merkle tree. */
+/** The records of a home partition whose keys fall into certain leaves of its Merkle tree. */
 export interface LeafPart {
   readonly home: number;
   readonly leaves: ReadonlySet<number>;
@@ -192,11 +192,11 @@ export function isInPart(placement: KeyPlacement, { home, leaves }: LeafPart, ke
   return placement.position(key, 0, key.length) === home && leaves.has(leafOf(placement, key));
 }
 
-/** A member's request for this node's records of one of its partitions. */
+/** A member's request for this node's records of a partition that the member owns. */
 export interface RepairRequest {
   readonly position: number;
   readonly target: NodeName;
   readonly targetIncarnation: number;
-  /** Undefined: all records. */
+  /** Undefined means all records. */
   readonly part: LeafPart | undefined;
 }

@@ -1,4 +1,4 @@
-/** Counts transfers that have ended, and logs each. */
+/** Counts and logs finished transfers. */
 import { type NodeName, partitionName } from '../ring/index.js';
 import type { IncomingTransfer } from './incoming-transfer.js';
 import type { OutgoingTransfer } from './outgoing-transfer.js';
@@ -50,7 +50,7 @@ export class HandoffReport {
     });
   }
 
-  /** Lines for INFO, as name and value. */
+  /** Returns name-value pairs for INFO. */
   counters(): readonly (readonly [name: string, value: number])[] {
     return [
       ['handoffs_sent', this.#sent],

@@ -1,71 +1,72 @@
 /**
- * The throttle of transfers: when a transfer may send, how much, and how much of the node's time transfers take; and
- * the limits of handoff by which it decides. Another kind of throttle is a change of this file, and a flag for its
- * limit.
+ * The transfer throttle decides when a transfer may send, how much, and how much of the node's time transfers
+ * may use. This file also defines the handoff limits.
  *
- * A node without requests sends and receives as fast as it can. One that has requests gives a share of its time to
- * transfers, at both ends: the sender sends small chunks, a few ahead, and the receiver delays its acknowledgements.
- * So no request waits behind more than a few milliseconds of a transfer's work, here or on a link. The share is
- * smaller where nodes have to wait for a processor.
+ * An idle node sends and receives as fast as it can. A busy node gives transfers a share of its time at both
+ * ends: the sender keeps a few small chunks in flight, and the receiver delays its acknowledgements. No
+ * request therefore waits more than a few milliseconds behind a transfer, locally or on a link. The share
+ * shrinks when nodes have to wait for a CPU.
  */
 
 export interface HandoffLimits {
   /**
-   * Transfers that this node sends at once, and that it receives at once. More finish many small partitions sooner,
-   * and take more time from the requests of clients; 0 stops transfers in that direction.
+   * Maximum number of concurrent outgoing and incoming transfers; 0 stops that direction. Higher values
+   * finish many small partitions sooner, but take more time from client requests.
    */
   readonly outgoingMax: number;
   readonly incomingMax: number;
-  /** Bytes of records in one message. More cost less per record, and make requests on the link wait longer. */
+  /** Record bytes per message. Larger chunks cost less per record, but delay requests on the same link. */
   readonly chunkBytes: number;
-  /** Bytes of one transfer that may be unacknowledged. More hide a slow disk or a slow network. */
+  /** Maximum unacknowledged bytes per transfer. A larger window hides a slow disk or network. */
   readonly windowBytes: number;
   /**
-   * Keys that were written while their partition goes to another owner, and wait to be sent again; beyond, all
-   * records are sent anew. More take memory (about 100 bytes each) while the receiver is away.
+   * Maximum number of keys that were written during a partition's transfer and are waiting to be resent.
+   * Above it, the whole partition is resent. Each takes about 100 bytes while the receiver is unavailable.
    */
   readonly changedKeysMax: number;
   /**
-   * The share of its time that a node with requests gives to transfers, in both directions; and `chunkBytes` and
-   * `windowBytes` of such a node. Higher values finish transfers sooner, and make requests wait longer. Where
-   * processors are scarce the share is smaller.
+   * The share of a busy node's time that transfers get in both directions, and its `chunkBytes` and
+   * `windowBytes`. Higher values finish transfers sooner but delay requests. The share shrinks when CPU is
+   * scarce.
    */
   readonly busyShare: number;
   readonly busyChunkBytes: number;
   readonly busyWindowBytes: number;
-  /** Bytes per second that all transfers of this node send together; 0 for no limit. */
+  /** The combined send rate of this node's transfers, or 0 for no limit. */
   readonly bytesPerSecond: number;
   /**
-   * One partition is compared with its replicas this often, and repaired if they differ; 0 for never. More often
-   * finds differences sooner, and costs some hundred bytes each time.
+   * The interval between background comparisons of one partition with its replicas, or 0 to disable them. A
+   * shorter one finds differences sooner, at a few hundred bytes per comparison.
    */
   readonly treeExchangeMs: number;
   /**
-   * One vnode is scanned this often for damaged records; 0 for never, as in memory. More often finds damage sooner,
-   * and costs reading the records.
+   * The interval between scrubs of one vnode for corrupt records, or 0 to disable them, as for in-memory
+   * storage. A shorter one finds corruption sooner but reads more.
    */
   readonly scrubMs: number;
   /**
-   * A tombstone is kept for this long at least, and so is an expired value; 0 for ever. Longer takes space for
-   * longer, and gains nothing but a margin for wrong clocks.
+   * Minimum time to keep a tombstone or expired value, or 0 to keep them forever. A longer time holds space
+   * longer, and only adds a margin for clock skew.
    */
   readonly tombstoneGraceMs: number;
   /**
-   * The time between the two checks of all members before a tombstone is deleted. It must be longer than anything
-   * with an older record that was under way at the first check: a request with its own timeout (60 s at most), a read
-   * repair (2 s), and a link until it is closed for being late (10 s).
+   * The time between the two checks that precede deleting a tombstone. It must outlast anything in flight at
+   * the first check that could carry an older record: a request with its own timeout (up to 60 s), a read
+   * repair (2 s), and a slow link until it is closed (10 s).
    */
   readonly reapQuarantineMs: number;
-  /** A transfer fails after this time without a message from the other side. */
+  /** A transfer fails if the other side is silent for this long. */
   readonly silenceMs: number;
-  /** The wait before a failed transfer is retried: doubles from the first to the last, half of it by chance. */
+  /**
+   * The retry delay for a failed transfer doubles from `retryFirstMs` up to `retryLastMs`, with 50% jitter.
+   */
   readonly retryFirstMs: number;
   readonly retryLastMs: number;
-  /** Pending transfers are looked for at least this often, if no event causes it sooner. */
+  /** The maximum interval between checks for pending transfers. */
   readonly checkMs: number;
 }
 
-/** The most transfers at once: more than partitions of the largest ring make no sense. */
+/** The highest allowed transfer limit, which equals the partition count of the largest ring. */
 export const transfersMax = 1024;
 
 export const handoffLimitsDefault: HandoffLimits = {
@@ -88,28 +89,28 @@ export const handoffLimitsDefault: HandoffLimits = {
   checkMs: 250,
 };
 
-/** However scarce processors are, this part of the share remains. */
+/** Transfers keep at least this fraction of their share, however scarce CPU is. */
 const scaleMin = 0.25;
 /**
- * Transfers that are not urgent begin with a tenth of the share and have all of it after this time: code that has not
- * run for a while takes ten times as long at first, and compilers work beside it.
+ * Non-urgent transfers start with a tenth of the share and ramp up over this time. Cold code is about ten
+ * times slower at first, and the JIT compiler competes with it.
  */
 const rampUpMs = 10_000;
-/** After such a pause they begin with a tenth again. */
+/** After a pause this long, the ramp-up starts again. */
 const restMs = 2000;
-/** The most time that may be saved up, and owed: about one tick of a node. */
+/** Limits on how much time may be saved up or owed, each about one tick. */
 const savedMsMax = 5;
 const owedMsMax = 50;
-/** However much is owed, one chunk may be sent this often, so that transfers end under any load. */
+/** One chunk may be sent this often however much time is owed, so that transfers finish under any load. */
 const sendAtLeastEveryMs = 50;
 
 interface TransferThrottleOptions {
   nowMs(): number;
-  /** Whether the node has had more than a few requests in the last moments. */
+  /** Whether the node has recently been busy with requests. */
   isBusy(): boolean;
-  /** The share of the processor time that the node needed lately and got, from 0 to 1. */
+  /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
   processorShare(): number;
-  /** Whether records are being transferred that are missing where they belong. */
+  /** Whether the records being transferred are missing from their owner. */
   isUrgent(): boolean;
   limits(): HandoffLimits;
 }
@@ -121,7 +122,7 @@ export class TransferThrottle {
   #atMs: number;
   #openedMs: number;
   #isRunning = false;
-  /** Of the work that goes on: when it began, and the last piece of it. */
+  /** When the current stretch of work started, and when it last ran. */
   #beganMs = Number.NEGATIVE_INFINITY;
   #workedMs = Number.NEGATIVE_INFINITY;
 
@@ -132,7 +133,7 @@ export class TransferThrottle {
     this.#bandwidth = new TokenBucket(options.limits().bytesPerSecond, this.#atMs);
   }
 
-  /** Call when `limits` returns other ones. */
+  /** Call this when `limits` starts returning different values. */
   limitsChanged(): void {
     const { limits, nowMs } = this.#options;
     this.#bandwidth.setRate(limits().bytesPerSecond, nowMs());
@@ -152,12 +153,15 @@ export class TransferThrottle {
     return this.isBusy ? Math.min(windowBytes, busyWindowBytes) : windowBytes;
   }
 
-  /** How many of `count` small steps a piece of work may take: fewer while there are requests. */
+  /** Scales down a number of small steps while the node is busy. */
   fewer(count: number): number {
     return this.isBusy ? Math.ceil(count * this.#options.limits().busyShare) : count;
   }
 
-  /** Whether a transfer may send a chunk now. Following must keep up with writes: only the bandwidth limits it. */
+  /**
+   * Whether a transfer may send a chunk now. A following transfer must keep up with writes, so only bandwidth
+   * limits it.
+   */
   maySend(isFollowing: boolean): boolean {
     return this.#bandwidth.isOpen(this.#options.nowMs()) && (isFollowing || this.isOpen());
   }
@@ -167,7 +171,7 @@ export class TransferThrottle {
     this.#bandwidth.spend(bytes);
   }
 
-  /** Whether transfers may take time now. */
+  /** Whether transfers may use CPU time now. */
   isOpen(): boolean {
     if (!this.isBusy) return true;
     this.#refill();
@@ -176,7 +180,7 @@ export class TransferThrottle {
     return true;
   }
 
-  /** Runs a piece of the work of transfers, and counts its time; a piece within a piece counts once. */
+  /** Runs a piece of transfer work and charges its time. Nested calls are charged once. */
   run<T>(work: () => T): T {
     if (this.#isRunning) return work();
     const beganMs = this.#options.nowMs();
@@ -194,10 +198,10 @@ export class TransferThrottle {
   }
 
   /**
-   * How much of their share transfers get, from 0 to 1. Where processors are scarce, others wait for the time that
-   * transfers take, and many nodes of one machine may transfer at once: a node that gets half of the time that it
-   * needs, or less, gives them a quarter of their share. (CockroachDB holds back its 'elastic work' in the same way:
-   * Sharif, Rubbing control theory on the Go scheduler, 2022.)
+   * The fraction of their share that transfers get. When CPU is scarce, transfers delay everything else, and
+   * several nodes on one machine may transfer at once. A node that gets half or less of the CPU time it needs
+   * therefore gives transfers a quarter of their share. CockroachDB limits its "elastic work" the same way
+   * (Sharif, Rubbing control theory on the Go scheduler, 2022).
    */
   get #scale(): number {
     const { isUrgent, processorShare } = this.#options;
@@ -217,15 +221,15 @@ export class TransferThrottle {
 const holdSeconds = 0.1;
 
 /**
- * Limits bytes per second: a token bucket that holds a tenth of a second. One message may exceed it, and is paid back
- * before anything else is sent, so a chunk of any size goes through.
+ * A token bucket that limits bytes per second and holds a tenth of a second's worth. One message may overdraw
+ * it, and is paid back before anything else is sent, so a chunk of any size gets through.
  */
 class TokenBucket {
   #bytesPerSecond: number;
   #tokens: number;
   #atMs: number;
 
-  /** A rate of 0 is no limit. */
+  /** A rate of 0 means no limit. */
   constructor(bytesPerSecond: number, nowMs: number) {
     this.#bytesPerSecond = bytesPerSecond;
     this.#tokens = bytesPerSecond * holdSeconds;

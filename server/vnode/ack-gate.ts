@@ -1,25 +1,28 @@
 /**
- * Holds replies back until the data behind them is durable: acknowledgements of writes, and gets whose record is not
- * durable yet. All replies held in one turn of the event loop share one sync, so a slow disk serves 64 writers as fast
- * as one. Replies leave in the order in which they came. If the sync fails, the reply says so; nothing is tried again.
+ * Holds replies until their data is durable. That covers write acknowledgements, and gets whose record is not
+ * durable yet. All replies held in one event loop turn share a sync, so a slow disk serves 64 writers as fast
+ * as one. Replies are released in order. If the sync fails, the replies report that, and nothing is retried.
  *
- * A held reply is a few numbers in typed arrays. Only a get copies its record, since the storage may have a newer one
- * by the time the reply leaves. Replies of a node to itself go through the gate, too.
+ * A held reply is just a few numbers in typed arrays. Only a get copies its record, because the storage may
+ * have a newer one by the time it is released. A node's replies to itself pass through the gate too.
  */
 import assert from 'node:assert/strict';
 import { flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
 import { copyOfRecord, emptyRecordView, type NodeStore, type RecordView } from '../storage/index.js';
 
-/** Sends the replies that leave the gate; `member` may be the node itself. */
+/** Sends the released replies. `member` may be this node. */
 export interface GatedReplies {
   putAck(member: number, ref: RequestRef, partition: number, flags: number): void;
   getReply(member: number, ref: RequestRef, partition: number, flags: number, record: RecordView): void;
 }
 
 export interface AckGateLimits {
-  /** Replies that are held at once, a power of two. At the limit, writes and gets that would have to wait fail. */
+  /**
+   * Maximum number of held replies, which must be a power of two. At the limit, requests that would have to
+   * wait fail.
+   */
   readonly heldRepliesMax: number;
-  /** Bytes of all records of held gets. Beyond it, writes and gets that would have to wait fail. */
+  /** Maximum total size of the records of held gets. Above it, requests that would have to wait fail. */
   readonly heldBytesMax: number;
 }
 
@@ -31,7 +34,7 @@ export const ackGateLimitsDefault: AckGateLimits = {
 interface AckGateOptions {
   readonly store: Pick<NodeStore, 'sync'>;
   readonly replies: GatedReplies;
-  /** Schedules a call of `sync` for the end of this turn of the event loop. */
+  /** Schedules a call to `sync` at the end of this event loop turn. */
   requestSync(): void;
   readonly limits?: AckGateLimits;
 }
@@ -39,10 +42,10 @@ interface AckGateOptions {
 export class AckGate {
   readonly #options: AckGateOptions;
   readonly #limits: AckGateLimits;
-  /** Replies first..next-1 are held; reply i is at i modulo the capacity. */
+  /** Replies first..next-1 are held. Reply i is stored at i modulo the capacity. */
   #first = 0;
   #next = 0;
-  /** A sync has begun for the replies before this one. */
+  /** A sync has been started for all replies before this one. */
   #synced = 0;
   #heldBytes = 0;
   readonly #member: Int32Array;
@@ -50,7 +53,7 @@ export class AckGate {
   readonly #generation: Uint32Array;
   readonly #partition: Int32Array;
   readonly #flags: Uint8Array;
-  /** The record of a get; undefined for the acknowledgement of a write. */
+  /** The record for a get, or undefined for a write acknowledgement. */
   readonly #record: (RecordView | undefined)[];
   readonly #ref: RequestRef = { slot: 0, generation: 0 };
 
@@ -68,12 +71,12 @@ export class AckGate {
     this.#record = new Array<RecordView | undefined>(capacity).fill(undefined);
   }
 
-  /** Replies that are held. */
+  /** The number of held replies. */
   get count(): number {
     return this.#next - this.#first;
   }
 
-  /** No more replies may be held until some have left. */
+  /** Whether no more replies may be held until some are released. */
   get isFull(): boolean {
     return this.count >= this.#limits.heldRepliesMax || this.#heldBytes > this.#limits.heldBytesMax;
   }
@@ -90,7 +93,7 @@ export class AckGate {
     this.#hold(member, ref, partition, flags, copy);
   }
 
-  /** Begins one sync for all replies that were held since the last one. */
+  /** Starts one sync for all replies held since the last one. */
   sync(): void {
     const end = this.#next;
     if (end === this.#synced) return;
@@ -118,7 +121,7 @@ export class AckGate {
     if (this.#next++ === this.#synced) this.#options.requestSync();
   }
 
-  /** Sends the replies before `end`; `failure` has the flags of a failed sync, or is 0. */
+  /** Releases the replies before `end`. `failure` holds the flags of a failed sync, or 0. */
   #release(end: number, failure: number): void {
     const { replies } = this.#options;
     const ref = this.#ref;

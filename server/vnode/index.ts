@@ -1,4 +1,7 @@
-/** Virtual nodes: partitions at one node, their Merkle trees, and the gate that holds replies until they are durable. */
+/**
+ * Virtual nodes (the partitions on one node), their Merkle trees, and the gate that holds replies until they
+ * are durable.
+ */
 export { AckGate, type AckGateLimits, ackGateLimitsDefault, type GatedReplies } from './ack-gate.js';
 export { leafOf, leavesOfTree, MerkleTree } from './merkle-tree.js';
 export { ReplicaBackfill, type ReplicaBackfillOptions } from './replica-backfill.js';

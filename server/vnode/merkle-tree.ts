@@ -1,37 +1,37 @@
 /**
- * The Merkle tree of one vnode: digests of its records, so that two replicas find the records in which they differ with
- * few bytes. A vnode holds keys of up to n *home partitions*, the partitions that the keys hash to. Each home partition
- * has a tree of its own: 1024 leaves, each for a share of the partition's keys, in 32 groups, under one root.
+ * A vnode's Merkle tree lets two replicas find their differing records while exchanging few bytes (Merkle,
+ * 1987; used as in Dynamo, DeCandia et al., 2007, section 4.7). A vnode holds keys from up to n *home
+ * partitions*, the partitions that the keys hash to. Each home partition has its own tree: 1024 leaves in 32
+ * groups under one root, taking 8 KiB however many keys there are.
  *
- * A leaf is two sums over the keys and versions of its records, one exclusive or and one addition, which do not depend
- * on an order. So a write changes a leaf in a few steps, and groups and roots are computed when they are needed. Two
- * trees with equal leaves hold the same versions of the same keys, except with a chance of one in 2^64.
+ * A leaf is two order-independent sums, an XOR and an addition, over its records' keys and versions. A write
+ * therefore updates a leaf in a few steps, and groups and roots are computed on demand. Trees with equal
+ * leaves hold the same versions of the same keys, except with a probability of 2^-64.
  *
- * The tree of a home partition takes 8 KiB, whatever the number of keys.
- *
- * `MerkleTree` is the data; `VnodeTree` keeps the one of a vnode in step with its storage.
- *
- * Source: R. Merkle, 1987; the use for replicas is Dynamo's (DeCandia and others, 2007, 4.7).
+ * `MerkleTree` holds the data, and `VnodeTree` keeps it in sync with a vnode's storage.
  */
 import type { KeyPlacement } from '../ring/index.js';
 import { type RecordView, type Storage, versionBytes } from '../storage/index.js';
 
 const leafBits = 10;
-/** Leaves of the tree of a home partition, and of one of its groups. */
+/** The number of leaves per tree and per group. */
 export const leavesOfTree = 1 << leafBits;
 export const leavesOfGroup = 32;
 export const groupsOfTree = leavesOfTree / leavesOfGroup;
 
-/** The digest of a leaf, a group or a whole tree: two signed 32-bit numbers, which are small integers to V8. */
+/**
+ * The digest of a leaf, group or tree, as two signed 32-bit numbers so that V8 can store them as small
+ * integers.
+ */
 export interface TreeDigest {
   readonly xor: number;
   readonly sum: number;
 }
 
 export interface MerkleTreeOptions {
-  /** The position of the vnode. */
+  /** The vnode's position. */
   readonly position: number;
-  /** Copies of each key, and so the number of home partitions whose keys the vnode holds. */
+  /** Replicas per key, which is also the number of home partitions whose keys the vnode holds. */
   readonly n: number;
   readonly placement: KeyPlacement;
 }
@@ -40,10 +40,13 @@ export class MerkleTree {
   readonly #options: MerkleTreeOptions;
   readonly #leafShift: number;
   readonly #homeShift: number;
-  /** By the distance from the home partition to the vnode's position: two words per leaf. Made for the first key. */
+  /**
+   * One tree per distance from the home partition, with two words per leaf. Each is allocated for its first
+   * key.
+   */
   readonly #trees: (Int32Array | undefined)[];
   readonly #counts: Int32Array;
-  /** By the same distance: the last computed roots; undefined after a record has changed. */
+  /** The cached root of each tree, or undefined after a change. */
   readonly #roots: (TreeDigest | undefined)[];
 
   constructor(options: MerkleTreeOptions) {
@@ -56,7 +59,7 @@ export class MerkleTree {
     this.#roots = new Array<TreeDigest | undefined>(options.n).fill(undefined);
   }
 
-  /** Replaces the record of a key; `before` or `after` is undefined if the key has none then. */
+  /** Replaces a key's record. `before` or `after` is undefined if the key has no record at that point. */
   change(
     key: Buffer,
     keyStart: number,
@@ -67,7 +70,7 @@ export class MerkleTree {
     const { placement } = this.#options;
     const top = placement.topWord(key, keyStart, keyEnd);
     const step = (this.#options.position - ((top >>> this.#homeShift) + 1)) & (placement.ringSize - 1);
-    // The key does not belong on this partition, so no replica compares it.
+    // The key does not belong in this partition, so no replica compares it.
     if (step >= this.#trees.length) return;
     const tree = this.#trees[step] ?? this.#newTree(step);
     this.#roots[step] = undefined;
@@ -86,7 +89,7 @@ export class MerkleTree {
     }
   }
 
-  /** The number of records of a home partition, tombstones included. */
+  /** Returns a home partition's record count, including tombstones. */
   count(home: number): number {
     return this.#counts[this.#step(home)] ?? 0;
   }
@@ -108,7 +111,7 @@ export class MerkleTree {
     );
   }
 
-  /** The leaves of a group. */
+  /** Returns the leaves of a group. */
   leaves(home: number, group: number): TreeDigest[] {
     const tree = this.#trees[this.#step(home)];
     return Array.from({ length: leavesOfGroup }, (_, at) => digestOf(tree, group * leavesOfGroup + at, 1));
@@ -137,8 +140,8 @@ export class MerkleTree {
 }
 
 /**
- * Computes what a record adds to the two sums of its leaf, from the two words of its key's hash and its version, and
- * leaves it in `mixed`: an object per write would be garbage per write.
+ * Computes a record's contribution to its leaf's two sums, from its key hash and version. The result is
+ * stored in `mixed` to avoid an allocation per write.
  */
 function mix(top: number, low: number, version: Buffer, at: number): void {
   let a = top;
@@ -156,13 +159,13 @@ function mix(top: number, low: number, version: Buffer, at: number): void {
 
 const mixed = new Int32Array(2);
 
-/** The leaf of a key in the tree of its home partition. */
+/** Returns a key's leaf in its home partition's tree. */
 export function leafOf(placement: KeyPlacement, key: Buffer): number {
   const top = placement.topWord(key, 0, key.length);
   return (top >>> (32 - leafBits - Math.log2(placement.ringSize))) & (leavesOfTree - 1);
 }
 
-/** The digest of one leaf is the leaf itself; that of several also depends on their places. */
+/** A single leaf is its own digest. The digest of several leaves also depends on their positions. */
 function digestOf(tree: Int32Array | undefined, first: number, leaves: number): TreeDigest {
   if (tree === undefined) return emptyDigest;
   if (leaves === 1) return { xor: tree[first * 2]!, sum: tree[first * 2 + 1]! };
@@ -171,7 +174,7 @@ function digestOf(tree: Int32Array | undefined, first: number, leaves: number): 
   for (let leaf = first; leaf < first + leaves; leaf++) {
     const a = tree[leaf * 2]!;
     const b = tree[leaf * 2 + 1]!;
-    // A leaf without records adds nothing, so that a tree that was never made is equal to one that was emptied.
+    // An empty leaf contributes nothing, so that a tree that was never allocated equals one that was emptied.
     if ((a | b) === 0) continue;
     xor ^= Math.imul(a ^ leaf, 0x2c1b3c6d);
     sum = (sum + Math.imul(b + leaf, 0x5bd1e995)) | 0;
@@ -187,27 +190,27 @@ export function isSameDigest(a: TreeDigest, b: TreeDigest): boolean {
 
 /** The result of building a tree from the storage. */
 export interface BuiltTree {
-  /** Damaged records. */
+  /** The number of corrupt records. */
   readonly unreadable: number;
-  /** The storage held other records than the tree before. */
+  /** True if the storage did not match the previous tree. */
   readonly wasWrong: boolean;
 }
 
 interface Build {
   readonly tree: MerkleTree;
-  /** The last key that was added; undefined before the first one. */
+  /** The last key added, if any. */
   after: Buffer | undefined;
   unreadable: number;
   readonly done: ((built: BuiltTree) => void)[];
 }
 
 /**
- * The Merkle tree of a storage, kept in step with it: the vnode reports every change before it makes it. If the storage
- * has records from an earlier incarnation, the tree is built step by step while the storage changes. It may be built
- * again at any time, beside the current one, to check that the storage is readable and still holds what the tree says.
+ * Keeps a Merkle tree in sync with a storage. The vnode reports every change before making it. If the storage
+ * has records from an earlier incarnation, the tree is built incrementally while writes continue. It can be
+ * rebuilt at any time, alongside the current tree, to verify that the storage is readable and still matches.
  */
 export class VnodeTree {
-  /** Damaged records that the last build met. */
+  /** The number of corrupt records found by the last build. */
   unreadable = 0;
   readonly #options: MerkleTreeOptions;
   readonly #storage: Storage;
@@ -221,7 +224,7 @@ export class VnodeTree {
     else this.build();
   }
 
-  /** The current tree; undefined until it has been built. */
+  /** The current tree, or undefined until it has been built. */
   get tree(): MerkleTree | undefined {
     return this.#tree;
   }
@@ -243,7 +246,7 @@ export class VnodeTree {
       this.#build.tree.change(key, keyStart, keyEnd, before, after);
   }
 
-  /** Drops the tree and builds it again: a failed operation has left the storage in an unknown state. */
+  /** Discards and rebuilds the tree, after a failed operation has left the storage in an unknown state. */
   invalidate(): void {
     this.#tree = undefined;
     const waiting = this.#build?.done ?? [];
@@ -252,13 +255,13 @@ export class VnodeTree {
     this.#build!.done.push(...waiting);
   }
 
-  /** Begins to build the tree from the storage, unless that is under way. `step` continues it. */
+  /** Starts building the tree from the storage, unless a build is in progress. `step` continues it. */
   build(done?: (built: BuiltTree) => void): void {
     this.#build ??= { tree: new MerkleTree(this.#options), after: undefined, unreadable: 0, done: [] };
     if (done !== undefined) this.#build.done.push(done);
   }
 
-  /** Adds up to `recordsMax` records to the tree that is being built; returns how many. */
+  /** Adds up to `recordsMax` records to the tree being built, and returns how many. */
   step(recordsMax: number): number {
     const build = this.#build;
     if (build === undefined) return 0;
@@ -276,7 +279,7 @@ export class VnodeTree {
         build.unreadable++;
       },
     );
-    // A copy: the key is a view that the next write may change.
+    // Copy the key, because the next write may change the view.
     if (last !== undefined) build.after = Buffer.from(last);
     if (!hasMore) this.#finish(build);
     return added;
@@ -290,7 +293,7 @@ export class VnodeTree {
     for (const call of done) call({ unreadable, wasWrong });
   }
 
-  /** Whether the build has passed the key's place in the order of the scan. */
+  /** Whether the build has already passed this key in scan order. */
   #isAdded(key: Buffer, keyStart: number, keyEnd: number): boolean {
     const after = this.#build?.after;
     return after !== undefined && !this.#storage.follows(after, key, keyStart, keyEnd);

@@ -1,11 +1,12 @@
 /**
- * Makes the missing copies when a cluster grows to n members. A cluster with fewer members than n keeps one copy per
- * member, so when members join, old records have fewer copies than new ones. Each node then copies its own records to
- * its own vnodes of the next positions, and handoff brings them from there to their owners. Handoff waits until that is
- * done, so that all copies travel.
+ * Creates the missing replicas when a cluster grows to n members. A cluster with fewer than n members keeps
+ * one replica per member, so after a join, old records have fewer replicas than new ones. Each node copies
+ * its records into its own vnodes for the following positions, and handoff then moves them to their owners.
+ * Handoff waits until this is done, so that it sends all replicas.
  *
- * With the copies growing from 1 to 3, the record of a key at position 5 in vnode 5 is copied to vnodes 6 and 7. A
- * record further from its key than the former number of copies is such a copy, or left over from a larger cluster.
+ * For example, when going from 1 to 3 replicas, a key at position 5 is copied from vnode 5 to vnodes 6 and 7.
+ * A record further from its key's position than the old replica count is such a copy, or a leftover from a
+ * larger cluster.
  */
 import type { KeyPlacement } from '../ring/index.js';
 import { copyOfRecord, type RecordView } from '../storage/index.js';
@@ -15,9 +16,9 @@ import type { VnodeTable } from './vnode-table.js';
 export interface ReplicaBackfillOptions {
   vnodes: VnodeTable;
   placement: KeyPlacement;
-  /** The copies that existing records have. */
+  /** How many replicas the existing records have. */
   copies: number;
-  /** Records that one step handles. Lower delays requests less; higher is done sooner. */
+  /** Records per step. A lower value delays requests less, and a higher one finishes sooner. */
   recordsPerStep: number;
   onDone(copied: number, refused: number): void;
 }
@@ -29,10 +30,10 @@ interface Copy {
 
 export class ReplicaBackfill {
   readonly #options: ReplicaBackfillOptions;
-  /** Copies that every record has, and that it should have. */
+  /** How many replicas every record has, and how many it should have. */
   #copies: number;
   #wanted: number;
-  /** The vnode that is scanned, the last key that was visited there, and the positions still to scan. */
+  /** The vnode being scanned, the last key visited there, and the positions left to scan. */
   #position: number | undefined;
   #after: Buffer | undefined;
   #todo: number[] = [];
@@ -45,7 +46,7 @@ export class ReplicaBackfill {
     this.#wanted = options.copies;
   }
 
-  /** Copies that every record here has. */
+  /** How many replicas every local record has. */
   get copies(): number {
     return this.#copies;
   }
@@ -54,7 +55,7 @@ export class ReplicaBackfill {
     return this.#wanted > this.#copies;
   }
 
-  /** Sets the number of copies that every record should have, and begins to make the missing ones. */
+  /** Sets the target number of replicas, and starts creating the missing ones. */
   setCopies(copies: number): void {
     if (copies === this.#wanted) return;
     this.#wanted = copies;
@@ -67,7 +68,7 @@ export class ReplicaBackfill {
     if (this.isBusy) this.step();
   }
 
-  /** Handles the next `recordsPerStep` records; does nothing when all have their copies. */
+  /** Processes the next `recordsPerStep` records, if any still lack replicas. */
   step(): void {
     if (!this.isBusy) return;
     let left = this.#options.recordsPerStep;
@@ -82,7 +83,7 @@ export class ReplicaBackfill {
     }
   }
 
-  /** Copies up to `limit` records of a vnode; returns how many records it visited, and one more for the vnode. */
+  /** Copies up to `limit` records from a vnode. Returns the number visited, plus one for the vnode itself. */
   #scan(position: number, limit: number): number {
     const { vnodes } = this.#options;
     const found: Copy[] = [];
@@ -90,7 +91,7 @@ export class ReplicaBackfill {
     let count = 1;
     const hasMore = vnodes.at(position).storage.scan(this.#after, limit, (key, record) => {
       count++;
-      // The visitor must not write, and its views end with the visit.
+      // Collect copies, because the visitor must not write and its views expire after the visit.
       last = Buffer.from(key);
       if (this.#distance(last, position) < this.#copies)
         found.push({ key: last, record: copyOfRecord(record) });
@@ -116,7 +117,7 @@ export class ReplicaBackfill {
     }
   }
 
-  /** How many positions a vnode is behind the key's first partition. */
+  /** Returns how many positions a vnode is past the key's first partition. */
   #distance(key: Buffer, position: number): number {
     const { placement } = this.#options;
     const { ringSize } = placement;

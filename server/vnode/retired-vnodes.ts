@@ -1,8 +1,8 @@
 /**
- * This node's vnodes of a ring that is not in use: the ring was resized, a resize was aborted, or a member that had not
- * heard of that wrote here. Their records move to this node's vnodes of the current ring, unless all others have them
- * already, and handoff brings them from there to their owners. When every member uses the current ring, so that no
- * request can reach the retired vnodes, they are deleted.
+ * This node's vnodes for a ring that is no longer in use. They remain after a resize, after an aborted one,
+ * or when a member that had not heard of either wrote here. Their records are moved to this node's vnodes in
+ * the current ring, unless the other members already have them, and handoff sends them on to their owners.
+ * Once every member uses the current ring, no request can reach the retired vnodes, and they are deleted.
  */
 import { type KeyPlacement, partitionId } from '../ring/index.js';
 import { copyOfRecord, emptyRecordView, type RecordView, StorageError } from '../storage/index.js';
@@ -16,29 +16,35 @@ export interface RetiredVnodesOptions {
   readonly to: VnodeTable;
   /** The cluster's n. */
   readonly copies: number;
-  /** Keys (as latin1) at a position whose records other members may lack; undefined if it may be any of them. */
+  /**
+   * Returns the Latin-1 keys at a position whose records other members may lack, or undefined if they may
+   * lack any.
+   */
   unsent(position: number): readonly string[] | undefined;
-  /** Sends a record that was just written to the owner of a partition of the current ring. It may get lost. */
+  /** Sends a newly written record to a partition's owner in the current ring. The message may be lost. */
   sendToOwner(partition: number, key: Buffer, record: RecordView): void;
   /** Whether every member uses the current ring. */
   hasConverged(): boolean;
-  /** Called with the key of a damaged record, to repair it from other replicas. */
+  /** Called with the key of a corrupt record, to repair it from other replicas. */
   repairKey(key: Buffer): void;
-  /** Records that one step handles. Lower delays requests less; higher is done sooner. */
+  /** Records per step. A lower value delays requests less, and a higher one finishes sooner. */
   readonly recordsPerStep: number;
 }
 
 /**
  * The progress of one vnode.
  *
- * - copying: at first, until all records that others may lack have been copied to the current ring.
- * - following: new writes are copied at once. When the ring has converged, the records are deleted.
+ * - copying: until all records that others may lack have been copied to the current ring.
+ * - following: new writes are copied immediately. The records are deleted once the ring has converged.
  */
 interface Migration {
   state: 'copying' | 'following';
   /** The last key that was copied. */
   after: Buffer | undefined;
-  /** The last key that was deleted. Without it, a scan on disk passes all deleted records until the next checkpoint. */
+  /**
+   * The last key deleted. Without it, each scan on disk would step over all deleted records until the next
+   * checkpoint.
+   */
   deletedAfter: Buffer | undefined;
 }
 
@@ -54,17 +60,17 @@ export class RetiredVnodes {
     for (const vnode of options.from.running()) this.#begin(vnode);
   }
 
-  /** All of them are deleted. */
+  /** Whether all retired vnodes have been deleted. */
   get isEmpty(): boolean {
     return this.#options.from.running().length === 0;
   }
 
-  /** Some records may exist nowhere else, and have not been copied yet. */
+  /** Whether some records that may exist nowhere else have not been copied yet. */
   get isMoving(): boolean {
     return [...this.#migrations.values()].some(({ state }) => state === 'copying');
   }
 
-  /** Handles the next `recordsPerStep` records. */
+  /** Processes the next `recordsPerStep` records. */
   step(): void {
     const { from, recordsPerStep, hasConverged } = this.#options;
     let left = recordsPerStep;
@@ -76,7 +82,7 @@ export class RetiredVnodes {
     }
   }
 
-  /** Copies all records that are left: a member may have lost those that it had. */
+  /** Copies all remaining records again, because a member may have lost those it had. */
   restart(): void {
     for (const migration of this.#migrations.values()) {
       migration.state = 'copying';
@@ -84,7 +90,7 @@ export class RetiredVnodes {
     }
   }
 
-  /** Leaves the vnodes as they are: their ring is in use again. */
+  /** Leaves the vnodes as they are, because their ring is back in use. */
   cancel(): void {
     for (const vnode of this.#migrations.keys()) vnode.onChange = undefined;
     this.#migrations.clear();
@@ -101,13 +107,13 @@ export class RetiredVnodes {
     return migration;
   }
 
-  /** Copies up to `recordsMax` records; returns how many it has visited. */
+  /** Copies up to `recordsMax` records, and returns how many it visited. */
   #copy(vnode: Vnode, migration: Migration, recordsMax: number): number {
     const found: { key: Buffer; record: RecordView }[] = [];
     const hasMore = vnode.storage.scan(
       migration.after,
       recordsMax,
-      // The visitor must not write, and its views end with the visit.
+      // Collect copies, because the visitor must not write and its views expire after the visit.
       (key, record) => found.push({ key: Buffer.from(key), record: copyOfRecord(record) }),
       (key) => this.#options.repairKey(Buffer.from(key)),
     );
@@ -128,12 +134,12 @@ export class RetiredVnodes {
       return;
     }
     const record = copyOfRecord(this.#found);
-    // Handoff would bring it there later, and a client may read it at once.
+    // Handoff would deliver it later, but a client may read it immediately.
     const { to, sendToOwner } = this.#options;
     const position = this.#mapping.positionOf(vnode.position, key, 0, key.length);
     sendToOwner(partitionId(position, to.placement.ringSize), key, record);
     if (this.#store(vnode.position, key, record)) return;
-    // There was no room for it: copy all records again.
+    // The record could not be stored, so copy all records again.
     migration.state = 'copying';
     migration.after = undefined;
   }
@@ -145,7 +151,7 @@ export class RetiredVnodes {
     return vnode.merge(key, 0, key.length, record) !== refused;
   }
 
-  /** Deletes up to `recordsMax` records, and the vnode after the last one; returns how many. */
+  /** Deletes up to `recordsMax` records, and the vnode once it is empty. Returns how many were deleted. */
   #delete(vnode: Vnode, migration: Migration, recordsMax: number): number {
     const keys: Buffer[] = [];
     const note = (key: Buffer) => {
@@ -159,7 +165,7 @@ export class RetiredVnodes {
       if (!(error instanceof StorageError)) throw error;
       return recordsMax;
     }
-    // Keys that were written meanwhile may come before it: begin again from the first one.
+    // Keys written in the meantime may sort earlier, so start again from the first one.
     migration.deletedAfter = hasMore ? keys.at(-1) : undefined;
     if (vnode.storage.isEmpty()) {
       this.#migrations.delete(vnode);
@@ -170,41 +176,41 @@ export class RetiredVnodes {
 }
 
 /**
- * Positions of records before and after a resize. Each copy keeps its distance from the key's first partition: the
- * second copy in one ring is the second copy in the other. So a key has as many copies afterwards as before.
+ * Maps record positions across a resize. Each replica keeps its distance from the key's first partition, so
+ * the second replica in one ring is the second in the other, and a key keeps its number of replicas.
  *
- * Worked example, from 16 to 64 partitions: a key that hashes to 0.4 of the ring belongs to position 7 of 16 and 26
- * of 64, and its copy at position 8 goes to 27. With three copies, position 8 holds the keys of 6, 7 and 8, so its
- * records go to the positions 23 to 32.
+ * For example, going from 16 to 64 partitions, a key that hashes to 0.4 of the ring belongs to position 7 of
+ * 16 and 26 of 64, so its replica at position 8 moves to 27. With three replicas, position 8 holds the keys
+ * of 6, 7 and 8, so its records go to positions 23 to 32.
  */
 export class ResizeMapping {
   readonly #from: KeyPlacement;
   readonly #to: KeyPlacement;
   readonly #copies: number;
 
-  /** From the ring of `from` to that of `to`; `copies` is the cluster's n. */
+  /** Maps from the ring of `from` to that of `to`. `copies` is the cluster's n. */
   constructor(from: KeyPlacement, to: KeyPlacement, copies: number) {
     this.#from = from;
     this.#to = to;
     this.#copies = copies;
   }
 
-  /** The new position of a record that is at `position`. */
+  /** Returns the new position of a record that is at `position`. */
   positionOf(position: number, key: Buffer, start: number, end: number): number {
     const [from, to] = [this.#from, this.#to];
     const top = from.topWord(key, start, end);
     const distance = (position - from.positionOfTop(top)) & (from.ringSize - 1);
-    // A record further away than any copy is left over from a larger n.
+    // A record further away than any replica is a leftover from a larger n.
     return (to.positionOfTop(top) + (distance < this.#copies ? distance : 0)) & (to.ringSize - 1);
   }
 
-  /** All new positions that the records at `position` can have. */
+  /** Returns all new positions that the records at `position` can map to. */
   reach(position: number): Set<number> {
     const { ringSize } = this.#from;
     const growth = this.#to.ringSize / ringSize;
     const reached = new Set<number>();
     for (let distance = 0; distance < this.#copies; distance++) {
-      // The keys of a partition begin where the partition before it ends.
+      // A partition's keys start where the previous partition ends.
       const start = (position - distance - 1 + ringSize) & (ringSize - 1);
       for (let part = 0; part < Math.max(1, growth); part++) {
         const home = Math.floor(start * growth) + part + 1;

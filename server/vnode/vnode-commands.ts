@@ -1,11 +1,11 @@
 /**
- * Commands that users define for the vnodes (`rkv server --vnode`): what such a command is, and how a call of it and its
- * reply travel between nodes.
+ * Custom vnode commands (`rkv server --vnode`): their interface, and how calls and replies are encoded
+ * between nodes.
  *
- * A command belongs to one key, and the key's value is all of its state. It is a function from the value that the key has
- * and the arguments to the value that the key gets and a reply. It runs once, at the member that coordinates the key's
- * updates; the replicas get its result as they get a put. So a vnode has no state beside its records, and quorums,
- * fallbacks, handoff and repair treat what a command has written as any other value.
+ * A command operates on one key, whose value is its only state. It maps the current value and the arguments
+ * to a new value and a reply. It runs once, on the member that coordinates the key's updates, and the
+ * replicas receive the result as an ordinary put. A vnode therefore has no state other than its records, and
+ * quorums, fallbacks, handoff and repair treat the result like any other value.
  */
 import { reasonOf } from '../../platform/rkv-error.js';
 import { type ByteRange, rangeOf } from '../byte-range.js';
@@ -45,12 +45,12 @@ export type CallResult =
   /** The command failed with this error reply, and nothing is written. */
   | { readonly refusal: string };
 
-/** The most bytes of an encoded call, and of its reply. Each must fit into one message between nodes. */
+/** Maximum size of an encoded call or reply. Each must fit into one message between nodes. */
 export const callBytesMax = 16 * 1024 * 1024;
-/** The message of an error is cut behind so many characters. */
+/** Error messages are truncated to this many characters. */
 const errorLengthMax = 1000;
 
-/** The name and the arguments of a call, behind the most bytes that the new value may have. */
+/** Encodes a call: the maximum size of the new value, then the name and the arguments. */
 export function encodeCall(name: string, args: readonly Buffer[], valueBytesMax: number): ByteRange {
   const parts = [Buffer.from(name), ...args].flatMap((part) => [lengthOf(part.length), part]);
   return rangeOf(Buffer.concat([lengthOf(valueBytesMax), ...parts]));
@@ -83,7 +83,7 @@ function missingText(name: string): string {
 }
 
 function resultOf(command: VnodeCommand, result: VnodeResult, valueBytesMax: number): CallResult {
-  // Nobody waits for it, and its error would end the process.
+  // Nothing awaits this promise, so a rejection would crash the process.
   if (result instanceof Promise) result.catch(() => {});
   if (typeof result !== 'object' || result === null || !('reply' in result))
     throw new Error('the command must return { reply } or { value, reply }, not a promise');
@@ -127,13 +127,13 @@ function encodeReply(reply: VnodeReply): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Clients cannot read an integer of more than 64 bits. */
+/** Clients cannot parse an integer reply of more than 64 bits. */
 function isRedisInteger(one: string | number | bigint | boolean): boolean {
   if (typeof one === 'bigint') return BigInt.asIntN(64, one) === one;
   return typeof one === 'boolean' || Number.isSafeInteger(one);
 }
 
-/** Writes the reply of a call for a client. */
+/** Writes a call's reply to a client. */
 export function writeCallReply(writer: ReplyWriter, reply: Buffer): void {
   for (let at = 0; at + 5 <= reply.length; ) {
     const tag = reply[at];

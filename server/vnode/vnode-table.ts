@@ -1,9 +1,10 @@
 /**
- * The vnodes that this node runs. A vnode is created when the first request reaches it, or at the start if its storage
- * has records. So a node has vnodes only of partitions that it owns or has been a fallback for.
+ * The vnodes that this node runs. A vnode is created when its first request arrives, or at startup if its
+ * storage has records. A node therefore only has vnodes for partitions that it owns or has been a fallback
+ * for.
  *
- * `VnodeTable` holds those of one ring, by position. `NodeVnodes` holds all of them, by partition id: while a ring is
- * resized, there are vnodes of two rings.
+ * `VnodeTable` holds the vnodes of one ring by position. `NodeVnodes` holds all of them by partition ID,
+ * because there are two rings during a resize.
  */
 import { KeyPlacement, partitionId, positionOf, ringSizeOf } from '../ring/index.js';
 import type { StorageFactory } from '../storage/index.js';
@@ -12,21 +13,21 @@ import { VnodeTree } from './merkle-tree.js';
 import { Vnode, type VnodeOptions } from './vnode.js';
 
 export interface VnodeTableOptions {
-  /** Holds replies until they are durable. Without one, the storage is memory and replies leave at once. */
+  /** Holds replies until they are durable. In-memory storage has no gate, and replies immediately. */
   readonly gate?: AckGate;
-  /** The wall clock, by which records expire. Without one they never do; for tests. */
+  /** The wall clock, used for expiry. Tests may omit it, and then nothing expires. */
   readonly wallMs?: () => number;
-  /** Replicas of each key. With more than one, each vnode has a Merkle tree to compare them by. Default 1. */
+  /** Replicas per key, 1 by default. With more than one, each vnode keeps a Merkle tree. */
   readonly copies?: number;
   /** See VnodeOptions. */
   readonly onReadFailed?: VnodeOptions['onReadFailed'];
 }
 
 export class VnodeTable {
-  /** The positions of keys in the ring of these vnodes. */
+  /** Maps keys to positions in this table's ring. */
   readonly placement: KeyPlacement;
   readonly #vnodes: (Vnode | undefined)[];
-  /** The result of `running`; undefined after one was created or removed. */
+  /** The cached result of `running`, which is cleared when a vnode is created or removed. */
   #running: readonly Vnode[] | undefined;
   readonly #createStorage: StorageFactory;
   readonly #wallMs: () => number;
@@ -43,12 +44,12 @@ export class VnodeTable {
     this.#vnodeOptions = gate && { isGateFull: () => gate.isFull, onReadFailed };
   }
 
-  /** The vnode at a position; created if there is none. */
+  /** Returns the vnode at a position, creating it if necessary. */
   at(position: number): Vnode {
     return this.#vnodes[position] ?? this.#create(position);
   }
 
-  /** The vnode at a position, if there is one. */
+  /** Returns the vnode at a position without creating it. */
   existing(position: number): Vnode | undefined {
     return this.#vnodes[position];
   }
@@ -57,7 +58,7 @@ export class VnodeTable {
     return this.running().length === 0;
   }
 
-  /** All that exist, in the order of their positions. */
+  /** Returns all existing vnodes in position order. */
   running(): readonly Vnode[] {
     this.#running ??= this.#vnodes.filter((vnode) => vnode !== undefined);
     return this.#running;
@@ -81,7 +82,7 @@ export class VnodeTable {
 }
 
 export interface NodeVnodesOptions extends VnodeTableOptions {
-  /** Ids of partitions that have records from an earlier incarnation. */
+  /** The IDs of the partitions that have records from an earlier incarnation. */
   readonly partitions?: readonly number[];
 }
 
@@ -90,7 +91,7 @@ export class NodeVnodes {
   readonly gate: AckGate | undefined;
   readonly #createStorage: StorageFactory;
   readonly #options: VnodeTableOptions;
-  /** By the logarithm of the ring's size. */
+  /** Indexed by the base-2 logarithm of the ring size. */
   readonly #tables: (VnodeTable | undefined)[] = [];
 
   constructor(createStorage: StorageFactory, { partitions = [], ...options }: NodeVnodesOptions = {}) {
@@ -100,19 +101,19 @@ export class NodeVnodes {
     for (const partition of partitions) this.at(partition);
   }
 
-  /** The vnode of a partition; created if there is none. */
+  /** Returns a partition's vnode, creating it if necessary. */
   at(partition: number): Vnode {
     const level = 31 - Math.clz32(partition);
     const table = this.#tables[level] ?? this.of(1 << level);
     return table.at(partition - (1 << level));
   }
 
-  /** The vnode of a partition, if there is one. */
+  /** Returns a partition's vnode without creating it. */
   existing(partition: number): Vnode | undefined {
     return this.of(ringSizeOf(partition)).existing(positionOf(partition));
   }
 
-  /** The vnodes of the ring with this size: always the same table. */
+  /** Returns the table for a ring size, which is the same object on every call. */
   of(ringSize: number): VnodeTable {
     const level = Math.log2(ringSize);
     let table = this.#tables[level];
@@ -124,7 +125,7 @@ export class NodeVnodes {
     return table;
   }
 
-  /** The sizes of the rings that this node has vnodes of. */
+  /** The sizes of the rings in which this node has vnodes. */
   get ringSizes(): number[] {
     const sizes: number[] = [];
     for (let level = 0; level < this.#tables.length; level++)
@@ -132,7 +133,7 @@ export class NodeVnodes {
     return sizes;
   }
 
-  /** All that exist, of all rings. */
+  /** Returns the existing vnodes of all rings. */
   running(): Vnode[] {
     return this.#tables.flatMap((table) => table?.running() ?? []);
   }

@@ -1,7 +1,7 @@
 /**
- * A virtual node: one partition at one node, as a primary or as a fallback. Reads records, and applies writes by
- * version: the last writer wins, whatever the write came by. A storage that fails a request is an outcome of the
- * request, never an exception.
+ * A virtual node is one partition on one node, as either a primary or a fallback. It reads records and
+ * applies writes by version, so the last writer wins however a write arrives. A storage failure is reported
+ * as the request's outcome, never as an exception.
  */
 import { flagFailed, flagMissing, flagTombstone } from '../protocol/index.js';
 import {
@@ -19,87 +19,98 @@ import {
 } from '../storage/index.js';
 import type { VnodeTree } from './merkle-tree.js';
 
-/** Outcome of a write: it was applied, or a newer record was there already, which supersedes it. */
+/** Write outcome: the write was applied, or was superseded by a newer record. */
 export const applied = 0;
-/** Outcome of a delete: as `applied`, and the key had a value before, neither deleted nor expired. */
+/** Delete outcome: like `applied`, and the key had a live value before. */
 export const appliedExisted = 1;
-/** Outcome of a write: the storage had no room, and nothing was changed. */
+/** Write outcome: the storage rejected the write, and nothing changed. */
 export const refused = 2;
 
-/** Outcome of a read: there is no record. */
+/** Read outcome: there is no record. */
 export const readMissing = 0;
-/** Outcome of a read: there is a record, perhaps a tombstone. */
+/** Read outcome: there is a record, which may be a tombstone. */
 export const readFound = 1;
-/** Outcome of a read: the record or its disk is damaged. Unlike `readMissing`, there may have been a record. */
+/**
+ * Read outcome: the record or its disk is damaged. Unlike with `readMissing`, there may have been a record.
+ */
 export const readFailed = 2;
-/** Added to `readMissing` and `readFound` while that result is not durable: the reply must wait in the gate. */
+/**
+ * Added to `readMissing` or `readFound` if the result is not durable yet, so the reply must wait in the gate.
+ */
 export const readNotDurable = 4;
 
-/** The outcome of a read as flags of a reply to another node. */
+/** Converts a read outcome to the flags of a reply to another node. */
 export function readReplyFlags(outcome: number, record: RecordView): number {
   if (outcome === readFailed) return flagFailed;
   if ((outcome & readFound) === 0) return flagMissing;
   return record.tombstone ? flagTombstone : 0;
 }
 
-/** For a storage that becomes durable only by a sync. */
+/** Options for a storage that needs a sync to become durable. */
 export interface VnodeOptions {
-  /** The gate can hold no more replies, so no request is accepted that would have to wait for a sync. */
+  /** Whether the gate is full, in which case requests that would have to wait for a sync are rejected. */
   isGateFull(): boolean;
-  /** Called when a read met a damaged record or a failing disk. The key is a view. */
+  /** Called when a read hits a corrupt record or a failing disk. The key is only valid during the call. */
   onReadFailed(position: number, key: Buffer, error: StorageError): void;
 }
 
 export class Vnode {
   readonly position: number;
   readonly storage: Storage;
-  /** Called with every key whose record has changed, while the partition goes to another owner. */
+  /** Called with each changed key while the partition is moving to another owner. */
   onChange: ((key: Buffer, keyStart: number, keyEnd: number) => void) | undefined;
   /**
-   * Whether requests have written here, or may have in an earlier incarnation. If another member owns the partition,
-   * these records are hints: the owner may lack them. Atomic writes to the current ring do not count, since most
-   * owners have them anyway.
+   * Whether requests have written here, or may have in an earlier incarnation. If another member owns the
+   * partition, these records are hints that the owner may lack. Atomic writes to the current ring do not
+   * count, because a majority of the owners already has them.
    */
   hasHints: boolean;
   /**
-   * While a lost or new partition is refilled: when that began, in milliseconds of the wall clock. Until it is done,
-   * reads return only records written since then, and fail otherwise. 0 when the partition is complete.
+   * The wall clock time at which a refill of this partition started, or 0 if it is complete. During a refill,
+   * reads only return records written since then, and otherwise fail.
    */
   refillingSinceMs = 0;
-  /** No value here expires before this time of the wall clock. */
+  /** No value in this vnode expires before this wall clock time. */
   firstExpiryMs: number;
   readonly #wallMs: () => number;
   readonly #options: VnodeOptions | undefined;
-  /** Writes that arrived after a newer one: the last writer won, and these were lost. */
+  /** Counts writes that were discarded because a newer one had already arrived. */
   discarded = 0;
-  /** Writes that were newer than the record before. */
+  /** Counts writes that were newer than the previous record. */
   changes = 0;
-  /** The Merkle tree by which replicas are compared; undefined where there are no replicas. */
+  /** The Merkle tree for comparing replicas, or undefined if there is only one replica. */
   tree: VnodeTree | undefined;
   /** Counts keys that appear, disappear, or gain or lose their value. Overwriting a value does not count. */
   keyChanges = 0;
-  /** Whether the last write that was refused found the storage full. */
+  /** Whether the last rejected write failed because the storage was full. */
   wasFull = false;
   #watchers: Set<(key: Buffer) => void> | undefined;
 
-  /** Records expire by the wall clock. Without options everything in the storage counts as durable at once. */
+  /**
+   * `wallMs` is used for expiry. Without `options`, everything in the storage counts as durable immediately.
+   */
   constructor(position: number, storage: Storage, wallMs: () => number, options?: VnodeOptions) {
     this.position = position;
     this.storage = storage;
     this.#wallMs = wallMs;
     this.#options = options;
     this.hasHints = !storage.isEmpty();
-    // The expiries of records from an earlier incarnation are not known.
+    // The expiry times of records from an earlier incarnation are unknown.
     this.firstExpiryMs = storage.isEmpty() ? Number.POSITIVE_INFINITY : 0;
   }
 
-  /** Fills `out` if the key has a record, a tombstone included; returns one of the outcomes `read...`. */
+  /**
+   * Fills `out` if the key has a record, including a tombstone, and returns one of the `read...` outcomes.
+   */
   read(key: Buffer, keyStart: number, keyEnd: number, out: RecordView): number {
     const outcome = this.#read(key, keyStart, keyEnd, out);
     return this.refillingSinceMs === 0 || this.#isRecent(outcome, out) ? outcome : readFailed;
   }
 
-  /** While refilling: whether the record was written since then, so that a complete vnode would have the same one. */
+  /**
+   * Whether the record was written since the refill started, so that a complete vnode would have the same
+   * one.
+   */
   #isRecent(outcome: number, record: RecordView): boolean {
     if ((outcome & readFound) === 0) return false;
     return versionMs(record.version, record.versionOffset) > this.refillingSinceMs;
@@ -118,7 +129,9 @@ export class Vnode {
     return this.#options.isGateFull() ? readFailed : outcome + readNotDurable;
   }
 
-  /** Applies the write of a request unless a newer record is there. Deleting a missing key leaves a tombstone, too. */
+  /**
+   * Applies a request's write unless a newer record exists. Deleting a missing key also leaves a tombstone.
+   */
   apply(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): number {
     if (this.#options?.isGateFull() === true) {
       this.wasFull = false;
@@ -128,7 +141,7 @@ export class Vnode {
     return this.merge(key, keyStart, keyEnd, record, true);
   }
 
-  /** As `apply`, for a record of another vnode, which waits for no reply. */
+  /** Like `apply`, for a record from another vnode that needs no reply. */
   merge(key: Buffer, keyStart: number, keyEnd: number, record: RecordView, isOfRequest = false): number {
     const { storage } = this;
     const countBefore = storage.count;
@@ -154,13 +167,16 @@ export class Vnode {
     }
   }
 
-  /** Removes a record physically. All removals go through here, so that the Merkle tree stays true. */
+  /** Removes a record physically. All removals go through here, so that the Merkle tree stays accurate. */
   remove(key: Buffer, keyStart: number, keyEnd: number): boolean {
     const isKnown = this.tree !== undefined && getIntact(this.storage, key, keyStart, keyEnd, existing);
     return this.#delete(key, keyStart, keyEnd, isKnown);
   }
 
-  /** As `remove`, if the record still has the version of `record`. Throws a StorageError if it is damaged. */
+  /**
+   * Like `remove`, but only if the stored record still has the version of `record`. Throws a StorageError if
+   * it is corrupt.
+   */
   removeUnchanged(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean {
     if (!this.storage.get(key, keyStart, keyEnd, existing)) return false;
     const { version, versionOffset } = existing;
@@ -168,7 +184,7 @@ export class Vnode {
     return this.#delete(key, keyStart, keyEnd, true);
   }
 
-  /** `isKnown`: the record of the key is in `existing`. */
+  /** `isKnown` means that the key's record is already in `existing`. */
   #delete(key: Buffer, keyStart: number, keyEnd: number, isKnown: boolean): boolean {
     const { storage, tree } = this;
     if (isKnown) tree?.beforeChange(key, keyStart, keyEnd, existing, undefined);
@@ -181,8 +197,8 @@ export class Vnode {
   }
 
   /**
-   * Replaces a value that has expired by this time with a tombstone of the same version, and returns whether it did.
-   * The version stays, so a replica with the value and one with the tombstone count as equal.
+   * Replaces an expired value with a tombstone of the same version, and returns whether it did. Because the
+   * version is kept, a replica with the value and one with the tombstone compare as equal.
    */
   expire(key: Buffer, nowMs: number): boolean {
     if (!getIntact(this.storage, key, 0, key.length, existing)) return false;
@@ -194,7 +210,7 @@ export class Vnode {
       this.storage.put(key, 0, key.length, existing);
     } catch (error) {
       if (!(error instanceof StorageError && error.definite)) throw error;
-      // There is no room even for a tombstone: the next scan for expired values tries again.
+      // Even a tombstone does not fit, so let the next expiry scan try again.
       this.firstExpiryMs = 0;
       return false;
     }
@@ -202,7 +218,10 @@ export class Vnode {
     return true;
   }
 
-  /** Calls `watcher` with each key that gets its first record, until `unwatchKeys`. Returns the watcher. */
+  /**
+   * Calls `watcher` for each key that gets its first record, until `unwatchKeys` is called. Returns the
+   * watcher.
+   */
   watchKeys(watcher: (key: Buffer) => void): (key: Buffer) => void {
     this.#watchers ??= new Set();
     this.#watchers.add(watcher);
@@ -218,12 +237,12 @@ export class Vnode {
     for (const watcher of this.#watchers ?? []) watcher(key);
   }
 
-  /** False for a damaged record: its content is unknown, and the tombstone replaces it. */
+  /** Returns false for a corrupt record, whose content is unknown and which the tombstone replaces. */
   #hasValue(key: Buffer, keyStart: number, keyEnd: number): boolean {
     return getIntact(this.storage, key, keyStart, keyEnd, existing) && isAlive(existing, this.#wallMs());
   }
 
-  /** Counts the write as lost, unless it is the same version once more. */
+  /** Counts the write as discarded, unless it is a duplicate of the stored version. */
   #countDiscarded(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): void {
     if (!this.storage.get(key, keyStart, keyEnd, existing)) return;
     const { version, versionOffset } = existing;
@@ -231,5 +250,5 @@ export class Vnode {
   }
 }
 
-// One view for all calls: nothing here is asynchronous.
+// One shared view is safe, because nothing here is asynchronous.
 const existing: RecordView = emptyRecordView();
