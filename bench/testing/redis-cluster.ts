@@ -13,7 +13,7 @@ const deadlineMs = 60_000;
 /** A replica abandons a manual failover after five seconds. */
 const failoverMsMax = 6000;
 
-export interface ClusterServer {
+interface ClusterServer {
   readonly port: number;
   readonly pid: number;
   /** The node ID in the cluster. */

@@ -164,7 +164,7 @@ export const memory: Figure = {
 };
 
 /** Compares the CPU time per operation of the redis driver and redis-benchmark on the same Redis. */
-export async function compareCpu(
+async function compareCpu(
   options: FigureOptions,
   ours: string[],
   peers: string[],

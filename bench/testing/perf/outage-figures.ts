@@ -112,7 +112,7 @@ export const memoryRestarts: Figure = {
   }),
 };
 
-export async function keysLeft(port: number, keys: number): Promise<number> {
+async function keysLeft(port: number, keys: number): Promise<number> {
   const value = 'v'.repeat(100);
   let left = 0;
   await pipeline(
@@ -126,13 +126,13 @@ export async function keysLeft(port: number, keys: number): Promise<number> {
   return left;
 }
 
-export interface Member {
+interface Member {
   host: string;
   clientPort: number;
   pid: number;
 }
 
-export interface Observed {
+interface Observed {
   failedAtMs: number[];
   wrongReads: number;
   done: number;
@@ -175,7 +175,7 @@ export const failureWindow: Figure = {
 };
 
 /** Writes and reads its own keys, one request at a time. After a failure it moves on to the next node. */
-export async function runClient(
+async function runClient(
   number: number,
   members: readonly Member[],
   observed: Observed,
@@ -203,14 +203,14 @@ export async function runClient(
   socket?.destroy();
 }
 
-export async function open({ host, clientPort }: Member): Promise<Socket> {
+async function open({ host, clientPort }: Member): Promise<Socket> {
   const socket = connect({ host, port: clientPort, noDelay: true });
   await once(socket, 'connect');
   return socket;
 }
 
 /** Sends one inline command and returns the reply without its final CRLF. */
-export function request(socket: Socket, command: string): Promise<string> {
+function request(socket: Socket, command: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
     const end = (finish: () => void) => {
@@ -230,7 +230,7 @@ export function request(socket: Socket, command: string): Promise<string> {
   });
 }
 
-export async function startCluster(): Promise<{ members: Member[]; close(): Promise<void> }> {
+async function startCluster(): Promise<{ members: Member[]; close(): Promise<void> }> {
   const child = spawn(process.execPath, [rkv, 'cluster', '--nodes', '3', '--base-port', '0', '--json'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
@@ -252,6 +252,6 @@ export async function startCluster(): Promise<{ members: Member[]; close(): Prom
   };
 }
 
-export function pause(ms: number): Promise<void> {
+function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

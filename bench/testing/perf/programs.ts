@@ -80,7 +80,7 @@ export async function bytesPerKey({ port, pid }: RunningServer, keys: number): P
   return ((await residentBytes(pid)) - before) / stored;
 }
 
-export async function residentBytes(pid: number): Promise<number> {
+async function residentBytes(pid: number): Promise<number> {
   const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
   const [, kilobytes] = /^VmRSS:\s*(\d+) kB/m.exec(status) ?? [];
   if (kilobytes === undefined) throw new CannotMeasureError('this system has no resident memory in /proc');

@@ -54,7 +54,7 @@ export async function pipeline(
   }
 }
 
-export function exchange(
+function exchange(
   socket: Socket,
   count: number,
   commandOf: (i: number) => readonly string[],
@@ -101,6 +101,6 @@ export function replyEnd(text: string, at: number): number {
   return end <= text.length ? end : 0;
 }
 
-export function encoded(words: readonly string[]): string {
+function encoded(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }

@@ -83,7 +83,7 @@ export const durablePuts: Figure = {
  * Returns the median time to flush an existing page. The ratio depends mostly on this, because Redis blocks
  * during a flush and rkv keeps working.
  */
-export async function flushMs(folder: string): Promise<number> {
+async function flushMs(folder: string): Promise<number> {
   const file = await open(join(folder, 'flush'), 'w');
   try {
     const page = Buffer.alloc(4096);
@@ -129,7 +129,7 @@ export const memoryPerKey: Figure = {
 /**
  * Compares redis-benchmark's throughput on rkv and on Redis, and reports the lower of the SET and GET ratios.
  */
-export function compareServers(id: string, pipeline: number, atLeast: number, perTest: number): Figure {
+function compareServers(id: string, pipeline: number, atLeast: number, perTest: number): Figure {
   return {
     id,
     title: `rkv server (one node, n=1) / Redis under redis-benchmark -c 50 -P ${pipeline}`,

@@ -57,7 +57,7 @@ export interface CheckContext {
 }
 
 /** The state at the end of a round, when all faults have ended and no request waits. */
-export interface EndOfRound {
+interface EndOfRound {
   /** By key: the value that a get returns now, or an error reply. */
   readonly finalReads: ReadonlyMap<string, string | undefined>;
   /** The reply to KEYS: keys separated by blanks, or an error reply; undefined if there was none. */
