@@ -163,7 +163,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
       );
       expect(stdout + stderr).not.toContain('Loading');
       expect(code).toBe(3);
-      expect(stderr).toMatch(/speaks only the binary protocol.* no command mg; it has get, /);
+      expect(stderr).toMatch(/speaks only the binary protocol.* no command mg; use get, /);
     });
   });
 });

@@ -23,7 +23,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     const cleaning = await run(url, '--key-prefix', 'app:', '--clean-up');
     expect([cleaning.code, cleaning.stderr]).toEqual([
       3,
-      expect.stringContaining('--clean-up needs the rights'),
+      expect.stringContaining('--clean-up needs permission'),
     ]);
     const selecting = await run(`${url}/2`);
     expect([selecting.code, selecting.stderr]).toEqual([3, expect.stringMatching(/'select'.*ACL SETUSER/)]);

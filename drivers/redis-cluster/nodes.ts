@@ -33,7 +33,7 @@ export interface ClusterNode {
   isBusy: boolean;
 }
 
-export interface ClusterNodesOptions extends ServerAccess {
+interface ClusterNodesOptions extends ServerAccess {
   /** The number of connections to each node. */
   perNode: number;
   /**

@@ -8,7 +8,7 @@ import { announcedEndpoint, type NodeEndpoint } from './slot-map.js';
  * ASKING.
  * - later: the node is temporarily unable to serve the command.
  */
-export type Redirection =
+type Redirection =
   | { readonly kind: 'moved' | 'ask'; readonly slot: number; readonly to: NodeEndpoint }
   | { readonly kind: 'later' };
 

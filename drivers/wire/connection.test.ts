@@ -97,3 +97,10 @@ test('a connection that was serving requests is reopened without a pause', async
   while (sockets.length < 2 || !connection.ready) await turn();
   expect(connection.generation).toBe(generation + 1);
 });
+
+test('a closed connection is never opened again', async () => {
+  const { connection, sockets } = await openTo([1, 2]);
+  await connection.close();
+  await expect(connection.open()).rejects.toThrow('was closed');
+  expect(sockets).toHaveLength(1);
+});

@@ -48,6 +48,7 @@ export interface WireProtocol extends ProtocolWording {
 }
 
 const defaultLossCodes = { sent: 'connection_closed', unsent: 'not_connected' };
+const closedByDriver = 'the connection was closed before it was ready';
 const closedByServer = 'the connection was closed by the server';
 
 export interface WireOptions<Writer extends ByteWriter> extends SocketAddress {
@@ -111,6 +112,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** Connects and completes the handshake. Rejects with a message for the user if that fails. */
   open(): Promise<void> {
     return new Promise((resolve, reject) => {
+      if (this.#state === 'closed') throw new Error(closedByDriver);
       this.#opening = { resolve, reject };
       this.#connect();
     });
@@ -313,7 +315,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     this.#socket = undefined;
     this.#cause ??= { kind: 'socket', message: closedByServer, code: 'ECONNRESET', phase: this.#state };
     if (this.#state === 'closed') {
-      this.#opening?.reject(new Error('the connection was closed before it was ready'));
+      this.#opening?.reject(new Error(closedByDriver));
       return;
     }
     this.#state = 'closing';

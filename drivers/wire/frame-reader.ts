@@ -2,7 +2,7 @@
 // frame within one chunk is passed on in place. A frame that spans chunks is copied, unless the protocol
 // needs only its start.
 
-export interface FrameFormat {
+interface FrameFormat {
   readonly headerBytes: number;
   /** Returns the size of a frame, including its header. Throws if the header is invalid. */
   sizeOf(bytes: Buffer, at: number): number;

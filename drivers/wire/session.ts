@@ -6,7 +6,7 @@ import { UnreachableError, type WireConnection } from './connection.js';
 
 const openedAtOnce = 32;
 
-export interface WireSessionOptions<Writer extends ByteWriter> {
+interface WireSessionOptions<Writer extends ByteWriter> {
   context: TicketedContext;
   /** The connections, not yet open. Several may go to the same endpoint. */
   connections: WireConnection<Writer>[];
