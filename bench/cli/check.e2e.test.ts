@@ -86,7 +86,7 @@ describe('rkv bench check', () => {
     [
       'c.yaml',
       'driver: "null"\noperations: [[get_x, get, 1], [get-x, get, 1]]\n',
-      /"get_x" and "get-x" would have the same files; rename one of them/,
+      /"get_x" and "get-x" would write to the same files; rename one of them/,
     ],
     [
       'c.yaml',

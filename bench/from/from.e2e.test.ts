@@ -224,7 +224,7 @@ test('an rkv cluster runs the tests whose commands it has, and finds what it rea
     const flags = ['--nodes', '1', '--n', '1', '--workers', '2'];
     const { code, stdout, stderr } = await runRkv(['bench', 'run', ...load, ...flags], folder);
     expect(code, stderr).toBe(0);
-    expect(stderr).toContain('Left out, since an rkv cluster has no such commands: lpush');
+    expect(stderr).toContain('Skipping tests whose commands rkv does not support: lpush');
     expect(stdout).toMatch(/^GET .*\nINCR .*\nMSET/m);
   });
 });

@@ -4,19 +4,21 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { startLocalCluster } from '../../server/index.js';
-import { runRkv, startRkv, withFolder } from '../testing/run-rkv.js';
+import { freePort } from '../../server/testing/launched-server.js';
+import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 const driver = fileURLToPath(new URL('../../docs/examples/tutorial-driver.mjs', import.meta.url));
 const short = ['--max-operations', '300', '--no-charts', '--quiet'];
 
 test('the ported driver runs with its settings functions, and flags override them', async () => {
-  const server = await startLocalCluster({ nodes: 1, ringSize: 8 });
+  const port = String(await freePort());
+  const server = startRkv(['server', '--port', port, '--link-port', '0', '--ring-size', '8']);
   try {
+    await until('the server', () => /ready/i.test(Object.values(server.output()).join()), 120_000);
     await withFolder(async (folder) => {
       const args = ['bench', 'run', '--driver', driver, '--workers', '3', ...short];
       const { code, stderr } = await startRkv(args, folder, {
-        RKV_PORT: String(server.members[0]!.clientPort),
+        RKV_PORT: port,
       }).ended;
       expect([code, stderr]).toEqual([0, '']);
       const { run, config, total } = JSON.parse(
@@ -25,7 +27,8 @@ test('the ported driver runs with its settings functions, and flags override the
       expect([run.plannedSeconds, config.concurrentWorkers, total.ok]).toEqual([60, 3, 300]);
     });
   } finally {
-    await server.stop();
+    server.child.kill();
+    await server.ended;
   }
 });
 

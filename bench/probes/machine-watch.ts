@@ -1,45 +1,45 @@
-// Measures the machine itself while a run lasts, so that a verdict can say whether the store changed or the machine did:
-// how busy it was and with whose work, what its host took away, how long programs waited for a processor, and how fast a
-// fixed piece of work is done. A reading takes well under a millisecond, and there is about one a second.
+// Samples the machine during a run, so that the verdict can tell a change in the store from a change in the
+// machine. It records CPU usage and who caused it, steal time, CPU pressure, and the speed of a fixed
+// calculation. A sample takes well under a millisecond, and there is about one per second.
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import type { MachineLoad } from '../../results/schema.js';
 import type { Measurement } from '../output/index.js';
 import { SlicedWork, type Steps } from '../sliced-work.js';
 
-/** Sums since some moment in the past, in milliseconds. null: this system does not tell. */
+/** Cumulative counters in milliseconds. A field is null if the system does not report it. */
 export interface MachineReading {
   atMs: number;
-  /** Of all processors together. */
+  /** The total across all cores. */
   totalMs: number;
   busyMs: number;
-  /** The part of `busyMs` that programs took, without the kernel's work for devices. */
+  /** The part of `busyMs` used by programs, excluding interrupt handling. */
   programsMs: number;
-  /** The part of `programsMs` that the load generator took, and the servers that it started. */
+  /** The part of `programsMs` used by the load generator and the servers that it started. */
   ownMs: number | null;
-  /** Time that the host of a virtual machine gave to others. */
+  /** Steal time: CPU time that the hypervisor gave to other guests. */
   stolenMs: number | null;
-  /** Time in which some program waited for a processor. */
+  /** Time during which some process was waiting for a CPU. */
   waitedMs: number | null;
-  /** Time in which a container was held back by its own limit. */
+  /** Time during which the container was throttled by its CPU limit. */
   throttledMs: number | null;
-  /** How long the fixed piece of work took just now. */
+  /** How long the fixed calculation took in this sample. */
   workMs: number;
 }
 
 interface MachineWatchOptions {
   intervalMs: number;
-  /** Processor time of the servers that the run has started; null where the system does not tell. */
+  /** Returns the CPU time of the servers that the run started, or null if it is unavailable. */
   serversCpuMs(): number | null;
   onSample(measurements: readonly Measurement[]): void;
 }
 
-/** Readings that are kept; beyond it every second one is dropped. */
+/** Beyond this many readings, every second one is dropped. */
 const readingsMax = 1024;
 
 export class MachineWatch {
   readonly #options: MachineWatchOptions;
-  /** Its slices come after those of the resource probe, which begin at the same moment. */
+  /** The longer pause puts this work after that of the resource probe, which starts at the same time. */
   readonly #work = new SlicedWork({ pauseMs: 6 });
   #readings: MachineReading[] = [];
   #stride = 1;
@@ -49,23 +49,25 @@ export class MachineWatch {
 
   constructor(options: MachineWatchOptions) {
     this.#options = options;
-    // The first rounds are slow, until they are compiled.
+    // Warm up the calculation so that V8 compiles it.
     for (let round = 0; round < 20; round++) timeWork();
   }
 
-  /** `startedMs` is the start of the run as a reading of `performance.now()`; it may be a little ahead. */
+  /**
+   * `startedMs` is the run's start time on the `performance.now()` clock. It may be slightly in the future.
+   */
   start(startedMs: number): void {
     this.#startedMs = startedMs;
     this.#readNow();
     this.#timer = setInterval(() => this.#work.begin(this.#read()), this.#options.intervalMs);
   }
 
-  /** By time, up to now. */
+  /** The readings so far, oldest first. */
   get readings(): readonly MachineReading[] {
     return this.#readings;
   }
 
-  /** The readings by time. */
+  /** Stops sampling and returns the readings, oldest first. */
   stop(): readonly MachineReading[] {
     if (this.#timer === undefined) return this.#readings;
     clearInterval(this.#timer);
@@ -95,14 +97,14 @@ export class MachineWatch {
   }
 }
 
-/** The machine between the readings of a span of the run; undefined for a span without two readings. */
+/** Summarizes the machine's load over part of the run. Undefined if there are fewer than two readings. */
 export function machineLoad(
   readings: readonly MachineReading[],
   fromMs: number,
   toMs: number,
 ): MachineLoad | undefined {
   const within = readings.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
-  // A short run has only the readings around it.
+  // A short run has only the readings at its start and end.
   const [first, last] = within.length > 1 ? [within[0]!, within.at(-1)!] : [readings[0], readings.at(-1)];
   if (first === undefined || last === undefined || last.totalMs <= first.totalMs) return undefined;
   const third = Math.max(1, Math.floor(within.length / 3));
@@ -116,9 +118,9 @@ function medianWorkMs(readings: readonly MachineReading[]): number {
 }
 
 /**
- * What the machine had left for the run between two readings each, as a factor of what it would have at its first speed: a
- * processor that slows down and a program that takes half of the machine both halve it. `countsOthers` is for runs whose
- * store is not among those other programs.
+ * Returns the CPU capacity available to the run between consecutive readings, relative to the machine's
+ * initial speed. A CPU at half speed and another program using half of the machine both give 0.5. Set
+ * `countsOthers` only if the store is not one of those other programs.
  */
 export function capacities(
   readings: readonly MachineReading[],
@@ -178,10 +180,10 @@ export function readProcessorTimes(): ProcessorTimes {
   return processorTimes(readText('/proc/stat')) ?? portableTimes();
 }
 
-/** Linux counts in hundredths of a second, whatever its own timer does. */
+/** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
 const tickMs = 10;
 
-/** Of the text of /proc/stat; undefined for any other. */
+/** Parses /proc/stat. Returns undefined for any other text. */
 export function processorTimes(text: string | undefined): ProcessorTimes | undefined {
   const ticks = /^cpu +([\d ]+)/m
     .exec(text ?? '')?.[1]
@@ -219,13 +221,16 @@ function portableTimes(): ProcessorTimes {
   return sums;
 }
 
-/** Processor time of these processes and their threads, of those that have ended as well; null where there is no /proc. */
+/**
+ * Tracks the CPU time of a set of processes, including those that have exited. The total is null without
+ * /proc.
+ */
 export class ProcessTimes {
   readonly #last = new Map<number, number>();
 
   cpuMs(pids: readonly number[]): number | null {
     for (const pid of pids) {
-      // The name of a program, in brackets, may hold anything.
+      // The program name in parentheses can contain any character.
       const fields = readText(`/proc/${pid}/stat`)
         ?.replace(/^.*\) /s, '')
         .split(' ');
@@ -252,20 +257,26 @@ function readText(path: string): string | undefined {
 const workRounds = 5;
 const workSteps = 50_000;
 
-/** The fastest of a few rounds of the same calculation: interruptions make single rounds longer, never shorter. */
+/**
+ * Times the calculation and returns the fastest of a few rounds, because interruptions only make a round
+ * slower.
+ */
 function timeWork(): number {
   let fastestMs = Number.POSITIVE_INFINITY;
   let state = 0x9e37_79b9 | 0;
   for (let round = 0; round < workRounds; round++) {
     const fromMs = performance.now();
     state = work(state);
-    // The state never becomes zero; the test keeps compilers from leaving the work out.
+    // The state is never zero. Testing it stops the compiler from removing the work.
     if (state !== 0) fastestMs = Math.min(fastestMs, performance.now() - fromMs);
   }
   return Math.max(fastestMs, 0.001);
 }
 
-/** A function of its own: V8 would compile the loop before the code behind it has run, and discard it after each round. */
+/**
+ * This is a separate function because V8 would otherwise compile the loop before the code after it has run,
+ * and deoptimize it after every round.
+ */
 function work(seed: number): number {
   let state = seed;
   for (let step = 0; step < workSteps; step++) {

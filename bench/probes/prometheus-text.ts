@@ -1,28 +1,30 @@
-// Reads a page of Prometheus metrics: the text format 0.0.4, and OpenMetrics. Buckets of histograms and values that are no
-// finite numbers are left out, since measurements.csv has no use for them.
+// Parses Prometheus text format 0.0.4 and OpenMetrics. Histogram buckets and non-finite values are skipped,
+// because measurements.csv does not use them.
 
 interface PrometheusSample {
-  /** Name and labels without needless spaces: `http_requests_total{method="post"}`. */
+  /** The name and labels with whitespace normalized: `http_requests_total{method="post"}`. */
   series: string;
   value: number;
 }
 
 export interface PrometheusPage {
-  /** In their order; no more than asked for. */
+  /** The samples in page order, up to the requested maximum. */
   samples: PrometheusSample[];
-  /** How many more there were. */
+  /** The number of samples beyond the maximum. */
   leftOut: number;
-  /** Whether `# EOF` stands at the end, as OpenMetrics requires. */
+  /** Whether the page ends with `# EOF`, as OpenMetrics requires. */
   hasEnd: boolean;
 }
 
 const typeLine = /^#\s*TYPE\s+(\S+|"(?:[^"\\]|\\.)*")\s+(\w+)/;
 const name = /[a-zA-Z_:][\w:]*/y;
 const labelsStart = /\s*\{\s*/y;
-/** `method="post"`, or the name of the series in quotes, as it stands there if it has other characters than usual. */
+/**
+ * Matches `method="post"`, or a quoted metric name, which is how names with special characters are written.
+ */
 const label = /(?:([^\s="{},]+|"(?:[^"\\]|\\.)*")\s*=\s*)?("(?:[^"\\]|\\.)*")\s*(,\s*|(?=\}))/y;
 const labelsEnd = /\}/y;
-/** The value; behind it a moment in time, and an exemplar with labels of its own. */
+/** Matches the value, an optional timestamp and an optional exemplar. */
 const rest = /\s*([^\s#]+)(?:\s+[-+\d.eE]+)?(?:\s*#.*)?$/y;
 
 export function parsePrometheusText(text: string, max: number): PrometheusPage {
@@ -65,7 +67,10 @@ function readSample(line: string, types: ReadonlyMap<string, string>): Prometheu
   return { series, value };
 }
 
-/** A gauge may have such a name, too: what counts is the type of its family, or the bound if no type is given. */
+/**
+ * A gauge's name can also end in `_bucket`, so the family's type decides, or the `le` label if there is no
+ * type.
+ */
 function isBucket(named: string, labels: readonly string[], types: ReadonlyMap<string, string>): boolean {
   const [, family, quote = ''] = /^(.*)_bucket("?)$/.exec(named) ?? [];
   if (family === undefined || types.has(named)) return false;
@@ -83,7 +88,7 @@ class LineReader {
     this.#line = line;
   }
 
-  /** What the sticky pattern matches here. */
+  /** Matches a sticky pattern at the current position and advances past it. */
   take(pattern: RegExp): RegExpExecArray | undefined {
     pattern.lastIndex = this.at;
     const match = pattern.exec(this.#line);

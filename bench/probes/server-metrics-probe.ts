@@ -1,15 +1,15 @@
-// Reads the Prometheus metrics of servers once per interval, for measurements.csv. A failure is reported once per server,
-// and the next interval tries again; the load never waits for it.
+// Scrapes servers' Prometheus metrics once per interval for measurements.csv. A failure is reported once per
+// server, and the next interval retries. The load never waits for a scrape.
 import type { Results } from '../../results/schema.js';
 import { withoutHttpLogin } from '../input/http-login.js';
 import { type Measurement, textWithoutSecrets } from '../output/index.js';
 import { parsePrometheusText } from './prometheus-text.js';
 
 const timeoutMs = 1000;
-/** Recorded series of one server; each is a row per interval. More than any store has beside its histograms. */
+/** The maximum number of series recorded per server. Each adds one row per interval. */
 const seriesMax = 5000;
 const bytesMax = 8 * 2 ** 20;
-/** Some servers answer with OpenMetrics, or in binary, if they may choose. */
+/** Without this header, some servers reply in OpenMetrics or a binary format. */
 const accept =
   'text/plain;version=0.0.4, application/openmetrics-text;version=1.0.0;q=0.5, text/plain;q=0.3, */*;q=0.1';
 
@@ -41,7 +41,7 @@ export class ServerMetricsProbe {
     this.#servers = options.urls.map(watchedServer);
   }
 
-  /** `startedMs` is the start of the run as a reading of `performance.now()`. */
+  /** `startedMs` is the run's start time on the `performance.now()` clock. */
   start(startedMs: number): void {
     if (this.#servers.length === 0) return;
     this.#startedMs = startedMs;
@@ -53,7 +53,7 @@ export class ServerMetricsProbe {
     this.#end.abort();
   }
 
-  /** What was recorded of each server, and what was not. */
+  /** Returns how many series were recorded for each server, and any problems. */
   outcomes(): ServerMetrics[] {
     return this.#servers.map(({ outcome }) => outcome);
   }
@@ -92,8 +92,8 @@ export class ServerMetricsProbe {
       if (this.#end.signal.aborted) return;
       outcome.failed++;
       if (outcome.problem !== null) return;
-      outcome.problem = reasonOf(error);
-      this.#options.note(`No metrics from ${outcome.url} (${outcome.problem}); rkv keeps trying.`);
+      outcome.problem = fetchFailure(error);
+      this.#options.note(`No metrics from ${outcome.url} (${outcome.problem}); retrying.`);
     }
   }
 }
@@ -110,20 +110,20 @@ function watchedServer(given: string): WatchedServer {
   };
 }
 
-/** Throws an Error that says why the answer has no metrics. */
+/** Throws an error that explains why the response contains no metrics. */
 function readPage(text: string, contentType: string) {
   if (text.length > bytesMax) throw new Error(`more than ${bytesMax} bytes`);
   const page = parsePrometheusText(text, seriesMax);
-  if (/openmetrics/i.test(contentType) && !page.hasEnd) throw new Error('the answer ends too early');
+  if (/openmetrics/i.test(contentType) && !page.hasEnd) throw new Error('the response is truncated');
   if (page.samples.length === 0 && !/^\s*(#|$)/.test(text)) {
     const type = contentType.split(';')[0] || 'something';
-    throw new Error(`it answers ${type}, not Prometheus’ text; the path is often /metrics`);
+    throw new Error(`the response is ${type}, not Prometheus text; the path is usually /metrics`);
   }
   return page;
 }
 
-/** `fetch` says only that it failed, and its cause says why. */
-function reasonOf(error: unknown): string {
+/** `fetch` errors only say "fetch failed"; the reason is in their cause. */
+function fetchFailure(error: unknown): string {
   const { message, cause } = error as Error;
   const { code, message: why = '' } = (cause ?? {}) as NodeJS.ErrnoException;
   return why === '' && code === undefined ? message : `${message}: ${why || code}`;

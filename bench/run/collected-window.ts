@@ -1,18 +1,18 @@
-// Windows of the run, which are the rows of its files: brings the windows of all load threads together, and adds up what
-// they counted, inside and outside of the measured phase. Threads share the boundaries, so nothing is interpolated.
+// Merges the windows of all load threads into the rows of the result files, including warm-up and cool-down.
+// Threads share the same window boundaries, so nothing is interpolated.
 import type { OperationWindow, PhaseReport, WindowReport } from '../load/load-plan.js';
 import { LatencyHistogram } from '../statistics/index.js';
 
-/** One operation in one window. */
+/** The counts and latencies of one operation in one window. */
 export interface CollectedOperation {
   ok: number;
   missing: number;
   failed: number;
   units: number;
-  /** Response times of the successful operations, and their service times. */
+  /** Response times and service times of successful operations. */
   latencies: LatencyHistogram;
   service: LatencyHistogram;
-  /** Response times of the failed ones, by class; undefined before the first. */
+  /** Response times of failed operations, by failure class. An entry is undefined until its first failure. */
   failures: (LatencyHistogram | undefined)[];
 }
 
@@ -20,7 +20,7 @@ export interface CollectedSchedule {
   offered: number;
   dropped: number;
   backlog: number;
-  /** Mean over the threads. */
+  /** The share of time in which due operations waited for a worker, averaged over the threads. */
   limitedShare: number;
   lags: LatencyHistogram;
 }
@@ -28,9 +28,9 @@ export interface CollectedSchedule {
 export class CollectedWindow {
   fromMs = 0;
   toMs = 0;
-  /** In the order of the plan's operations; valid until the next window. */
+  /** Ordered like the plan's operations, and overwritten by the next window. */
   readonly operations: CollectedOperation[];
-  /** undefined in a closed loop. */
+  /** Undefined in a closed loop. */
   readonly schedule: CollectedSchedule | undefined;
 
   constructor(operations: number, hasSchedule: boolean) {
@@ -47,7 +47,7 @@ export class CollectedWindow {
       this.schedule = { offered: 0, dropped: 0, backlog: 0, limitedShare: 0, lags: new LatencyHistogram() };
   }
 
-  /** Replaces the last window with the next one, from the reports of all threads. */
+  /** Replaces the contents with the next window, merged from all threads' reports. */
   take(fromMs: number, toMs: number, parts: readonly WindowReport[]): void {
     this.fromMs = fromMs;
     this.toMs = toMs;
@@ -75,13 +75,13 @@ export class CollectedWindow {
   }
 }
 
-/** Share of the window in which an operation that was due waited for a worker, in this thread. */
+/** Returns the share of a thread's window in which a due operation waited for a worker. */
 export function limitedShare({ schedule, fromMs, toMs }: WindowReport): number {
   if (schedule === null || toMs <= fromMs) return 0;
   return Math.min(1, schedule.limitedUs / 1000 / (toMs - fromMs));
 }
 
-/** Adds the counts of an operation in a window of one thread. */
+/** Adds one thread's counts for an operation to the total. */
 export function add(total: CollectedOperation, window: OperationWindow): void {
   total.ok += window.ok;
   total.missing += window.missing;
@@ -107,17 +107,17 @@ function reset(operation: CollectedOperation): void {
 }
 
 export interface MergedWindow {
-  /** Milliseconds since the start of the run; the row covers fromMs to toMs and rows do not overlap. */
+  /** The window's bounds in milliseconds since the start of the run. Windows do not overlap. */
   fromMs: number;
   toMs: number;
-  /** The reports of the threads; a thread that was delayed beyond the boundary has none. */
+  /** One report per thread. A thread that was delayed past the boundary has none. */
   parts: WindowReport[];
 }
 
-/** Gives out a window when every thread has reported up to its boundary. */
+/** Emits a window once every thread has reported up to its boundary. */
 export class WindowMerger {
   readonly #onWindow: (window: MergedWindow) => void;
-  /** The newest boundary that each thread has reported; Infinity after its last window. */
+  /** The latest boundary that each thread has reported, or Infinity after its last window. */
   readonly #reached: number[];
   readonly #waiting = new Map<number, WindowReport[]>();
   #lastToMs = 0;
@@ -135,7 +135,7 @@ export class WindowMerger {
     this.#emitUpTo(Math.min(...this.#reached));
   }
 
-  /** Gives out the waiting windows, after a thread has died. */
+  /** Emits the incomplete windows that remain after a thread has died. */
   flush(): void {
     this.#emitUpTo(Number.POSITIVE_INFINITY);
   }

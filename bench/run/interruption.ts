@@ -1,13 +1,13 @@
-// Ctrl-C in commands that take long: the first one lets the work end with complete files, the second one ends the process at
-// once. Servers that it started end by themselves with the process.
+// Handles Ctrl-C in long-running commands. The first one stops the work and completes its files; the second
+// one exits immediately. Servers that rkv started exit with it.
 
-export const interruptedExitCode = 130;
+import { ExitCode } from '../../platform/exit-codes.js';
 
 /** Calls `work` with a signal that the first Ctrl-C (or SIGTERM) aborts. */
 export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interruption = new AbortController();
   const onSignal = (): void => {
-    if (interruption.signal.aborted) process.exit(interruptedExitCode);
+    if (interruption.signal.aborted) process.exit(ExitCode.interrupted);
     interruption.abort();
   };
   process.on('SIGINT', onSignal);

@@ -1,5 +1,5 @@
-// A run on a store that is ready: opens load threads and files, measures, verifies, and writes the results. However it
-// ends, its faults are undone and its files are complete for what was measured.
+// Runs the load on a prepared store: opens the load threads and files, measures, verifies and writes the
+// results. However the run ends, its faults are undone and its files are complete for what was measured.
 
 import type { Results, Verdict } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -26,35 +26,35 @@ import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunVerification } from './run-verification.js';
 
-/** Time between two readings of the machine: a report interval within these. */
+/** The machine is sampled once per report interval, clamped to this range. */
 const machineMsMin = 250;
 const machineMsMax = 5000;
-/** Built-in drivers have given up by then; one of a user may wait for ever. */
+/** Built-in drivers time out before this, but a custom driver may hang, so rkv prints a note. */
 const slowOpenMs = 15_000;
-/** Who watches a run sees its verdict change after this time. */
+/** How often the live page's verdict is updated. */
 const judgedEveryMs = 2000;
 
 export interface RunOptions {
   plan: BenchPlan;
   found: FoundDriver;
-  /** Aborted by the first Ctrl-C: end the run now, keep what was measured. */
+  /** The first Ctrl-C aborts this, which stops the run and keeps what was measured. */
   signal: AbortSignal;
-  /** Takes the progress of the run, a line each. */
+  /** Receives progress messages. */
   note(line: string): void;
-  /** Shows the progress; undefined for none. */
+  /** The terminal's progress display, if there is one. */
   live: LiveView | undefined;
   /** Makes a VALID verdict a required check. */
   strict?: boolean | undefined;
-  /** They get each window, too, besides the sinks of the plan. */
+  /** Sinks that receive each window in addition to the plan's own. */
   sinks?: readonly Sink[];
-  /** A page that shows the run while it lasts. */
+  /** The live page, if there is one. */
   watch?: RunWatch | undefined;
 }
 
 interface MeasuredRunOptions extends RunOptions {
   /** Where the load threads run. */
   host: LoadHost;
-  /** Of the workload. */
+  /** The workload hash. */
   hash: string;
   cluster: BundledCluster | undefined;
   verification: RunVerification | undefined;
@@ -65,7 +65,7 @@ export interface RunOutcome {
   folder: string;
 }
 
-/** What is open while the run lasts, beside the load threads. */
+/** The resources that are open during the run, apart from the load threads. */
 interface RunParts {
   versions: Results['versions'];
   files: RunFiles;
@@ -87,7 +87,7 @@ interface Measured {
 
 export class MeasuredRun {
   readonly #options: MeasuredRunOptions;
-  /** What the report calls the store. */
+  /** The store's description in the report. */
   readonly #description: string;
   readonly #verification: RunVerification | undefined;
   readonly #threads: LoadThreads;
@@ -113,7 +113,7 @@ export class MeasuredRun {
     });
   }
 
-  /** Undefined when it was interrupted before anything was measured. */
+  /** Resolves with undefined if the run is interrupted before anything is measured. */
   async run(): Promise<RunOutcome | undefined> {
     try {
       const parts = await this.#prepare();
@@ -129,11 +129,13 @@ export class MeasuredRun {
   async #prepare(): Promise<RunParts | undefined> {
     const { plan, host, signal, note, sinks: own, watch, cluster } = this.#options;
     const parts = this.#parts;
-    // Asks Git, which takes time in a large checkout: while the threads begin, rather than before the results are printed.
+    // This runs Git, which is slow in a large checkout, so it starts now and overlaps with the threads'
+    // startup.
     const versions = versionFacts();
     const intervalMs = plan.reportIntervalMs;
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
-    // Its fixed piece of work must be compiled before a slow load lets the compiler wait.
+    // Create this first, so that its calculation is compiled before a slow load delays the optimizing
+    // compiler.
     const machine = new MachineWatch({
       intervalMs: Math.min(Math.max(intervalMs, machineMsMin), machineMsMax),
       serversCpuMs: () => (cluster === undefined ? 0 : cluster.cpuMs()),
@@ -176,7 +178,7 @@ export class MeasuredRun {
     note(`${describeLoad(plan)} on ${this.#description}, seed ${plan.randomSeed.join(',')}`);
     const ring = await followRing(plan, live);
     signal.addEventListener('abort', this.#stop, { once: true });
-    // By the monotonic clock, since the time since 1970 may be corrected at any moment.
+    // Use the monotonic clock, because the wall clock can be adjusted at any time.
     const startedMs = performance.now() + host.startDelayMs;
     const startedAtMs = this.#threads.start();
     this.#verification?.begin(startedMs - performance.now());
@@ -196,7 +198,7 @@ export class MeasuredRun {
     collector.flush();
     live?.end();
     const readings = machine.stop();
-    // Also when a thread has died: the probe's timers would keep the process alive.
+    // Stop the probe even if a thread died, or its timers would keep the process alive.
     const resources = await probe.stop();
     if (finished.status === 'rejected') throw finished.reason;
     const ends = finished.value;
@@ -215,7 +217,7 @@ export class MeasuredRun {
     });
   }
 
-  /** Reads the final values from the store, which is not needed after that, and checks all that was recorded. */
+  /** Reads the final values, stops the bundled cluster, and checks the history. */
   async #verify({ files, servers }: RunParts): Promise<Results['verification']> {
     const { plan, found, host, signal, note, cluster, watch } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
@@ -274,13 +276,13 @@ export class MeasuredRun {
 
 async function followRing({ cluster, endpoints }: BenchPlan, live: LiveView | undefined) {
   if (cluster === undefined || live?.showsRing !== true) return undefined;
-  // Only runs with a cluster load the server's code.
+  // Import on demand, so that other runs do not load the server's code.
   const { ClusterWatch } = await import('../live/cluster-watch.js');
   return new ClusterWatch(endpoints, (ring) => live.ring(ring));
 }
 
 function describeTarget({ driver, endpoints }: BenchPlan): string {
-  // Several connections to one endpoint are one place.
+  // An endpoint can be listed more than once to get more connections.
   const where = [...new Set(endpoints.map(formatEndpoint))].join(', ');
   return where === '' ? `driver ${driver}` : `driver ${driver} at ${where}`;
 }

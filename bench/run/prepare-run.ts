@@ -1,5 +1,5 @@
-// From --config and flags to a plan and its driver. The problems of the file, the flags, the driver and the plan are
-// reported together, before anything is started.
+// Turns a configuration and flags into a plan and its driver. All problems are reported together, before
+// anything starts.
 import { type BenchPlan, driverNameOf, resolveBenchPlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
@@ -21,17 +21,16 @@ import { headerBytes } from '../verify/index.js';
 export interface PreparedRun {
   found: FoundDriver;
   plan: BenchPlan;
-  /** Parts of the configuration that have no effect, for people. */
+  /** Warnings about settings that have no effect. */
   notes: string[];
 }
 
-/** Replaces a driver that was not found, so that the rest of the configuration is checked all the same. */
+/** Stands in for a driver that was not found, so that the rest of the configuration can still be checked. */
 const anyDriver: Driver = { name: '', bundledCluster: true, open: () => ({ run: () => ({ kind: 'ok' }) }) };
 
 /**
- * `config` is a configuration or the path of its file; `base` lies below the named workload, the configuration and the
- * flags, and `above` lies above them. `driver` replaces the one that they name. Rejects with ConfigurationError that has
- * every problem.
+ * Merges these layers, lowest priority first: `base`, the named workload, `config`, `flags` and `above`.
+ * `driver` overrides the driver that they select. Rejects with a ConfigurationError that lists every problem.
  */
 export async function prepareRun(
   config: ConfigSource,
@@ -67,7 +66,7 @@ export async function prepareRun(
   return { found, plan, notes };
 }
 
-/** Built-in drivers need an endpoint. A user's driver may work with an empty list. */
+/** Built-in drivers need an endpoint, but a custom driver may accept an empty list. */
 function endpointProblems(
   { endpoints }: BenchPlan,
   { driver, reference }: FoundDriver,
@@ -77,7 +76,7 @@ function endpointProblems(
   return [{ path: 'endpoints', message }];
 }
 
-/** Not every system permits a network of the run's own. */
+/** Partitions need a network namespace, which some systems do not allow. */
 function networkProblems({ faults }: BenchPlan): ConfigurationProblem[] {
   const missing = needOwnNetwork(faults) ? ownNetworkMissing() : undefined;
   if (missing === undefined) return [];
@@ -85,7 +84,7 @@ function networkProblems({ faults }: BenchPlan): ConfigurationProblem[] {
   return [{ path: 'faults', message, found: 'partition', expected: 'a pause' }];
 }
 
-/** The result of `make`; undefined when it fails with a ConfigurationError, whose problems are added. */
+/** Calls `make`. If it throws a ConfigurationError, collects the problems and returns undefined. */
 async function collect<T>(make: () => Promise<T>, problems: ConfigurationProblem[]): Promise<T | undefined> {
   try {
     return await make();
@@ -97,8 +96,9 @@ async function collect<T>(make: () => Promise<T>, problems: ConfigurationProblem
 }
 
 /**
- * Makes the generators of a plan once, which finds missing files, functions that return none, and converters of integers
- * around bytes. Resolves with the SHA-256 of each file that they read, by path. Rejects with ConfigurationError.
+ * Instantiates the plan's generators once to find missing files, invalid generator functions and mismatched
+ * converters. Resolves with the SHA-256 of each file that they read, by path. Rejects with a
+ * ConfigurationError.
  */
 export async function checkWorkload(plan: BenchPlan): Promise<Readonly<Record<string, string>>> {
   const resources = await loadGeneratorResources(resourcesOfPlan(plan));
@@ -107,7 +107,7 @@ export async function checkWorkload(plan: BenchPlan): Promise<Readonly<Record<st
       { ...plan, driver: { name: plan.driver }, thread: 0, workerIds: [1] },
       resources,
     );
-    // Short values of a trace are made longer, since nobody can choose others.
+    // A trace's value sizes are fixed, so short values are padded instead of rejected.
     if (plan.verify !== undefined && plan.trace === undefined) checkValues(workload);
   } catch (error) {
     if (!(error instanceof GeneratorError)) throw error;
@@ -118,7 +118,7 @@ export async function checkWorkload(plan: BenchPlan): Promise<Readonly<Record<st
 
 const checkedValues = 1000;
 
-/** A verified value names its write in a header, and needs room for that. */
+/** A verified value needs room for the header that identifies its write. */
 function checkValues(workload: Workload): void {
   for (let i = 0; i < checkedValues; i++) {
     const operation = workload.draw(0);

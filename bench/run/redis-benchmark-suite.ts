@@ -1,5 +1,5 @@
-// The tests of redis-benchmark, one after the other: each is a run with a folder of its own, and a row of one table, which has the
-// columns of that tool.
+// Runs redis-benchmark's tests in sequence. Each is a separate run with its own folder, and one row in a
+// table that has redis-benchmark's columns.
 
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
@@ -26,20 +26,20 @@ import type { RunOutcome } from './measured-run.js';
 import { type PreparedRun, prepareRun } from './prepare-run.js';
 import { runBench } from './run-bench.js';
 
-/** Of each test, unless a duration or another number is set; as in the tool. */
+/** redis-benchmark's default number of requests per test. */
 const operationsDefault = 100_000;
-/** Such a test takes a second, and the verdict needs to see whether the store was steady. */
+/** A test takes about a second, and the verdict needs enough windows to judge steadiness. */
 const reportInterval = '50ms';
 
 export interface TestSeries {
   readonly tests: readonly ChosenTest[];
-  /** The configuration without the tests, as far as it is set. */
+  /** The settings from the configuration and flags, without defaults. */
   readonly settings: Partial<BenchConfig>;
   readonly config: ResolvedConfig;
   readonly given: RunArguments;
 }
 
-/** The tests that the flags or the configuration ask for; undefined where they ask for another load. */
+/** Returns the requested redis-benchmark tests, or undefined if another workload was requested. */
 export function testSeriesOf(config: ResolvedConfig, given: RunArguments): TestSeries | undefined {
   const flags = readFlags(given).config;
   const settings = { ...readLayer(config.config, '').config, ...readLayer(flags, '').config };
@@ -55,7 +55,7 @@ export async function runTests(series: TestSeries): Promise<Conclusion> {
       throw new ConfigurationError([
         {
           path: `--${flag}`,
-          message: 'is for one run; choose one test, and give its operation by --command',
+          message: 'works only with a single run; choose one test and pass its operation with --command',
         },
       ]);
   const notes = new Notes(given.quiet);
@@ -101,7 +101,7 @@ function testChecks(title: string, results: Results | undefined): Check[] {
 
 type PreparedTest = PreparedRun & { test: ChosenTest };
 
-/** All of them before the first begins, so that a mistake costs no time. */
+/** Plans all tests before the first one runs, so that errors are reported immediately. */
 export async function prepareTests(
   { tests, settings, config, given }: TestSeries,
   note: (line: string) => void,
@@ -116,8 +116,8 @@ export async function prepareTests(
         message: `an rkv cluster has no commands for ${missing.join(', ')}; use --driver redis`,
       },
     ]);
-  if (missing.length > 0) note(`Left out, since an rkv cluster has no such commands: ${missing.join(', ')}`);
-  // A plain --preload means the data of each test, not a record for each key of the run.
+  if (missing.length > 0) note(`Skipping tests whose commands rkv does not support: ${missing.join(', ')}`);
+  // Here a bare --preload loads each test's own data, rather than one record per key.
   const wantsData = settings.preload === true;
   const isEmpty = wantsData || (isRkv && settings.endpoints === undefined);
   const prepared: PreparedTest[] = [];
@@ -140,7 +140,7 @@ export async function prepareTests(
   return prepared;
 }
 
-/** False for a store that cannot be asked: its run says why. */
+/** Returns false if the store is unreachable. The run itself then reports that error. */
 async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
   if (plan.driver !== 'redis') return false;
   const { isRedisCluster } = await import('../../drivers/redis.js');
@@ -154,7 +154,7 @@ async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
   }).catch(() => false);
 }
 
-/** Prints what the runs say of themselves, and what one after the other says alike once. */
+/** Prints the runs' progress messages, skipping those that differ only in numbers or the test name. */
 class Notes {
   readonly #isQuiet: boolean;
   readonly #printed = new Set<string>();
@@ -174,18 +174,18 @@ class Notes {
 const latencies = ['mean', 'min', 'p50', 'p95', 'p99', 'max'] as const;
 const cellWidth = 9;
 
-/** Rows as the tests end, and what is to be said of several together below them. */
+/** Prints a row as each test ends, and the shared warnings below the table. */
 export class TestTable {
   readonly #width: number;
   #hasHeading = false;
-  /** The tests with a verdict other than VALID, by its first reason. */
+  /** Tests whose verdict is not VALID, grouped by their first reason. */
   readonly #doubts = new Map<string, { text: string; titles: string[] }>();
 
   constructor(titles: readonly string[]) {
     this.#width = Math.max('test'.length, ...titles.map((title) => title.length));
   }
 
-  /** The row of a test, with the heading before the first, and what went wrong in it. */
+  /** Returns a test's row and its errors, preceded by the header for the first test. */
   rows(title: string, { total, verdict, errors }: Results): string[] {
     const heading = this.#hasHeading
       ? []
@@ -218,7 +218,7 @@ export class TestTable {
     ];
   }
 
-  /** The figures in a reason differ from test to test, and its advice does not. */
+  /** Groups reasons that differ only in their numbers. */
   #doubt(title: string, { reasons }: Results['verdict']): void {
     const text = oneLine(reasons[0] ?? '', 1000);
     const alike = text.replace(/[\d.,]+/g, '#');

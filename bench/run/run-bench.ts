@@ -1,5 +1,5 @@
-// One run from plan to files and charts: starts or finds what the load needs (servers, agents, records in the store), and
-// leaves the load itself to MeasuredRun. However it ends, the servers that it started are gone.
+// Runs a plan from start to finish. It sets up servers, agents and preloaded records, and delegates the load
+// to MeasuredRun. Servers that it started are always stopped.
 
 import type { RemoteAgents } from '../agents/index.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -18,28 +18,29 @@ import { warmUpServers } from './warm-up-servers.js';
 
 interface RunBenchOptions extends RunOptions {
   charts: boolean;
-  /** Takes the line that says which keys of the store will be written, before they are; `note` by default. */
+  /** Receives the announcement of which keys will be written, before the first write. Defaults to `note`. */
   onWrites?(line: string): void;
-  /** Takes what was measured as soon as it is known, before charts are drawn. */
+  /** Called with the results before the charts are drawn. */
   onMeasured?(outcome: RunOutcome): void;
 }
 
 /**
- * Runs the plan. Undefined when it was interrupted before anything was measured. Rejects with an Error whose
- * `exitCode` says whether the store refused (3) or a load thread died (2); files and servers are in order then too.
+ * Runs the plan. Resolves with undefined if it is interrupted before anything is measured. Rejects with an
+ * RkvError if the store is unusable (exit code 3) or a load thread dies (2), after closing the files and
+ * stopping the servers.
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, onWrites = note } = options;
   await RunFiles.check(plan);
   const hash = workloadHash(plan, await checkWorkload(plan));
-  // The first load thread loads its code while the store is made ready.
+  // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers ? startSpareWorker() : undefined;
   let cluster: BundledCluster | undefined;
   let agents: RemoteAgents | undefined;
   try {
     cluster = await startCluster(plan, note, options.watch !== undefined).catch((error: unknown) => {
-      // Ctrl-C reaches the servers too, and ends those that are still loading.
+      // Ctrl-C also reaches the servers, and kills those that are still starting.
       if (!signal.aborted) throw error;
       return undefined;
     });
@@ -69,7 +70,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);
-    // Other runs may need the agents, and drawing leaves no time to reply to them.
+    // Release the agents first: other runs may need them, and drawing would block replies to them.
     await agents?.dismiss();
     if (options.charts) await Promise.all([cluster?.stop(), draw(outcome, signal, note)]);
     return outcome;
@@ -80,7 +81,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   }
 }
 
-/** Prepares the store, runs the load, and leaves the store as it is meant to be, however the load ends. */
+/** Prepares the store, runs the load, and then cleans up even if the load failed. */
 async function withStoreData(
   data: StoreData,
   note: (line: string) => void,
@@ -92,7 +93,7 @@ async function withStoreData(
     outcome = await run();
   } finally {
     const restored = await data.restore();
-    // Without results, nobody would say it later.
+    // No report will be printed, so print the cleanup's result here.
     if (outcome === undefined) storeDataLines(restored).forEach(note);
     else if (Object.keys(restored).length > 0) {
       Object.assign(outcome.results, restored);
@@ -109,14 +110,17 @@ async function startCluster(
 ): Promise<BundledCluster | undefined> {
   if (cluster === undefined) return undefined;
   note(`Starting ${cluster.nodes === 1 ? '1 server' : `${cluster.nodes} servers`} ...`);
-  // Only runs with a cluster of their own load the server's code.
+  // Import on demand, so that other runs do not load the server's code.
   const { startBundledCluster } = await import('../stores/bundled-cluster.js');
   return startBundledCluster({ cluster, faults, mayGetFaults }, (name) =>
     note(`Server ${name} has stopped unexpectedly.`),
   );
 }
 
-/** A chart that fails does not fail the run: it can be drawn again. */
+/**
+ * A chart that cannot be drawn is listed as an unwritten file. The results stay intact, and it can be drawn
+ * again.
+ */
 async function draw({ results, folder }: RunOutcome, signal: AbortSignal, note: (line: string) => void) {
   note(
     signal.aborted

@@ -1,5 +1,5 @@
-// Collects the windows that the load threads report: passes complete ones to the files and the sinks, and keeps the totals
-// of the run and the figures for the verdict and the live view.
+// Collects the load threads' windows. Complete windows go to the files and sinks, and running totals are kept
+// for the verdict and the live view.
 import type { BenchPlan } from '../config/bench-plan.js';
 import { SliceTimeline } from '../faults/index.js';
 import type { RunWatch } from '../live/run-watch.js';
@@ -18,7 +18,9 @@ type LiveFigures = Pick<LiveState, 'opsPerSecond' | 'operations' | 'schedule'>;
 /** Delays of the load threads in the measured phase. */
 interface GeneratorHealth extends Pick<ThreadReport, 'gcPauses' | 'gcMs' | 'gcMaxMs'> {
   loopDelays: LoopDelays;
-  /** Milliseconds of the measured phase in which an operation that was due waited for a worker; mean over threads. */
+  /**
+   * Time in the measured phase during which a due operation waited for a worker, averaged over the threads.
+   */
   limitedMs: number;
   /** Operations that were due and had not started when the measured phase ended. */
   backlog: number;
@@ -29,7 +31,7 @@ export class RunCollector {
   readonly totals: RunTotals;
   readonly series = new WindowSeries();
   readonly silences = new SilenceWatch();
-  /** Of a run with faults; empty in others. */
+  /** Fine-grained counts for measuring faults. Empty in a run without faults. */
   readonly timeline = new SliceTimeline();
   readonly health: GeneratorHealth = {
     loopDelays: new LoopDelays(),
@@ -74,7 +76,7 @@ export class RunCollector {
     };
   }
 
-  /** The run began at this reading of `performance.now()`. */
+  /** `startedMs` is the run's start time on the `performance.now()` clock. */
   begin(startedMs: number): void {
     this.#startedMs = startedMs;
   }
@@ -87,13 +89,13 @@ export class RunCollector {
     this.#merger.add(thread, report);
   }
 
-  /** Completes the open windows, also those of a thread that has died. */
+  /** Completes the remaining windows, including those of a thread that died. */
   flush(): void {
     this.#merger.flush();
     this.#work.finish();
   }
 
-  /** The measured phase as far as the run came, in milliseconds. */
+  /** How much of the measured phase has elapsed, in milliseconds. */
   get measuredMs(): number {
     const { warmUpMs, durationMs, coolDownMs } = this.#plan;
     // Without a cool-down, the phase lasts until its last operation has ended.
@@ -153,7 +155,10 @@ export class RunCollector {
     this.#watcher?.window(window);
   }
 
-  /** Only up to the end of the phase: after it no operation starts, so silence means nothing. */
+  /**
+   * Stops at the end of the measured phase. No operations start after that, so a lack of successes means
+   * nothing.
+   */
   #noteSilence({ fromMs, toMs, operations, schedule }: CollectedWindow): void {
     const { warmUpMs, durationMs } = this.#plan;
     const span = { fromMs: Math.max(fromMs, warmUpMs), toMs: Math.min(toMs, warmUpMs + durationMs) };
@@ -162,7 +167,10 @@ export class RunCollector {
     this.silences.add({ ...span, ok, offered: schedule?.offered ?? null });
   }
 
-  /** Only of whole windows: a part of one has another throughput. */
+  /**
+   * Samples the window for the steady-state test. Partial windows are skipped because their throughput is not
+   * comparable.
+   */
   #noteFigures({ fromMs, toMs, operations }: CollectedWindow): void {
     const isWhole = toMs - fromMs > this.#plan.reportIntervalMs / 2;
     if (!isWhole || measuredShare(this.#plan, { fromMs, toMs }) < 1) return;
@@ -196,7 +204,7 @@ function liveOf(plan: BenchPlan, { fromMs, toMs, operations, schedule }: Collect
   };
 }
 
-/** How the latencies of the measured phase are spread. Counted only when somebody looks, once for each window. */
+/** The latency distribution of the measured phase. It is computed on demand, at most once per window. */
 class LatencySpread {
   readonly #all = new LatencyHistogram();
   #counts: ReadonlyMap<number, number> | undefined;
@@ -215,12 +223,12 @@ class LatencySpread {
 const windowsKeptMax = 4096;
 
 /**
- * One or two figures of each window of the measured phase, for the test of the steady state. A long run keeps only every
- * second, every fourth ... window, so that it needs no more memory than a run of an hour.
+ * Throughput and median latency per window, for the steady-state test. A long run is downsampled to bound
+ * memory.
  */
 class WindowSeries {
   readonly kept: WindowSample[] = [];
-  /** Windows from one that is kept to the next. */
+  /** The number of windows between two samples. */
   #stride = 1;
   #seen = 0;
 

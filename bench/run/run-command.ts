@@ -1,4 +1,4 @@
-// `rkv bench run`: from flags to a run, and from its outcome to an exit code.
+// The `rkv bench run` command.
 
 import type { Argv, CommandModule } from 'yargs';
 import { ExitCode } from '../../platform/exit-codes.js';
@@ -22,10 +22,10 @@ import { type RunOnPage, runWithPage } from './run-with-page.js';
 
 export const runCommand: CommandModule<object, RunArguments> = {
   command: 'run',
-  describe: 'Run a benchmark; without flags, on a cluster of three nodes that rkv starts',
+  describe: 'Run a benchmark (by default against a bundled three-node cluster)',
   builder: (yargs) =>
     declareFlags(yargs)
-      .example('$0 bench run', 'a bundled cluster: a warm-up until it is steady, then 1 minute')
+      .example('$0 bench run', 'the bundled cluster, for 1 minute after a warm-up')
       .example('$0 bench run --driver redis --endpoint 127.0.0.1:6379 --workers 50', 'a Redis server')
       .example('$0 bench run --driver redis --workers 50 --rate 1000', 'at 1000 operations per second')
       .example(
@@ -48,7 +48,7 @@ export async function runConfigured(
   return (await runTests(series)).exitCode;
 }
 
-/** Runs a prepared plan and gives the exit code. */
+/** Runs a prepared plan and returns the exit code. */
 export async function runPrepared({ found, plan, notes }: PreparedRun, given: RunArguments): Promise<number> {
   if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) return runInOwnNetwork();
   endWithOuterProcess();
@@ -66,7 +66,7 @@ export async function runPrepared({ found, plan, notes }: PreparedRun, given: Ru
   });
 }
 
-/** Of a run with a page, and of one without. */
+/** The context of a run, with or without a live page. */
 type Run = Omit<RunOnPage, 'page'> & Partial<RunOnPage>;
 
 async function runAndReport(
@@ -85,7 +85,7 @@ async function runAndReport(
   });
   if (outcome === undefined) return undefined;
   const { results } = outcome;
-  // One document, so it waits for the last file that may be missing.
+  // The JSON is printed last, so that it lists any chart that could not be written.
   if (given.json) console.log(JSON.stringify(results, null, 2));
   else for (const line of unwrittenLines(results, reported)) console.log(line);
   if (given.junit !== undefined) await writeJunit(given.junit, junitSuiteOf(results));

@@ -1,5 +1,5 @@
-// All files of a run: opened before it starts, and written window by window. A file that cannot be written does not end the
-// run; results.json and the report name it.
+// Opens a run's files before it starts and appends to them after each window. A write error does not stop the
+// run; the file is listed in results.json and in the report.
 
 import type { ErrorCount, Results } from '../../results/schema.js';
 import { failureClasses, type LatencyRow, type PercentileRow } from '../../results/tables.js';
@@ -39,21 +39,21 @@ export class RunFiles {
   readonly #tables: WindowTables;
   readonly #log: HistogramLog;
   readonly #samples: SamplesFiles | undefined;
-  /** Of a run with --record. */
+  /** Set only with --record. */
   readonly trace: TraceFile | undefined;
   readonly #schedule: ScheduleFile | undefined;
   readonly #measurements: MeasurementsFile;
   readonly #hasService: boolean;
-  /** Files that are written as a whole and failed, with the reason and the next attempt. */
+  /** Whole-file writes that failed, with the reason and a function to retry them. */
   readonly #failed = new Map<string, { reason: string; write: () => void }>();
   #errorsWritten = 0;
   #isClosed = false;
 
-  /** Rejects when the files could not be written; creates nothing. */
+  /** Rejects if the files cannot be written. Creates nothing. */
   static async check(plan: BenchPlan): Promise<void> {
     const colliding = collidingOperations(plan.operations.map(({ name }) => name));
     if (colliding !== undefined) {
-      const message = `"${colliding[0]}" and "${colliding[1]}" would have the same files; rename one of them`;
+      const message = `"${colliding[0]}" and "${colliding[1]}" would write to the same files; rename one of them`;
       throw new ConfigurationError([{ path: 'operations', message }]);
     }
     await checkResultsBase(plan.testDir);
@@ -99,7 +99,7 @@ export class RunFiles {
     ];
   }
 
-  /** Writes a whole file. If that fails, the run goes on, and `unwritten` has the file. */
+  /** Writes a whole file. If that fails, the run continues and the file is listed in `unwritten`. */
   attempt(file: string, write: () => void): void {
     try {
       write();
@@ -115,7 +115,9 @@ export class RunFiles {
     return [...this.#tables.files, ...schedule, this.#measurements.file, this.#log.file];
   }
 
-  /** On a full disk, samples and the trace end early: they take more room than all other files together. */
+  /**
+   * On a full disk, truncates the raw samples and the trace, which are larger than all other files together.
+   */
   #makeRoom(): void {
     const waiting = this.#grown.filter(({ problem }) => problem !== undefined);
     if (waiting.length === 0 && this.#failed.size === 0) return;
@@ -137,7 +139,7 @@ export class RunFiles {
     this.#measurements.append(measurements);
   }
 
-  /** Delays and garbage collection of load thread `thread` (from 0) in a window. */
+  /** Records a load thread's event loop delay and garbage collection for one window. `thread` starts at 0. */
   thread(thread: number, toMs: number, report: ThreadReport): void {
     const row = { elapsedSeconds: toMs / 1000, source: `load-thread-${thread + 1}` };
     this.#measurements.append([
@@ -207,7 +209,7 @@ export class RunFiles {
     });
   }
 
-  /** Writes the files that need the whole run, and notes the incomplete ones in the results. */
+  /** Writes the files that need the whole run, and lists incomplete files in the results. */
   async finish(results: Results, percentiles: readonly PercentileRow[]): Promise<void> {
     this.attempt('percentiles.csv', () => writePercentilesFile(this.folder, percentiles));
     this.attempt('errors.csv', () => writeErrorsFile(this.folder, results.errors));
@@ -230,7 +232,7 @@ export class RunFiles {
   }
 }
 
-/** As a replay runs them: a read of an own put becomes a get of its key. */
+/** Describes operations as a replay runs them: `get_own_puts` becomes a `get` of the recorded key. */
 function recordedOperations({ operations }: BenchPlan): RecordedOperation[] {
   return operations.map(({ name, operation = name, steps }) => {
     if (steps !== undefined) return { name, steps };
@@ -239,7 +241,10 @@ function recordedOperations({ operations }: BenchPlan): RecordedOperation[] {
   });
 }
 
-/** Writes results.json. If that fails, `results.unwritten` names it too, and the report is printed all the same. */
+/**
+ * Writes results.json. If that fails, it is added to `results.unwritten`, so that the report can still be
+ * printed.
+ */
 export async function writeResults(folder: string, results: Results): Promise<void> {
   const file = 'results.json';
   // Cleaning up and drawing charts can add problems after the first write.

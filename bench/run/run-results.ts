@@ -1,4 +1,4 @@
-// Puts results.json together from what a run has counted. Nothing is measured here.
+// Assembles results.json from a run's counters.
 
 import type {
   AgentReport,
@@ -31,20 +31,20 @@ interface ResultsInput {
   id: string;
   versions: Results['versions'];
   plan: BenchPlan;
-  /** Of the workload. */
+  /** The workload hash. */
   hash: string;
   isInterrupted: boolean;
   strict: boolean;
-  /** The store, in words. */
+  /** The store's description in the report. */
   description: string;
   serversLost: readonly string[];
   faultOutcomes: readonly FaultOutcome[];
   collector: RunCollector;
   ends: readonly ThreadEnd[];
   resources: ResourceTotals;
-  /** Of this machine, by time. */
+  /** Readings of this machine, oldest first. */
   machine: readonly MachineReading[];
-  /** Where load came from several machines. */
+  /** Set only when agents generated the load. */
   agents: AgentReport[] | undefined;
   startedAtMs: number;
   verification: Results['verification'];
@@ -75,10 +75,10 @@ export function resultsOf(input: ResultsInput): Results {
   };
 }
 
-/** What is known of a run at any moment. */
+/** The data that is available while a run is in progress. */
 type RunSoFar = Pick<ResultsInput, 'plan' | 'collector' | 'machine' | 'serversLost' | 'faultOutcomes'>;
 
-/** The verdict while the run lasts; null where it is too early for one. */
+/** Returns the verdict of a run in progress, or null if it is too early to judge. */
 export function verdictSoFar(run: RunSoFar): Verdict | null {
   const { collector } = run;
   const measured = measuredFacts(run);
@@ -107,7 +107,7 @@ function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): M
       windows: series.kept,
       windowSeconds: (series.stride * plan.reportIntervalMs) / 1000,
       isConstant: isConstantLoad(plan),
-      // A store that rkv did not start may be one of the other programs.
+      // If rkv did not start the store, its CPU time cannot be told apart from that of other programs.
       machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: plan.cluster !== undefined }),
     }),
     machineLoad: machineLoad(machine, plan.warmUpMs, endMs),
@@ -157,7 +157,7 @@ function runEnd(ends: readonly ThreadEnd[], isInterrupted: boolean): RunEnd {
 function scheduleOutcome({ plan, collector }: Pick<RunSoFar, 'plan' | 'collector'>): ScheduleOutcome | null {
   if (plan.mode.kind !== 'rate') return null;
   const { totals, health, measuredMs } = collector;
-  // What was offered was offered until the phase ended, not until its last operation had come back.
+  // The offered rate covers the planned phase, not the extra time that its last operations took.
   const offeredMs = Math.min(measuredMs, plan.durationMs);
   const perSecond = (count: number, ms: number): number => (ms > 0 ? (count * 1000) / ms : 0);
   return {
@@ -172,7 +172,7 @@ function scheduleOutcome({ plan, collector }: Pick<RunSoFar, 'plan' | 'collector
 
 function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInput) {
   const { totals, health } = collector;
-  // The CPU time is that of the whole run.
+  // CPU time covers the whole run, so the count includes warm-up and cool-down.
   const ended = totals.ok + totals.failed + totals.outside.ok + totals.outside.failed;
   const wakes = ends.flatMap(({ wakeLateMs }) => wakeLateMs ?? []);
   return {
@@ -206,7 +206,7 @@ interface JudgedFacts extends MeasuredFacts {
   faults: readonly FaultReport[];
 }
 
-/** Of a run that ends as planned. */
+/** Builds the verdict's input, assuming that the run ends normally. */
 function verdictInput(
   { total, operations, errors, generator, schedule, steadyState, machineLoad, faults }: JudgedFacts,
   {
@@ -255,7 +255,7 @@ function plannedSeconds({ durationMs }: BenchPlan): number | null {
   return Number.isFinite(durationMs) ? durationMs / 1000 : null;
 }
 
-/** The spans in which the store should have served something and did not, apart from those that a fault explains. */
+/** Returns the periods without a successful operation that no fault explains. */
 function unexplainedSilences(
   { silences, totals, measuredMs }: RunCollector,
   plan: BenchPlan,
@@ -277,7 +277,7 @@ function thinkTimeMs({ mode, operations }: BenchPlan): number {
   return Math.max(ofAll, ...operations.map(({ thinkTime }) => thinkTime?.meanMs ?? 0));
 }
 
-/** Warm-up and cool-down, as far as the run came. */
+/** Returns annotations for the parts of the warm-up and cool-down that actually ran. */
 function phaseAnnotations(plan: BenchPlan, endSeconds: number): Annotation[] {
   const warmUpSeconds = plan.warmUpMs / 1000;
   const coolDownFrom = warmUpSeconds + plan.durationMs / 1000;

@@ -1,5 +1,5 @@
-// All counts of the measured phase so far, added up over threads and windows. Histograms are merged, never averaged. Memory
-// grows with the number of operation names and kinds of errors, not with the number of operations.
+// Totals of the measured phase across threads and windows. Histograms are merged, never averaged. Memory
+// grows with the number of operation names and error codes, not with the number of operations.
 import type { ErrorCount, OperationStatistics } from '../../results/schema.js';
 import { failureClasses, type LatencyTime, type PercentileRow } from '../../results/tables.js';
 import type { WindowReport } from '../load/load-plan.js';
@@ -34,7 +34,7 @@ export class RunTotals {
   readonly #hasService: boolean;
   readonly #errors = new Map<string, ErrorCount>();
 
-  /** `hasService`: service times were recorded beside response times, because they differ. */
+  /** `hasService` is true when service times were recorded separately from response times. */
   constructor(names: readonly string[], hasService: boolean) {
     this.#operations = names.map(emptyTotals);
     this.#hasService = hasService;
@@ -74,12 +74,12 @@ export class RunTotals {
     return this.#operations.reduce((sum, { dropped }) => sum + dropped, 0);
   }
 
-  /** Most frequent first. */
+  /** The errors, most frequent first. */
   get errors(): ErrorCount[] {
     return [...this.#errors.values()].sort((a, b) => b.count - a.count);
   }
 
-  /** In a closed loop an operation is meant to start when it is sent: response and service time are equal. */
+  /** In a closed loop without retries, service times equal response times. */
   statistics(phase: MeasuredPhase): {
     total: OperationStatistics;
     operations: Record<string, OperationStatistics>;
@@ -114,7 +114,7 @@ export class RunTotals {
     };
   }
 
-  /** Every latency by percentile; service times where they differ. */
+  /** Returns the full percentile spectrum of response times, and of service times if they differ. */
   percentiles(): PercentileRow[] {
     return this.#operations.flatMap(({ name, latencies, service }) => {
       const of = (time: LatencyTime, histogram: LatencyHistogram) =>

@@ -26,14 +26,14 @@ import { type FinalReadsContext, readBack } from './read-back.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 
-/** With its key in readable form. */
+/** A violation with a printable key. */
 type NamedViolation = Omit<Violation, 'key'> & { readonly key: string };
 
 export class RunVerification {
   readonly #plan: PlannedVerification;
   readonly #history: History;
   readonly #mistakes = new ViolationList();
-  /** Of keys that are bytes. */
+  /** Set only when keys are identified by their bytes. */
   readonly #names: KeyNames | undefined;
   readonly #run = runNumber(performance.timeOrigin + performance.now());
   #sampledOneIn = 1;
@@ -153,7 +153,7 @@ export class RunVerification {
     return { verification, violations: violations.map((one) => ({ ...one, key: this.#nameOf(one.key) })) };
   }
 
-  /** Bytes as text, with \xNN for those that are not printable. */
+  /** Formats a key, escaping unprintable bytes as \xNN. */
   #nameOf(key: number): string {
     if (this.#names === undefined) return String(key);
     const bytes = this.#names.nameOf(key) ?? Buffer.alloc(0);

@@ -1,5 +1,5 @@
-// Puts the load of the run on new servers until their speed is steady, before anything is measured: their code is slow until
-// it is compiled, for a few seconds on one machine and half a minute on another.
+// Runs the load on new servers, unmeasured, until their throughput is steady. They are slow until V8 has
+// compiled their code, which takes from a few seconds to half a minute.
 import { formatRate } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
@@ -7,7 +7,7 @@ import type { LoadPlan, WindowReport } from '../load/load-plan.js';
 import { type LoadHost, LoadThreads } from '../load/load-threads.js';
 import { hasSettled, LatencyHistogram, latencyStatistics, settlingWindows } from '../statistics/index.js';
 
-/** Servers that are not steady by then are measured all the same; the test of the run shows it. */
+/** After this long the measurement starts anyway, and its steady-state test reports any remaining trend. */
 const warmUpMsMax = 60_000;
 const windowMs = 1000;
 
@@ -52,7 +52,7 @@ export async function warmUpServers({ plan, driver, host, signal, note }: WarmUp
   }
 }
 
-/** The load of the run, of which nothing is kept. */
+/** Returns the run's load with all recording turned off. */
 function warmUpPlan(plan: BenchPlan): BenchPlan {
   return {
     ...plan,
@@ -67,7 +67,7 @@ function warmUpPlan(plan: BenchPlan): BenchPlan {
   };
 }
 
-/** How fast the servers were in each window: by throughput in a closed loop, by response time where that is given. */
+/** The servers' speed in each window: throughput in a closed loop, inverse median latency in an open loop. */
 class SpeedSeries {
   readonly #threads: number;
   readonly #isOpen: boolean;
@@ -79,7 +79,7 @@ class SpeedSeries {
   }
 
   add({ index, isLast, measured }: WindowReport): void {
-    // The last window ends with the load, at any moment.
+    // The last window is partial.
     if (isLast) return;
     this.#windows[index - 1] ??= { ok: 0, threads: 0, latencies: new LatencyHistogram() };
     const window = this.#windows[index - 1]!;
@@ -90,7 +90,7 @@ class SpeedSeries {
     }
   }
 
-  /** Of the windows that all threads have reported. */
+  /** The speeds of the windows that every thread has reported. */
   get complete(): number[] {
     const whole = this.#windows.filter((window) => window?.threads === this.#threads);
     return whole.map(({ ok, latencies }) =>

@@ -110,7 +110,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
       const sets = await statOf(store, 'cmd_set');
       const { code, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...few));
       expect(stderr).toMatch(
-        /cleanUp: would delete keys that are not of this run, such as b:500; choose a --key-prefix/,
+        /cleanUp: would delete existing keys, such as b:500; choose a --key-prefix/,
       );
       expect(await ask(stores[1]!, 'get b:500')).toBe('VALUE b:500 0 6\r\ntheirs\r\nEND');
       expect([code, await statOf(store, 'cmd_set'), await statOf(store, 'curr_items')]).toEqual([3, sets, 2]);
@@ -249,7 +249,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
       kept = /^b:7$/;
       const { code, stdout } = await runRkv(flags(folder, mine, [port], ...clean, ...few, '--preload'));
       expect(stdout).toMatch(
-        /Keys that begin with b: are left in the store \(.*403.*\); delete them yourself/,
+        /Keys that begin with b: are left in the store \(.*403.*\); delete them manually/,
       );
       const problem = expect.stringContaining('403');
       expect((await resultsIn(folder)).cleanUp).toEqual({ keyPrefix: 'b:', deleted: 499, problem });
@@ -264,7 +264,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
       const mine = await driverIn(folder);
       delayMs = 50;
       const run = startRkv(flags(folder, mine, [port], ...clean));
-      await until('the line', () => run.output().stderr.includes('Looking whether 100,000 keys exist ...'));
+      await until('the line', () => run.output().stderr.includes('Checking whether 100,000 keys exist ...'));
       run.child.kill('SIGINT');
       const { code, stdout } = await run.ended;
       expect([code, stdout, writes, values.size]).toEqual([130, '', 0, 2]);

@@ -1,5 +1,5 @@
-// Looks for the keys of a run and deletes them one by one, with the driver's own `get` and `delete`, in stores that cannot list
-// the keys of a prefix. It asks for no other keys, and leaves them as they are.
+// Cleanup for stores that cannot list keys by prefix. It checks and deletes each key that the run may write,
+// using the driver's `get` and `delete`, and touches no other keys.
 import { ConfigurationError } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import { formatCount, formatEndpoint } from '../formats.js';
@@ -9,19 +9,19 @@ import { busyWorkers, type LoadContext, type LoadOutcome, runUnmeasured } from '
 import { SeenKeys } from './seen-keys.js';
 import { describeKeys, listWrittenKeys } from './written-keys.js';
 
-/** At 100,000 reads a second, the look at so many takes 100 seconds. */
+/** Checking this many keys takes 100 seconds at 100,000 reads per second. */
 const keysMax = 10_000_000;
-/** A busy store may refuse some requests; both operations may be repeated. */
+/** A busy store may reject some requests. Both operations are safe to retry. */
 const retriesMax = 20;
-/** A store that answers nothing for so long is given up, or after two timeouts if that is longer. */
+/** Gives up on a store that has not replied for this long, or for two timeouts if that is longer. */
 const silenceMsMin = 10_000;
-/** Keys that fail before the others are given up, too. */
+/** The cleanup stops after this many failed deletes. */
 const undeletedMax = 1000;
-/** How often load threads tell what they have seen; they read on for as long behind a key that exists. */
+/** How often load threads report. The check can continue for this long after it has found an existing key. */
 const reportIntervalMs = 100;
 
 const looking = [{ name: 'get', weight: 1 }];
-/** Each key is deleted, whatever the read says, which only counts: a replica may not have the latest keys yet. */
+/** The read only counts existing keys. Every key is deleted regardless, because a replica may lag behind. */
 const deleting = {
   operations: [{ name: 'delete', weight: 1, steps: [{ operation: 'get' }, { operation: 'delete' }] }],
   shutdownOnError: undeletedMax,
@@ -31,7 +31,7 @@ const deletingOne = {
   retries: { max: 0, on: 'any' as const },
 };
 
-/** Once through the keys of a generator, on one endpoint. */
+/** One pass over a generator's keys on one endpoint. */
 interface Pass {
   readonly count: number;
   readonly load: Pick<LoadContext['plan'], 'keyGenerator' | 'operationsMax' | 'endpoints'>;
@@ -44,10 +44,10 @@ export class KeyByKey {
   /** The passes that have deleted all their keys. */
   readonly #cleared = new Set<Pass>();
   readonly #seen = new SeenKeys();
-  /** Of keys that the run may write. */
+  /** The number of keys that the run may write. */
   readonly count: number;
 
-  /** Throws ConfigurationError where it is not possible. */
+  /** Throws a ConfigurationError if the driver or the keys do not allow this kind of cleanup. */
   constructor(context: LoadContext, driver: Driver) {
     const { plan } = context;
     const lists = driverProblem(driver) ?? listWrittenKeys(plan);
@@ -57,7 +57,7 @@ export class KeyByKey {
     this.count = lists.reduce((sum, { count }) => sum + count, 0);
     if (this.count > keysMax)
       throw refusal(
-        `driver "${driver.name}" can only look for one key after the other, which takes too long for ${formatCount(this.count)} keys; use ${formatCount(keysMax)} at most, or remove --clean-up`,
+        `driver "${driver.name}" can only check keys one by one, which is too slow for ${formatCount(this.count)} keys; use ${formatCount(keysMax)} at most, or remove --clean-up`,
       );
     this.#passes = lists.flatMap(({ count, ...list }) =>
       placesOf(plan).map((endpoints) => ({ count, load: { ...list, endpoints } })),
@@ -65,8 +65,8 @@ export class KeyByKey {
   }
 
   /**
-   * The name of a key that exists. Undefined when all are missing and the store lets them be deleted, or when it was interrupted.
-   * Rejects when the store does not say so.
+   * Resolves with the name of an existing key, or undefined if there is none or the check was interrupted.
+   * Rejects if the store cannot confirm that the keys are absent, or does not allow deletes.
    */
   async find(): Promise<string | undefined> {
     const { signal, plan } = this.#context;
@@ -84,34 +84,34 @@ export class KeyByKey {
       if (ok > missing)
         return seen.first?.toString() ?? `one of these: ${describeKeys(load.keyGenerator, plan.keyPrefix)}`;
       if (problem !== undefined)
-        throw new Error(`cannot look whether the keys of this run exist (${problem}); nothing was written`);
+        throw new Error(`cannot check whether this run’s keys already exist (${problem}); nothing was written`);
       if (missing < count)
         throw new Error(
-          'the driver does not say of every key whether it exists, as --clean-up needs it; remove --clean-up',
+          'the driver does not report whether each key exists, which --clean-up requires; remove --clean-up',
         );
     }
     await this.#tryDelete();
     return undefined;
   }
 
-  /** Keys that were there and were deleted, by all calls of `delete`. */
+  /** The number of existing keys that all calls of `delete` have removed. */
   get deleted(): number {
     return this.#seen.deleted;
   }
 
   /**
-   * Deletes every key and resolves with `deleted`. Rejects when some are left, with the reason of the first. A further call
-   * repeats only the passes that have failed.
+   * Deletes every key and resolves with `deleted`. Rejects with the first error if any key remains. Calling
+   * it again repeats only the passes that failed.
    */
   async delete(): Promise<number> {
-    // After Ctrl-C as well; a second one ends the process.
+    // Cleanup continues after the first Ctrl-C. A second one exits the process.
     const { signal } = new AbortController();
     const onOperations = (report: OperationsReport): void => this.#seen.add(report);
     let first: string | undefined;
     for (const pass of this.#passes) {
       if (this.#cleared.has(pass)) continue;
       const { count, load } = pass;
-      // Of several servers, the others may be up.
+      // Keep going if one server fails, because the others may be up.
       const { ok, problem } = await this.#run({ ...load, ...deleting }, { signal, onOperations }).catch(
         (error: Error) => ({ ok: 0, problem: error.message }),
       );
@@ -122,18 +122,18 @@ export class KeyByKey {
     return this.deleted;
   }
 
-  /** Some stores let people write who may not delete. A key that is missing shows it before there are others. */
+  /** Some users may write but not delete. Deleting an absent key reveals that before anything is written. */
   async #tryDelete(): Promise<void> {
     const [first] = this.#passes;
     if (first === undefined) return;
-    // In this thread, since to start another one takes longer than the delete.
+    // Run in this thread, because starting a load thread would take longer than the delete.
     const here = { driver: { object: this.#driver }, host: localHost };
     const { problem } = await this.#run({ ...first.load, ...deletingOne }, here);
     if (problem !== undefined)
       throw new Error(`the store does not delete keys (${problem}); remove --clean-up`);
   }
 
-  /** Rejects when the store cannot be used; `problem` is the first failure of an operation. */
+  /** Rejects if the store is unusable. `problem` is the first failed operation. */
   async #run(
     load: Parameters<typeof runUnmeasured>[1],
     changed: Partial<LoadContext>,
@@ -152,12 +152,12 @@ export class KeyByKey {
       { ...context, ...until },
       {
         concurrentWorkers: busyWorkers(context.plan),
-        // Many requests in one packet take the store, and this machine, a part of the time.
+        // Pipelining makes the pass much cheaper for both the store and this machine.
         connections: 'shared',
         valueGenerator: ['fixed_bin', 1],
         retries: { max: retriesMax, on: 'any' },
         reportIntervalMs,
-        // Its records have the names of the keys.
+        // Verification records are used here only to get the key names.
         verify: { operationsMax: 0, bodyShare: 0, keysAreBytes: true, hasDeletes: false, expect: [] },
         ...load,
       },
@@ -174,13 +174,13 @@ function refusal(message: string): ConfigurationError {
 
 function driverProblem({ name, operations = [], forgetsAtClose }: Driver): string | undefined {
   if (forgetsAtClose === true)
-    return `driver "${name}" forgets all keys when the run ends, so none are left; remove --clean-up`;
+    return `driver "${name}" discards all keys when the run ends; remove --clean-up`;
   const lacking = ['get', 'delete'].filter((one) => !operations.includes(one));
   if (lacking.length === 0) return undefined;
   return `needs the operations get and delete, and driver "${name}" does not list ${lacking.join(' and ')}; remove --clean-up`;
 }
 
-/** Workers of most drivers write to one endpoint each, so a key may be on any of them. */
+/** With most drivers each worker writes to one endpoint, so a key can be on any of them. */
 function placesOf({ endpoints }: LoadContext['plan']): Pass['load']['endpoints'][] {
   const places = new Map(endpoints.map((endpoint) => [formatEndpoint(endpoint), [endpoint]]));
   return places.size === 0 ? [[]] : [...places.values()];

@@ -1,10 +1,12 @@
-// Loads the store before the run, unmeasured: one put, or one command, for each key of a sequence, from enough workers to keep the
-// store busy. A record that cannot be put ends the run before it begins.
+// Preloads the store before the run with one put or command per key, unmeasured. If a record cannot be
+// written, the run does not start.
 import { RkvError } from '../../platform/rkv-error.js';
 import { formatCount } from '../formats.js';
 import { busyWorkers, type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
-/** Resolves when every record is there or the signal was aborted; rejects with RkvError when one is not. */
+/**
+ * Resolves when all records are written or the signal is aborted. Rejects with an RkvError if a write fails.
+ */
 export async function preloadStore(context: LoadContext & { note(line: string): void }): Promise<void> {
   const { plan, signal, note } = context;
   const trace = plan.trace?.preload && { ...plan.trace, entries: plan.trace.preload };

@@ -1,5 +1,5 @@
-// Reads what an unmeasured load has seen of its keys from the records of a verified run: the name of one that was there, and how
-// many of those that were there it has deleted.
+// Extracts two facts from the verification records of a cleanup pass: the name of an existing key, and how
+// many existing keys were deleted.
 import { keyLengthBytes, type OperationsReport, operationNumbers } from '../load/load-plan.js';
 import { kindMistake } from '../load/operation-recorder.js';
 import { isEarlierValue, kindDelete, kindRead } from '../verify/index.js';
@@ -7,14 +7,14 @@ import { isEarlierValue, kindDelete, kindRead } from '../verify/index.js';
 export class SeenKeys {
   /** Whether a read has found a value. */
   hasFound = false;
-  /** The first key with a value; undefined while there is none, and where the driver hands over no values. */
+  /** The first key that had a value. Undefined if there is none, or if the driver does not report values. */
   first: Buffer | undefined;
-  /** Deletes of keys that were there when the same worker read them just before. */
+  /** The number of deletes whose key existed when the same worker read it just before. */
   deleted = 0;
   /** Workers whose last read found nothing. */
   readonly #foundNothing = new Set<number>();
 
-  /** Of a load whose keys are recorded as bytes. */
+  /** Requires a load that records its keys as bytes. */
   add({ records, keys, unseenReads }: OperationsReport): void {
     if (unseenReads > 0) this.hasFound = true;
     const names = Buffer.from(keys!.buffer, keys!.byteOffset, keys!.length);
@@ -34,14 +34,14 @@ export class SeenKeys {
     }
   }
 
-  /** One without a reply returns at infinity. It may have had no effect, and is done again. */
+  /** A delete without a reply has an infinite return time. It is retried, so it is not counted. */
   #addDelete(worker: number, returnUs: number): void {
     if (Number.isFinite(returnUs) && !this.#foundNothing.has(worker)) this.deleted++;
     this.#foundNothing.delete(worker);
   }
 }
 
-/** Of this load, or from before it. */
+/** Whether the id belongs to a value, either from this load or from before it. */
 function isValue(id: number): boolean {
   return id >= 0 || isEarlierValue(id);
 }

@@ -70,7 +70,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
         flags(folder, '--key-prefix', 'bench:', '--clean-up', '--setup', 'SET setup 1', '--preload'),
       );
       expect(stderr).toMatch(
-        /cleanUp: would delete keys that are not of this run, such as bench:theirs; choose/,
+        /cleanUp: would delete existing keys, such as bench:theirs; choose/,
       );
       expect([code, cli('DBSIZE')]).toEqual([3, '3']);
     });

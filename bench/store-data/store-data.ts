@@ -1,8 +1,8 @@
-// What happens to the data of a store around the load, so that nobody's is harmed: users are told what will be written before
-// it is; `setup`, the records and `teardown` are the run's own; `--clean-up` deletes the keys of a prefix under which there was
-// none before, or one by one where a store cannot list them. None of it is in any figure.
+// Manages the store's data around the load without harming anyone else's. It announces writes before they
+// happen, and runs the setup, preload and teardown. `--clean-up` deletes a prefix only if it was unused
+// before the run. None of this is measured.
 
-import { RkvError } from '../../platform/rkv-error.js';
+import { RkvError, reasonOf } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { isSqlDialect } from '../commands/sql-text.js';
@@ -17,24 +17,20 @@ import { KeyByKey } from './key-by-key.js';
 import { preloadStore } from './preload.js';
 import { describeWrites } from './written-keys.js';
 
-/** Nobody waits longer to be told how many keys a store holds. */
+/** The key count is only informative, so rkv does not wait long for it. */
 const countMsMax = 1000;
-/** Building an index, or emptying a database, takes longer than an operation. */
+/** Building an index or flushing a database takes much longer than a normal operation. */
 const commandMsMin = 10 * 60_000;
 
-/** A store that a fault has ended may just be starting again. */
+/** Cleanup retries for this long, because the store may be restarting after a fault. */
 const deleteMsMax = 10_000;
-/** The first pause between attempts. It doubles, since an attempt may go through all keys. */
+/** The first pause between attempts. It doubles each time, because an attempt may scan all keys. */
 const deletePauseMs = 500;
-
-class StoreDataError extends RkvError {
-  override readonly name = 'StoreDataError';
-}
 
 interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
   found: FoundDriver;
   note(line: string): void;
-  /** Takes the line about the keys that will be written. */
+  /** Receives the announcement of which keys will be written. */
   onWrites(line: string): void;
   /** Set in a verified run, which records what the preload writes. */
   preload?: Pick<LoadContext, 'plan' | 'onOperations'> | undefined;
@@ -46,9 +42,9 @@ type Restored = Pick<Results, 'cleanUp' | 'teardownProblem'>;
 export class StoreData {
   readonly #options: StoreDataOptions;
   readonly #context: LoadContext;
-  /** Whether keys of the prefix can only be those of this run. */
+  /** Whether the prefix was unused before the run, so that all of its keys belong to the run. */
   #ownsPrefix = false;
-  /** In a store that cannot list its keys. */
+  /** Set only for a store that cannot list its keys. */
   #keys: KeyByKey | undefined;
   #isSetUp = false;
 
@@ -57,12 +53,12 @@ export class StoreData {
     this.#context = { ...options, driver: options.found.reference };
   }
 
-  /** Rejects, with exit code 3 and before the first write, when the store refuses or the clean-up would not be safe. */
+  /** Rejects before the first write if the store is unusable or the cleanup would be unsafe. */
   async prepare(): Promise<void> {
     const { plan, found, signal, note, onWrites } = this.#options;
     if (plan.cleanUp === true) await this.#claimPrefix(plan.keyPrefix!);
     if (signal.aborted) return;
-    // A driver that logs in may find its store without an address, as DynamoDB's does by the region.
+    // Some drivers find their store without an endpoint; DynamoDB's uses the region.
     const isOfOthers =
       plan.cluster === undefined && (plan.endpoints.length > 0 || found.driver.logsIn === true);
     if (isOfOthers && describeWrites(plan, '') !== undefined)
@@ -70,32 +66,35 @@ export class StoreData {
     if (plan.setup !== undefined) {
       this.#isSetUp = true;
       const problem = await this.#runCommands(plan.setup, signal);
-      if (problem !== undefined) throw new StoreDataError(`setup: ${problem}; nothing was measured`);
+      if (problem !== undefined) throw new RkvError(`setup: ${problem}; nothing was measured`);
     }
     if (!signal.aborted) await this.#checkCommands();
     if (!signal.aborted) await preloadStore({ ...this.#context, ...this.#options.preload, note });
   }
 
-  /** Whatever way the run has ended: what failed is said, and rejects nothing. */
+  /** Runs the cleanup and teardown, however the run ended. Failures are returned rather than thrown. */
   async restore(): Promise<Restored> {
     const { plan, note } = this.#options;
     const restored: Restored = {};
     if (this.#ownsPrefix) restored.cleanUp = await this.#deleteKeys(plan.keyPrefix!);
     if (plan.teardown === undefined || (plan.setup !== undefined && !this.#isSetUp)) return restored;
-    // After Ctrl-C as well; a second one ends the process.
-    const problem = await this.#runCommands(plan.teardown, new AbortController().signal).catch(reasonOf);
+    // Teardown continues after the first Ctrl-C. A second one exits the process.
+    const problem = await this.#runCommands(plan.teardown, new AbortController().signal).catch(errorLine);
     if (problem === undefined) return restored;
     note(`teardown: ${problem}`);
     return { ...restored, teardownProblem: problem };
   }
 
-  /** `127.0.0.1:6379, db 0, which holds 1,234 keys`; without what cannot be known soon. */
+  /**
+   * Describes the store, as in `127.0.0.1:6379, db 0, which holds 1,234 keys`. Details that are slow to get
+   * are omitted.
+   */
   async #place(): Promise<string> {
     const { plan, found } = this.#options;
-    // An address that is given twice gets two connections, and is one place.
+    // An endpoint can be listed more than once to get more connections.
     const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
     const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
-    // The driver's table says nothing about the tables of statements.
+    // Custom statements use their own tables, so the driver's table is irrelevant.
     if (isSqlDialect(found.driver.takesCommands) && hasOnlyCommands(plan)) return where;
     let isOpen = false;
     const asked = this.#use(async (store) => {
@@ -106,7 +105,7 @@ export class StoreData {
       asked.catch(() => null),
       countMsMax,
     );
-    // A store that refuses the load, too, gets no write: then its refusal is all that is said.
+    // If the load cannot connect either, report only that error and announce no writes.
     if (answer === null && !isOpen) await this.#openLoad();
     const { place, keys } = answer ?? {};
     const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';
@@ -117,18 +116,18 @@ export class StoreData {
 
   async #claimPrefix(prefix: string): Promise<void> {
     const found = await this.#findKeys(prefix).catch((error: unknown) => {
-      throw error instanceof ConfigurationError ? error : new StoreDataError(reasonOf(error));
+      throw error instanceof ConfigurationError ? error : new RkvError(errorLine(error));
     });
     if (found === undefined || this.#options.signal.aborted) return;
     if (found.length > 0) {
       const names = found.map((name) => oneLine(name, 100)).join(', ');
-      const message = `would delete keys that are not of this run, such as ${names}; choose a --key-prefix that nothing uses, or remove --clean-up`;
+      const message = `would delete existing keys, such as ${names}; choose an unused --key-prefix, or remove --clean-up`;
       throw new ConfigurationError([{ path: 'cleanUp', message }]);
     }
     this.#ownsPrefix = true;
   }
 
-  /** Names of keys that the clean-up would delete; undefined when it was interrupted. */
+  /** Returns existing keys that the cleanup would delete, or undefined if interrupted. */
   async #findKeys(prefix: string): Promise<readonly string[] | undefined> {
     const { signal, note, found } = this.#options;
     const looking = this.#use(async (store) =>
@@ -140,7 +139,7 @@ export class StoreData {
     this.#keys = new KeyByKey(this.#context, found.driver);
     const first = await notedWhenSlow(
       this.#keys.find(),
-      `Looking whether ${formatCount(this.#keys.count)} keys exist ...`,
+      `Checking whether ${formatCount(this.#keys.count)} keys exist ...`,
       note,
     );
     return first === undefined ? [] : [first];
@@ -153,7 +152,7 @@ export class StoreData {
     let failedMs: number | undefined;
     for (let pauseMs = deletePauseMs; ; pauseMs *= 2) {
       try {
-        // Of a prefix, keys that a failed attempt has deleted are not counted.
+        // When deleting by prefix, keys removed by an earlier failed attempt are not counted.
         const deleted = await (this.#keys?.delete() ??
           this.#use(async (store) => store.deleteKeys!(Buffer.from(prefix))));
         return { keyPrefix: prefix, deleted, problem: null };
@@ -161,26 +160,26 @@ export class StoreData {
         failedMs ??= performance.now();
         const leftMs = failedMs + deleteMsMax - performance.now();
         if (leftMs <= 0)
-          return { keyPrefix: prefix, deleted: this.#keys?.deleted ?? 0, problem: reasonOf(error) };
+          return { keyPrefix: prefix, deleted: this.#keys?.deleted ?? 0, problem: errorLine(error) };
         await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
       }
     }
   }
 
-  /** Rejects when the store does not take a command of the load: before its records are put, and not behind them. */
+  /** Checks that the store accepts the load's commands before a long preload, rather than after it. */
   async #checkCommands(): Promise<void> {
     const { operations, preload } = this.#options.plan;
     if (preload === undefined || operations.every(({ command }) => command === undefined)) return;
     await this.#openLoad();
   }
 
-  /** Opens the driver for the load, and runs nothing; rejects with the driver's refusal. */
+  /** Opens the driver without running any operation. Rejects with the driver's error. */
   async #openLoad(): Promise<void> {
     const nothing = { operationsMax: 0, concurrentWorkers: 1, threads: 1, verify: undefined };
     await runUnmeasured(this.#context, { operations: this.#options.plan.operations, ...nothing });
   }
 
-  /** The reason of the first command that fails. */
+  /** Runs the commands in order and describes the first one that fails. */
   async #runCommands(commands: readonly PlannedCommand[], signal: AbortSignal): Promise<string | undefined> {
     const { plan } = this.#options;
     const texts = commands.map(({ written = '' }) => withoutSecretWords(written));
@@ -205,7 +204,7 @@ export class StoreData {
   async #use<T>(use: (maintenance: StoreMaintenance) => Promise<T>): Promise<T> {
     const { plan, found } = this.#options;
     const { timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
-    // The keys of an address that is given twice count once.
+    // Remove duplicate endpoints so that their keys are counted once.
     const endpoints = [...new Map(plan.endpoints.map((one) => [formatEndpoint(one), one])).values()];
     const maintenance = await found.driver.openMaintenance?.({
       ...{ endpoints, timeoutMs, concurrentWorkers, settings },
@@ -235,11 +234,11 @@ async function notedWhenSlow<T>(work: Promise<T>, line: string, note: StoreDataO
   return work.finally(() => clearTimeout(timer));
 }
 
-function reasonOf(error: unknown): string {
-  return oneLine(error instanceof Error ? error.message : String(error));
+function errorLine(error: unknown): string {
+  return oneLine(reasonOf(error));
 }
 
-/** Undefined when it takes longer. */
+/** Resolves with undefined if the promise takes longer than `ms`. */
 async function inTime<T>(promise: Promise<T>, ms: number): Promise<T | undefined> {
   return unlessAborted(promise, AbortSignal.timeout(ms));
 }

@@ -1,4 +1,5 @@
-// Which keys a run will write: in words, for whoever looks after the store, and as a list, where they are known before it.
+// Works out which keys a run will write, as a sentence for the user and, if they are known in advance, as a
+// list.
 import { oneLine } from '../../results/format.js';
 import { type CommandPart, keySlot, type StoreCommand } from '../commands/command-template.js';
 import { onlyReads, writtenWords } from '../commands/written-words.js';
@@ -16,14 +17,14 @@ import {
 import { keyName } from '../load/command-fields.js';
 
 const reads = ['get', 'get_own_puts', 'scan'];
-/** Operations that write the drawn key and no other, in every driver. */
+/** In every driver, these operations write only the generated key. */
 const writes = ['put', 'delete'];
-/** Converters that keep the order of integers, so that the first and the last name say it all. */
+/** These converters preserve the order of integers, so the first and last key describe the range. */
 const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'];
 
 /**
- * `This run writes keys 1 to 100000 of 127.0.0.1:6379.`, where `place` is the store; undefined when the run only reads.
- * Commands whose keys are not known are given as they are.
+ * Returns a sentence such as `This run writes keys 1 to 100000 of 127.0.0.1:6379.`, or undefined for a
+ * read-only run. `place` describes the store. Commands with unknown keys are quoted.
  */
 export function describeWrites(plan: BenchPlan, place: string): string | undefined {
   const { preload, trace, keyPrefix = '', setup = [], teardown = [] } = plan;
@@ -33,7 +34,7 @@ export function describeWrites(plan: BenchPlan, place: string): string | undefin
   const keys = new Set<string>();
   const sent = new Set([...setup, ...teardown].filter((command) => !onlyReads(command)).map(shownCommand));
   if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
-    keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each behind ${keyPrefix}`}`);
+    keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each prefixed with ${keyPrefix}`}`);
   const drawn = trace === undefined ? writing : [];
   for (const { keyGenerator, command } of preload === undefined ? drawn : [preload, ...drawn]) {
     const names = command === undefined ? [[keySlot]] : namesIn(command);
@@ -46,24 +47,24 @@ export function describeWrites(plan: BenchPlan, place: string): string | undefin
   return `This run ${isSure ? 'writes' : 'may write'} ${[...keys].join(', ')} of ${place}${also}.`;
 }
 
-/** Keys that a load can go through: all of its workers together draw each of them once. */
+/** A set of keys that a load can enumerate. Together, its workers generate each key once. */
 export interface KeyList {
   keyGenerator: GeneratorSpec;
   count: number;
-  /** 1 for a key that is drawn for ever; otherwise the generator ends by itself. */
+  /** 1 for a generator that repeats one key forever. Other generators stop on their own. */
   operationsMax: number;
 }
 
 /**
- * Every key that the operations and the records of a run may write; or why nobody can list them, and what to do for a clean-up.
- * The commands of `setup` and `teardown` are left to their user.
+ * Lists every key that the operations and the preload may write, or explains why that is impossible. Setup
+ * and teardown commands are not included.
  */
 export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
   const { preload, trace } = plan;
   const writing = writingOperations(plan);
   const cannot = `driver "${plan.driver}" cannot list the keys of its store, and`;
   const unknown = (what: string): string =>
-    `${cannot} nobody knows which keys ${what} writes; remove --clean-up`;
+    `${cannot} rkv cannot tell which keys ${what} writes; remove --clean-up`;
   const own = [...writing, preload].find((one) => one?.command !== undefined)?.command;
   if (own !== undefined) return unknown(shownCommand(own));
   const custom = writing.flatMap(askedOf).find((name) => ![...reads, ...writes].includes(name));
@@ -76,7 +77,7 @@ export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
     : [preload, ...writing]) {
     const list = listOf(keyGenerator);
     if (list === undefined)
-      return `${cannot} nobody can list those of ${describeSpec(keyGenerator)} before the run; use whole numbers with an end, such as uniform_int:100000, or remove --clean-up`;
+      return `${cannot} the keys of ${describeSpec(keyGenerator)} are not known before the run; use a bounded integer generator such as uniform_int:100000, or remove --clean-up`;
     lists.set(JSON.stringify(list.keyGenerator), list);
   }
   return [...lists.values()];
@@ -89,7 +90,7 @@ function listOf(spec: GeneratorSpec): KeyList | undefined {
   return range && keyGenerator && { keyGenerator, count: range.count, operationsMax };
 }
 
-/** What may write. A step is an operation of its own, on the keys of the one that it is a step of. */
+/** Returns the operations that may write. Each step counts as an operation that uses its parent's keys. */
 function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
   const commandOf = (step: string) => operations.find(({ name }) => name === step)?.command;
   const single = operations.flatMap(({ steps, ...one }) =>
@@ -103,7 +104,7 @@ function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
   return single.filter(mayWrite);
 }
 
-/** A command may do anything, and so may an operation that only its driver knows. */
+/** Unknown commands and custom operations are assumed to write. */
 function mayWrite(one: PlannedOperation): boolean {
   if (one.command !== undefined) return !onlyReads(one.command);
   return askedOf(one).some((name) => !reads.includes(name));
@@ -113,7 +114,7 @@ function shownCommand({ written = '' }: PlannedCommand): string {
   return `"${oneLine(withoutSecretWords(written), 200)}"`;
 }
 
-/** `keys bench:1 to bench:100`; `name` has the key, and what a command puts around it. */
+/** Returns text such as `keys bench:1 to bench:100`. `name` is the key template of a command. */
 export function describeKeys(
   spec: GeneratorSpec,
   prefix = '',
@@ -139,7 +140,10 @@ export function describeKeys(
   return `keys ${nameOf(range.first)} to ${nameOf(range.first + range.count - 1)}`;
 }
 
-/** The keys that the commands write; undefined unless each is known, and has `{key}` and nothing else that is drawn. */
+/**
+ * Returns the key templates that the commands write, or undefined unless `{key}` is the only placeholder in
+ * each.
+ */
 function namesIn({ commands }: PlannedCommand): StoreCommand | undefined {
   const written = commands.map(writtenWords);
   if (!written.every((words) => words !== undefined)) return undefined;
@@ -157,7 +161,7 @@ function isInOrder([name, ...parameters]: GeneratorSpec): boolean {
   return inner === undefined || (inOrder.includes(name) && isInOrder(inner));
 }
 
-/** Integers and their names need nothing of it. */
+/** A dummy context. Integer generators and their converters do not use it. */
 const alone: GeneratorContext = {
   seed: [1, 4, 3],
   workerId: 1,

@@ -1,5 +1,4 @@
-// The report that a run prints at its end: the tutorial's two lines, a table, throughput and 99th percentile, the verdict,
-// what else was found, and the folder of the files.
+// Renders the report that a run prints when it ends.
 
 import { type Conclusion, notableChecks } from '../../results/checks.js';
 import { counted, formatRate, isSupported, oneLine, type Percentile, percent } from '../../results/format.js';
@@ -19,10 +18,10 @@ import { textTable } from './text-table.js';
 
 const pc = coloursFor(process.stdout);
 
-/** With a higher share of reads that find nothing, the report says how to write the keys first. */
+/** Above this share of misses, the report suggests preloading. */
 const missShareMax = 0.5;
 
-/** The table's columns after the name of the operation. A latency is blank where nothing succeeded. */
+/** The table's columns after the operation name. A latency is a dash if nothing succeeded. */
 const columns: readonly (readonly [heading: string, cell: (statistics: OperationStatistics) => string])[] = [
   [
     'ok',
@@ -50,7 +49,7 @@ function latencyColumn(heading: string, field: Percentile | 'min' | 'mean' | 'ma
   return [heading, cell] as const;
 }
 
-/** A percentile that stands by itself; with the number of operations where they are too few for it. */
+/** Formats a percentile, with the number of operations if there are too few to support it. */
 function percentileText(latencies: LatencyStatistics | null, field: Percentile): string {
   if (latencies === null) return `${field} -`;
   const { count } = latencies;
@@ -89,16 +88,16 @@ export function renderReport(results: Results, folder: string): string {
   ].join('\n');
 }
 
-/** A line with texts from outside among our own. */
+/** Indents a line that may contain text from a store or driver. */
 function indented(line: string): string {
   return `  ${oneLine(line, 1000)}`;
 }
 
-/** What to do about a run that cannot be trusted comes before all figures; the reasons follow behind them. */
+/** Warns about an untrustworthy run above the numbers. All reasons follow below them. */
 function warning({ kind, reasons }: Verdict): string[] {
   if (kind === 'VALID') return [];
-  const [mend = ''] = (reasons[0] ?? '').split(': ');
-  return [pc.yellow(`${kind}: ${mend.charAt(0).toLowerCase()}${mend.slice(1)}`)];
+  const [finding = ''] = (reasons[0] ?? '').split(/\. (?=[A-Z])/);
+  return [pc.yellow(`${kind}: ${oneLine(finding)}`)];
 }
 
 function headline({ run }: Results): string {
@@ -127,7 +126,10 @@ function table({ operations, total }: Results): string[] {
   return textTable([['operation', ...columns.map(([heading]) => heading)], ...rows], [0]);
 }
 
-/** Reads that find nothing cost a store less than others, or more. Nearly all of them are a reason of the verdict. */
+/**
+ * Misses cost a store a different amount of work than hits. The verdict already covers runs where nearly all
+ * reads miss.
+ */
 function missLines({ operations, verdict, config }: Results): string[] {
   return Object.entries(operations)
     .filter(([name, { ok, missing }]) => {
@@ -141,18 +143,20 @@ function missLines({ operations, verdict, config }: Results): string[] {
     );
 }
 
-/** How the load followed its schedule; of a closed loop, what its latencies leave out. */
+/**
+ * Describes how well an open loop kept its schedule, or warns about coordinated omission in a closed loop.
+ */
 function scheduleLines({ schedule, generator, total }: Results): string[] {
   if (schedule === undefined || schedule === null)
     return [
-      'Closed loop: a slow store gets fewer requests, which hides waiting times. Use --rate to measure them.',
+      'Closed loop: a slow store gets fewer requests, which hides queueing (coordinated omission). Use --rate to measure it.',
     ];
   const { scheduleLagMs: lag } = generator;
   const parts = [
     `offered ${formatRate(schedule.offeredPerSecond)}/s, achieved ${formatRate(schedule.achievedPerSecond)}/s`,
     ...(schedule.dropped > 0 ? [`${formatCount(schedule.dropped)} never started`] : []),
     ...(schedule.backlog > 0 ? [`${formatCount(schedule.backlog)} still waiting at the end`] : []),
-    `operations waited for a worker ${Math.round(schedule.limitedShare * 100)} % of the time`,
+    `operations waited for a worker ${Math.round(schedule.limitedShare * 100)}% of the time`,
     ...(lag === null ? [] : [`started late by ${percentileText(lag, 'p50')}, ${percentileText(lag, 'p99')}`]),
   ];
   const { serviceTimeMs: service } = total;
@@ -161,7 +165,7 @@ function scheduleLines({ schedule, generator, total }: Results): string[] {
     ...(service === null
       ? []
       : [
-          `Latencies count from the scheduled start. Counted from the send: ${percentileText(service, 'p50')}, ${percentileText(service, 'p99')}`,
+          `Latencies are measured from the scheduled start. Service time: ${percentileText(service, 'p50')}, ${percentileText(service, 'p99')}`,
         ]),
   ];
 }
@@ -187,7 +191,7 @@ function verificationLines({ verification }: Results): string[] {
   ];
 }
 
-/** Sinks that missed something; the figures of the run are complete all the same. */
+/** Reports sinks that missed data. The run's own results are still complete. */
 function sinkLines({ sinks = [] }: Results): string[] {
   return sinks
     .filter(({ problem }) => problem !== null)
@@ -196,7 +200,7 @@ function sinkLines({ sinks = [] }: Results): string[] {
     );
 }
 
-/** Pages of metrics that could not be read, or not whole. */
+/** Reports metrics endpoints that could not be read completely. */
 function serverMetricsLines({ serverMetrics = [] }: Results): string[] {
   return serverMetrics.flatMap(({ url, series, leftOut, failed, problem }) => [
     ...(leftOut > 0
@@ -212,7 +216,7 @@ function serverMetricsLines({ serverMetrics = [] }: Results): string[] {
   ]);
 }
 
-/** What became of the data in the store. */
+/** Reports the result of the cleanup and teardown. */
 export function storeDataLines({
   cleanUp,
   teardownProblem,
@@ -222,7 +226,7 @@ export function storeDataLines({
   const { keyPrefix, deleted, problem } = cleanUp;
   if (problem === null)
     return [...lines, `Deleted ${formatCount(deleted)} keys that begin with ${keyPrefix}`];
-  const left = `Keys that begin with ${keyPrefix} are left in the store (${oneLine(problem)}); delete them yourself`;
+  const left = `Keys that begin with ${keyPrefix} are left in the store (${oneLine(problem)}); delete them manually`;
   return [...lines, pc.red(left)];
 }
 
@@ -233,13 +237,13 @@ function recordedLines(results: Results, folder: string): string[] {
   return [`Recorded ${what}. To run them again: rkv bench replay ${folder} ${endpointFlags(results)}`.trim()];
 }
 
-/** The flags that name the store of a run; empty where it had no address, or rkv started it. */
+/** Returns the `--endpoint` flags for a run's store. Empty if it had no address or rkv started it. */
 export function endpointFlags({ config, target }: Results): string {
   if (config.cluster !== undefined) return '';
   return target.endpoints.map((endpoint) => `--endpoint ${endpoint}`).join(' ');
 }
 
-/** Files that are missing or incomplete, apart from those that were `reported` before. */
+/** Reports missing or incomplete files, except those that were already `reported`. */
 export function unwrittenLines({ unwritten = [] }: Results, reported: Results['unwritten'] = []): string[] {
   const isNew = ({ file }: { file: string }): boolean => !reported.some((one) => one.file === file);
   return unwritten.filter(isNew).map(({ file, reason }) => pc.red(`Incomplete file: ${file}: ${reason}`));
@@ -247,7 +251,7 @@ export function unwrittenLines({ unwritten = [] }: Results, reported: Results['u
 
 function generatorLine({ generator }: Results): string {
   const busy = Math.round(generator.loadThreadUtilization * 100);
-  return `Generator: ${generator.cpuUsPerOp.toFixed(2)} µs CPU per operation, load threads up to ${busy} % busy, memory ${formatBytes(generator.rssBytesEnd)}`;
+  return `Generator: ${generator.cpuUsPerOp.toFixed(2)} µs CPU per operation, load threads up to ${busy}% busy, memory ${formatBytes(generator.rssBytesEnd)}`;
 }
 
 function agentLine(agent: AgentReport): string {
@@ -255,7 +259,7 @@ function agentLine(agent: AgentReport): string {
     agent;
   const parts = [
     `${workers} ${workers === 1 ? 'worker' : 'workers'}`,
-    `load threads up to ${Math.round(loadThreadUtilization * 100)} % busy`,
+    `load threads up to ${Math.round(loadThreadUtilization * 100)}% busy`,
     ...(scheduleLagMs === null ? [] : [`started late by ${percentileText(scheduleLagMs, 'p99')}`]),
     `began ${startLateMs.toFixed(1)} ms late (clock ±${clockUncertaintyMs.toFixed(1)} ms)`,
     ...(lost === null ? [] : [`lost after ${(lost.afterMs / 1000).toFixed(1)} s`]),

@@ -1,5 +1,5 @@
-// What the terminal shows of a run while it lasts: progress, a row for each operation with its last windows as small bars, how
-// the latencies are spread, and the ring of the bundled cluster. Pure.
+// Renders the terminal's live view as a pure function: progress, a row with a sparkline per operation, the
+// latency distribution, and the bundled cluster's ring.
 import type { PageCluster } from '../../charts/page/page-run.js';
 import { stepUs } from '../../results/latency-steps.js';
 import {
@@ -14,13 +14,13 @@ import {
 
 const pc = coloursFor(process.stderr);
 const barCells = 24;
-/** A terminal with less room than this gets no bars. */
+/** Sparklines are omitted if fewer columns than this are free. */
 const historyMin = 8;
 
 export interface LiveOperation {
   name: string;
   opsPerSecond: number;
-  /** Milliseconds over the last window; undefined when nothing succeeded in it. */
+  /** Latencies in the last window. Undefined if nothing succeeded in it. */
   p50Ms: number | undefined;
   p99Ms: number | undefined;
 }
@@ -29,22 +29,22 @@ export interface LiveState {
   phase: 'warm-up' | 'measuring' | 'cool-down';
   durationMs: number;
   elapsedMs: number;
-  /** The end of the first window that is not among the figures yet. */
+  /** The end time of the next window to arrive. */
   nextWindowMs: number;
   opsPerSecond: number;
   errors: number;
   operations: readonly LiveOperation[];
-  /** Of the last window; undefined in a closed loop. */
+  /** The schedule in the last window. Undefined in a closed loop. */
   schedule: { offeredPerSecond: number; backlog: number } | undefined;
-  /** The last windows, up to `historyMax`, the newest last. */
+  /** The most recent windows, oldest first, up to `historyMax`. */
   history: readonly LiveWindow[];
-  /** Latencies of all operations of the measured phase so far, by step (results/latency-steps.ts). */
+  /** The latency distribution of the measured phase so far, in the buckets of results/latency-steps.ts. */
   latencies: ReadonlyMap<number, number>;
 }
 
 export interface LiveWindow {
   opsPerSecond: number;
-  /** In the order of the operations. */
+  /** One entry per operation. */
   p99Ms: readonly (number | undefined)[];
 }
 
@@ -54,11 +54,11 @@ export interface Room {
   readonly rows: number;
 }
 
-/** The lines of the block, each within the width of the terminal, and together within its height. */
+/** Returns lines that fit the terminal's width and height. */
 export function renderBlock(state: LiveState, ring: PageCluster | undefined, room: Room): string[] {
   const rows = operationRows(state);
   const lines = [headLine(state), ...withBars(rows, state, room.columns)];
-  // The prompt of the shell, and a line of news, need places too.
+  // Leave room for the shell prompt and a progress message.
   const free = room.rows - lines.length - 3;
   const ringRow = ring === undefined ? [] : ringLine(ring);
   const spread =
@@ -91,9 +91,9 @@ function operationRows(state: LiveState): string[] {
   ];
 }
 
-/** The rows with the last windows behind them, where the terminal has room for that. */
+/** Appends a sparkline to each row if there is room. */
 function withBars(rows: readonly string[], { history, operations }: LiveState, columns: number): string[] {
-  // At one of few places, or the bars would jump with every digit.
+  // Align to a multiple of 8, so that the sparklines do not shift whenever a number gains a digit.
   const begin = Math.ceil((Math.max(...rows.map(visibleLength)) + 2) / 8) * 8;
   if (columns - begin < historyMin) return [...rows];
   const shown = history.slice(begin - columns);
@@ -108,7 +108,7 @@ const spreadRowsMin = 4;
 const spreadRowsMax = 11;
 const spreadCells = 40;
 
-/** How many operations had which latency, in rows of equal ratio from the shortest to the longest. */
+/** Draws a latency histogram with logarithmic buckets. */
 function spreadLines(counts: ReadonlyMap<number, number>, rowsMax: number): string[] {
   if (counts.size === 0) return [];
   const steps = [...counts.keys()];
@@ -119,14 +119,14 @@ function spreadLines(counts: ReadonlyMap<number, number>, rowsMax: number): stri
   const most = Math.max(...rows);
   const lines = rows.map((count, row) => {
     const upTo = formatLatencyMs(stepUs(lowest + (row + 1) * perRow) / 1000).padStart(9);
-    // One operation among a million is still seen.
+    // Give every non-empty bucket at least one cell, so that outliers stay visible.
     const cells = count === 0 ? 0 : Math.max(1, Math.round((spreadCells * count) / most));
     return `  up to ${upTo} ${pc.cyan('■'.repeat(cells))} ${formatCount(count)}`;
   });
   return [pc.dim('  Latencies so far:'), ...lines];
 }
 
-/** `Ring abca|bcab|`: a letter for the owner of each partition, as rkv admin ring has them. */
+/** Draws the ring with one letter per partition owner, as `rkv admin ring` does. */
 function ringLine({ owners, members, moves }: PageCluster): string[] {
   if (owners.length > 64) return [];
   const letters = owners.map((owner) => (owner < 26 ? String.fromCharCode(97 + owner) : '?')).join('');
@@ -141,7 +141,7 @@ function ringLine({ owners, members, moves }: PageCluster): string[] {
   return [letters.replace(/.{4}(?=.)/g, '$&|'), ...(news.length > 0 ? [`  ${news.join(', ')}`] : [])];
 }
 
-/** The same in one line, where nothing can be redrawn. */
+/** Renders the state as a single line, for output that cannot be redrawn. */
 export function renderLine(state: LiveState): string {
   const operations = state.operations.map(
     ({ name, p50Ms, p99Ms }) => `${name} p50 ${latency(p50Ms).trim()} p99 ${latency(p99Ms).trim()}`,
@@ -180,7 +180,7 @@ function visibleLength(line: string): number {
   return line.replace(colours, '').length;
 }
 
-/** A line that is too wide would wrap and spoil the redrawing; its colours go with what is cut off. */
+/** Truncates a line, because wrapping would break redrawing. The line loses its colors. */
 function clip(line: string, columns: number): string {
   return line.replace(colours, '').slice(0, columns);
 }

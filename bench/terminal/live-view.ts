@@ -1,5 +1,6 @@
-// The progress of a run on stderr. On a terminal it is a block that is redrawn four times a second, and news of the run stay above
-// it; elsewhere it is a line every ten seconds. It shows complete windows, and never waits for the load threads.
+// Shows a run's progress on stderr. On a terminal, a block is redrawn four times a second below the progress
+// messages. Otherwise one line is printed every ten seconds. It shows only complete windows and never blocks
+// the load threads.
 import type { PageCluster } from '../../charts/page/page-run.js';
 import { type LiveState, renderBlock, renderLine } from './live-block.js';
 
@@ -8,7 +9,7 @@ const plainLineMs = 10_000;
 /** The plain view waits this long for a window from a delayed thread. */
 const lateWindowMs = 1000;
 
-/** The part of a terminal, or of a pipe, that is used. */
+/** The subset of a terminal or pipe stream that the view needs. */
 export interface ProgressStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -22,7 +23,7 @@ export class LiveView {
   #read: (() => LiveState) | undefined;
   #ring: PageCluster | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** Lines of the block that stand on the screen now. */
+  /** The number of lines that the block currently occupies. */
   #lines = 0;
   #lineDueMs = plainLineMs;
 
@@ -31,18 +32,18 @@ export class LiveView {
     this.#canRedraw = stream.isTTY === true && process.env.TERM !== 'dumb';
   }
 
-  /** It shows the ring, so somebody should follow that. */
+  /** Whether the view shows the ring, in which case the caller should supply ring updates. */
   get showsRing(): boolean {
     return this.#canRedraw;
   }
 
-  /** Prints a line, which stays. */
+  /** Prints a permanent line above the block. */
   readonly note = (line: string): void => {
     this.#stream.write(`${this.#clearBlock()}${line}\n`);
     if (this.#read !== undefined && this.#canRedraw) this.#draw();
   };
 
-  /** Shows what `read` gives until `end` is called. */
+  /** Displays the state that `read` returns until `end` is called. */
   begin(read: () => LiveState): void {
     this.#read = read;
     this.#lineDueMs = plainLineMs;
@@ -65,14 +66,14 @@ export class LiveView {
   }
 
   #draw(): void {
-    // Some terminals say that they have no columns.
+    // Some terminals report zero columns.
     const room = { columns: this.#stream.columns || 80, rows: this.#stream.rows || 24 };
     const block = renderBlock(this.#read!(), this.#ring, room);
     this.#stream.write(`${this.#clearBlock()}${block.join('\n')}\n`);
     this.#lines = block.length;
   }
 
-  /** Up to the first line of the block, and clear to the end of the screen. */
+  /** Returns the escape sequence that moves to the start of the block and erases it. */
   #clearBlock(): string {
     const lines = this.#lines;
     this.#lines = 0;
@@ -87,7 +88,7 @@ export class LiveView {
   }
 }
 
-/** The window that ends with the ten seconds comes a moment after them, and it is the one that the line is about. */
+/** The window that ends at `dueMs` arrives slightly later, so the line waits for it. */
 export function isLineDue({ elapsedMs, nextWindowMs }: LiveState, dueMs: number): boolean {
   return elapsedMs >= dueMs && (nextWindowMs > dueMs || elapsedMs >= dueMs + lateWindowMs);
 }

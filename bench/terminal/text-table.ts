@@ -1,7 +1,7 @@
-// Tables on a terminal, and the texts in them: columns as wide as their widest cell, numbers to the right.
+// Helpers for printing tables and untrusted text on a terminal.
 import { coloursFor } from '../formats.js';
 
-/** The first row is the heading. Columns stand to the left where `left` has their number, else to the right. */
+/** The first row is the header. Columns listed in `left` are left-aligned, and the others right-aligned. */
 export function textTable(rows: readonly (readonly string[])[], left: readonly number[]): string[] {
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   const [heading = '', ...lines] = rows.map((row) =>
@@ -15,13 +15,13 @@ export function textTable(rows: readonly (readonly string[])[], left: readonly n
   return [coloursFor(process.stdout).dim(heading), ...lines];
 }
 
-/** What a user wrote, on one line and without anything that a terminal would obey. */
+/** Puts a user's text on one line and removes terminal control characters. */
 export function plainText(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
   const plain = text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]+/gu, ' ').trim();
   return plain.length <= lengthMax ? plain : `${plain.slice(0, lengthMax - 1)}…`;
 }
 
-/** `2026-12-21 14:08`, by the clock of this machine. */
+/** Formats a start time like `2026-12-21 14:08`, in the local time zone. */
 export function startText(startedAt: string): string {
   const at = new Date(startedAt);
   if (Number.isNaN(at.getTime())) return plainText(startedAt, 16);

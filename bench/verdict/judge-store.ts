@@ -1,62 +1,65 @@
-// What a verdict says about the store: that it did not serve, was lost or frozen for a time, broke a guarantee, or had none
-// of the keys that were read.
+// Verdict rules about the store: it failed, was unavailable for a while, violated a guarantee, or lacked the
+// keys that were read.
 import { formatCount } from '../formats.js';
 import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
 
-/** Nothing may succeed for this share of the time, or for this long at the end, where the store never came back. */
+/** The maximum share of the run without a success, and the maximum duration of such a period at its end. */
 const silentShareMax = 0.1;
 const silentEndMsMax = 5000;
-/** With a higher share of misses, an operation measures how fast a store finds nothing. */
+/** Above this share of misses, an operation only measures the cost of a miss. */
 const missingShareMax = 0.99;
 
 const checkStore = 'Check the store';
 const listOperations =
   'If the driver lacks get_own_puts, give it a list of its operations, or use --operations get=1,put=2';
 
-/** Reasons for which the figures are no measure of anything. */
+/** Returns reasons why the results are meaningless. */
 export function invalidReasons(input: VerdictInput): Reason[] {
   const { ok, failed, errors } = input;
   const reasons = endReasons(input);
   if (ok + failed === 0) reasons.push(...emptyReasons(input));
   else if (ok === 0) {
     const why = errors.length === 0 ? '' : ` (${errorText(errors)})`;
-    reasons.push({ mend: checkStore, found: `no operation succeeded${why}` });
+    reasons.push({ advice: checkStore, found: `no operation succeeded${why}` });
   } else if (failed > ok)
     reasons.push({
-      mend: checkStore,
+      advice: checkStore,
       found: `more operations failed (${failed}) than succeeded (${ok}): ${errorText(errors)}`,
     });
   return [...reasons, ...brokenReasons(input)];
 }
 
-/** The measured phase counted no operation. The store is not the cause: an operation without a reply counts as failed. */
+/**
+ * Explains a measured phase with no operations. The store cannot be the cause, because a timeout counts as a
+ * failure.
+ */
 function emptyReasons({ end, unmeasured }: VerdictInput): Reason[] {
-  // An early end has a reason of its own.
+  // `endReasons` already reports an early end.
   if (end !== 'completed' && end !== 'all-workers-stopped') return [];
   if (unmeasured === 0)
     return [
       {
-        mend: 'Plan a longer run or a higher rate, or look into the driver',
+        advice: 'Use a longer run or a higher rate, or check the driver',
         found: 'no operation succeeded or failed',
       },
     ];
   const more = end === 'completed' ? 'a higher --max-operations or rate' : 'more keys';
   const found = `all ${formatCount(unmeasured)} operations of the run were outside of its measured phase`;
-  return [{ mend: `Use a shorter --warm-up, or ${more}`, found }];
+  return [{ advice: `Use a shorter --warm-up, or ${more}`, found }];
 }
 
 const whatToDoAfter: Readonly<Record<string, string>> = {
-  interrupted: 'Let the run come to its end',
-  'shutdown-on-error': 'Look into the errors',
-  aborted: "Look into the driver's reason",
-  crashed: 'Look into the driver, and into what the store sends',
+  interrupted: 'Let the run finish',
+  'shutdown-on-error': 'Check the errors',
+  aborted: "Check why the driver aborted",
+  crashed: 'Check the driver and the store’s replies',
 };
 
 function endReasons({ end, plannedSeconds, measuredSeconds }: VerdictInput): Reason[] {
   if (end === 'completed' || end === 'all-workers-stopped') return [];
   const planned = plannedSeconds === null ? '' : ` of ${plannedSeconds.toFixed(1)} s`;
-  const found = `it ended early (${end}) after ${measuredSeconds.toFixed(1)} s${planned}`;
-  return [{ mend: whatToDoAfter[end] ?? 'Measure again', found }];
+  const found = `the run ended early (${end}) after ${measuredSeconds.toFixed(1)} s${planned}`;
+  return [{ advice: whatToDoAfter[end] ?? 'Measure again', found }];
 }
 
 /** The latencies of a store that loses or corrupts data say nothing about its real work. */
@@ -68,24 +71,24 @@ function brokenReasons({ verification }: VerdictInput): Reason[] {
     const found = counts.map(([kind, count]) => `${kind} ${count}`).join(', ');
     return [
       {
-        mend: 'Look into violations.csv',
+        advice: 'See violations.csv',
         found: `the store broke a guarantee (${broken.join(', ')}): ${found}`,
       },
     ];
   }
   const isBlind = unseenReads > reads && expected.some((one) => one !== 'nothing');
   const found = `${unseenReads} reads were not verified, since the driver does not report the values that it reads`;
-  return isBlind ? [{ mend: 'Let the driver report what it reads', found }] : [];
+  return isBlind ? [{ advice: 'Return the values from the driver’s reads', found }] : [];
 }
 
-/** Reasons for which the figures hold for no store that serves all of the time. */
+/** Returns reasons why the results do not describe a store that was available throughout. */
 export function lostReasons(input: VerdictInput): Reason[] {
   const { serversLost } = input;
-  const lost = { mend: checkStore, found: `servers lost during the run: ${serversLost.join(', ')}` };
+  const lost = { advice: checkStore, found: `servers lost during the run: ${serversLost.join(', ')}` };
   return [...(serversLost.length === 0 ? [] : [lost]), ...silenceReasons(input)];
 }
 
-/** If the store was down or frozen for a part of the run, the averages are too low for the rest. */
+/** If the store was down or stalled for part of the run, the averages understate the rest. */
 function silenceReasons({ silences, plannedSeconds, measuredSeconds }: VerdictInput): Reason[] {
   const last = silences.at(-1);
   if (last === undefined) return [];
@@ -99,23 +102,25 @@ function silenceReasons({ silences, plannedSeconds, measuredSeconds }: VerdictIn
     last.isLast && silences.length === 1
       ? `no operation succeeded after ${from} s (${span})`
       : `no operation succeeded for ${span}, first at ${from} s`;
-  return [{ mend: checkStore, found }];
+  return [{ advice: checkStore, found }];
 }
 
-/** An operation that finds nothing is faster than one that reads, or slower, but never the same. */
+/**
+ * Misses and hits have different latencies, so an operation that nearly always misses is not representative.
+ */
 export function missReasons({ operations, load }: VerdictInput): Reason[] {
   const missed = Object.entries(operations).filter(
     ([, { ok, missing }]) => ok > 0 && missing > missingShareMax * ok,
   );
   return missed.map(([name, { ok, missing }]) => ({
-    mend: missAdvice(name, load),
+    advice: missAdvice(name, load),
     found: `${missing === ok ? 'all' : 'nearly all'} ${formatCount(ok)} reads of ${name} found nothing`,
   }));
 }
 
-/** What to do when the reads of an operation find nothing, for the verdict and the report; without a full stop. */
+/** Returns advice for an operation whose reads miss, without a final period. */
 export function missAdvice(name: string, load: VerdictInput['load']): string {
-  // A plain preload puts strings at {key}, and a command may read other names, a hash or a table.
+  // A plain preload writes strings at {key}, but a custom command may read other keys, a hash or a table.
   if (load?.operations.some((one) => one.name === name && one.command !== undefined))
     return "Write the keys first, with --preload 'COMMAND', where the command writes what is read at {key}";
   return load?.preload === undefined
@@ -123,19 +128,19 @@ export function missAdvice(name: string, load: VerdictInput['load']): string {
     : 'Check that --preload writes the keys that are read, and that the store keeps them';
 }
 
-/** The figures are those of the other operations, which is another load than the planned one. */
+/** If an operation never succeeds, the results describe a different load than the planned one. */
 export function failingReasons({ operations, errors }: VerdictInput): Reason[] {
   return Object.entries(operations).flatMap(([name, { ok }]) => {
     const own = errors.filter(({ operation }) => operation === name);
     if (ok > 0 || own.length === 0) return [];
-    // A driver without a list is asked for every operation of the default load.
+    // A driver that does not list its operations is sent the whole default mix, including get_own_puts.
     const mayBeUnknown =
       name === 'get_own_puts' &&
       (operations.get?.ok ?? 0) > 0 &&
       own.every(({ code }) => code !== 'own_put_missing');
     return [
       {
-        mend: mayBeUnknown ? listOperations : 'Look into the errors',
+        advice: mayBeUnknown ? listOperations : 'Check the errors',
         found: `no ${name} succeeded (${errorText(own)})`,
       },
     ];

@@ -1,4 +1,4 @@
-// What a verdict is based on, and the parts of its reasons: what to do comes first, then what was found.
+// The input of a verdict, and the helpers that word its reasons.
 import type {
   AgentReport,
   ErrorCount,
@@ -15,27 +15,26 @@ import type { Silence } from '../statistics/index.js';
 export interface VerdictInput {
   ok: number;
   failed: number;
-  /** Operations of warm-up and cool-down. */
+  /** The number of operations in the warm-up and cool-down. */
   unmeasured: number;
-  /** By name. */
   operations: Readonly<Record<string, Pick<OperationStatistics, 'ok' | 'missing'>>>;
-  /** The plan, or its copy in results.json; for advice about reads that find nothing. */
+  /** The plan, or its copy in results.json. It is used to choose advice about misses. */
   load?: { operations: readonly { name: string; command?: unknown }[]; preload?: unknown };
   errors: readonly ErrorCount[];
   end: RunEnd;
-  /** It has not ended: that it is short means nothing yet. */
+  /** True while the run is in progress, when being short is not a problem yet. */
   isRunning?: boolean;
   /** null when no duration was planned. */
   plannedSeconds: number | null;
   measuredSeconds: number;
-  /** The time before the measured phase. Times in a verdict include it, as those of the charts do. */
+  /** The length of the warm-up. Times in a verdict include it, as the charts do. */
   warmUpSeconds: number;
-  /** Share of the time in which the busiest load thread worked, 0 to 1. */
+  /** The utilization of the busiest load thread, from 0 to 1. */
   busyShare: number;
-  /** Servers of the bundled cluster that ended during the run. */
+  /** Servers of the bundled cluster that exited unexpectedly. */
   serversLost: readonly string[];
   workers: number;
-  /** The number of workers whose keys were used up. */
+  /** The number of workers that ran out of keys. */
   keylessWorkers: number;
   responseTimeMs: LatencyStatistics | null;
   serviceTimeMs: LatencyStatistics | null;
@@ -44,45 +43,43 @@ export interface VerdictInput {
   /** How late the machine wakes a sleeping thread (p99). */
   wakeLateMs?: number;
   schedule: ScheduleOutcome | null;
-  /** For 99 % of the time, event loops were late by no more than this. */
+  /** The p99 event loop delay. */
   loopDelayP99Ms: number;
-  /** Share of all processors in use, by any program; null where the system does not report it. */
+  /** The machine's total CPU usage, or null if the system does not report it. */
   machineCpuShare: number | null;
-  /** The machine of a run without agents; undefined where it could not be measured. */
+  /** The load on this machine. Undefined if it could not be measured. */
   machineLoad: MachineLoad | undefined;
   reportIntervalMs: number;
-  /** Machines that made the load, where there were several. */
+  /** The remote agents, if any generated the load. */
   agents: readonly AgentReport[];
-  /** The plan asks for a load that does not change, and for no faults. */
+  /** Whether the plan has a constant load and no faults. */
   isSteadyLoad: boolean;
   steadyState: SteadyState;
-  /** Spans without a success that no fault explains. */
+  /** Periods without a success that no fault explains. */
   silences: readonly Silence[];
-  /** Of a verified run. */
+  /** Set only in a verified run. */
   verification: Verification | undefined;
 }
 
 export interface Reason {
   /** What the user can do about it. */
-  mend: string;
+  advice: string;
   found: string;
 }
 
-/** A sentence for each thing to do, with all that was found for it. */
+/** Groups the findings by advice. Each reason says what is wrong, then what to do. */
 export function sentences(reasons: readonly Reason[]): string[] {
   const found = new Map<string, string[]>();
-  for (const { mend, found: one } of reasons) found.set(mend, [...(found.get(mend) ?? []), one]);
-  return [...found].map(([mend, all]) => `${mend}: ${[...new Set(all)].join(', and ')}`);
+  for (const { advice, found: one } of reasons) found.set(advice, [...(found.get(advice) ?? []), one]);
+  return [...found].map(([advice, findings]) => {
+    const text = findings.join('; ');
+    return `${text.charAt(0).toUpperCase()}${text.slice(1)}. ${advice}`;
+  });
 }
 
-export const otherMachine = 'Stop other programs, or let the load come from another machine';
+export const otherMachine = 'Stop other programs or generate the load from another machine';
 
-export function percent(share: number): string {
-  const value = share * 100;
-  return `${value < 10 ? Number(value.toPrecision(2)) : Math.round(value)} %`;
-}
-
-/** The most frequent codes, over all operations. */
+/** Lists the most frequent error codes across all operations. */
 export function errorText(errors: readonly ErrorCount[]): string {
   const counts = new Map<string, number>();
   for (const { code, count } of errors) counts.set(code, (counts.get(code) ?? 0) + count);

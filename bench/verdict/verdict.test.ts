@@ -129,7 +129,7 @@ describe('the verdict', () => {
         errors: [{ operation: 'put', code: 'READONLY', definite: true, count: 250, example: '' }],
       },
       'UNSTABLE',
-      /^Look into the errors: no put succeeded \(250 READONLY\)$/,
+      /^Check the errors: no put succeeded \(250 READONLY\)$/,
     ],
     [
       'the number of operations ended it long before its time',
@@ -147,7 +147,7 @@ describe('the verdict', () => {
       'it had no planned time, and few keys',
       { ok: 50, end: 'all-workers-stopped', plannedSeconds: null },
       'UNSTABLE',
-      /^Use keys that repeat, or more of them: 50 operations are too few/,
+      /^Use more keys, or a generator that repeats them: 50 operations are too few/,
     ],
     ['the thread was busy', { busyShare: 0.91 }, 'GENERATOR-BOUND', /was busy 91 % of the time/],
     [
@@ -160,7 +160,7 @@ describe('the verdict', () => {
       'the whole machine was busy',
       { loopDelayP99Ms: 11, machineCpuShare: 0.998 },
       'GENERATOR-BOUND',
-      /^Stop other programs, or let the load come from another machine: the load threads were late/,
+      /^Stop other programs or generate the load from another machine: the load threads were late/,
     ],
     [
       'starts were late',
@@ -231,17 +231,17 @@ describe('the verdict', () => {
         scheduleLagMs: latencies(9),
         loopDelayP99Ms: 50,
       },
-      /^Stop other programs, or let the load come from another machine: this machine was 100 % busy, so these numbers are too low$/,
+      /^Stop other programs or generate the load from another machine: this machine was 100 % busy, so these numbers are too low$/,
     ],
     [
       'the host of the machine had others to serve',
       { machineLoad: { ...good.machineLoad!, stolenShare: 0.12 } },
-      /^Measure on a machine that is not shared, or later: .* gave 12 % of its processors to others$/,
+      /^Measure later or on a dedicated machine: .* gave 12 % of its processors to others$/,
     ],
     [
       'a container was held back',
       { machineLoad: { ...good.machineLoad!, throttledShare: 0.3 } },
-      /^Give this container more processors: it was held back by its limit 30 % of the time$/,
+      /^Raise the container’s CPU limit: the container was throttled 30 % of the time$/,
     ],
     [
       'its 99th percentile is that of 22 operations',
@@ -272,17 +272,17 @@ describe('the verdict', () => {
         measuredSeconds: 0.2,
         steadyState: { ...good.steadyState, notTested: 'x' },
       },
-      /^Use keys that repeat, or more of them: they were used up after 0\.2 s of 10\.0 s$/,
+      /^Use more keys, or a generator that repeats them: the keys ran out after 0\.2 s of 10\.0 s$/,
     ],
     [
       'some workers had no keys',
       { keylessWorkers: 9 },
-      /^Use more keys or fewer --workers: 9 of 10 workers had no key left while the others went on$/,
+      /^Use more keys or fewer --workers: 9 of 10 workers ran out of keys while the others continued$/,
     ],
     [
       'it was too small, since workers had no keys',
       { ok: 10, plannedSeconds: null, keylessWorkers: 9 },
-      /^Use keys that repeat, or more of them: 10 operations are too few/,
+      /^Use more keys, or a generator that repeats them: 10 operations are too few/,
     ],
     [
       'all reads missed',
@@ -318,7 +318,7 @@ describe('the verdict', () => {
     expect(reasonWith({ ...faster, relativeChange: 0.4 })).toEqual({
       kind: 'UNSTABLE',
       reasons: [
-        'Measure again when this machine is steady: this machine became 40 % faster during the run, and throughput rose by 44 % with it',
+        'Measure again when the machine is idle: this machine became 40 % faster during the run, and throughput rose by 44 % with it',
       ],
     });
     const theStore = /^Use --warm-up or a longer run: the store became faster during the run/;
@@ -348,7 +348,7 @@ describe('the verdict', () => {
     });
     expect(reasons).toEqual([
       expect.stringContaining('gave 12 % of its processors to others'),
-      'Measure again when this machine is steady: throughput rose by 44 % during the run, and this machine may be the cause',
+      'Measure again when the machine is idle: throughput rose by 44 % during the run, and this machine may be the cause',
     ]);
   });
 
@@ -369,12 +369,12 @@ describe('the verdict', () => {
       return reasons[0];
     };
     expect(reasonWith({})).toBe(
-      'Use --warm-up 10s: in the first 5 s throughput was 60 % lower than in the rest, which makes the result 15 % too low',
+      'Use --warm-up 10s: in the first 5 s throughput was 60 % lower than in the rest of the run, which makes the result 15 % too low',
     );
     expect(reasonWith({ fromSeconds: 20, toSeconds: 31 })).toMatch(
-      /^Find out what happened then, or measure again: from 20 s to 31 s throughput/,
+      /^Investigate that period or measure again: from 20 s to 31 s throughput/,
     );
-    expect(reasonWith({ machineChange: -0.5 })).toMatch(/^Measure again when this machine is steady: in the/);
+    expect(reasonWith({ machineChange: -0.5 })).toMatch(/^Measure again when the machine is idle: in the/);
     // The charts' axis includes the warm-up, and the advice must be more than the run had.
     expect(reasonWith({}, 20)).toMatch(/^Use --warm-up 30s: from 20 s to 25 s throughput/);
     expect(reasonWith({ fromSeconds: 9, toSeconds: 13 }, 600)).toMatch(/: from 609 s to 613 s throughput/);
@@ -386,7 +386,7 @@ describe('the verdict', () => {
     expect(verdictOf({ ...late, wakeLateMs: 2 })).toEqual({
       kind: 'GENERATOR-BOUND',
       reasons: [
-        expect.stringMatching(/^Let the load come from a machine with less to do: .* late by 2\.00 ms$/),
+        expect.stringMatching(/^Generate the load from a less busy machine: .* late by 2\.00 ms$/),
       ],
     });
   });
@@ -482,8 +482,8 @@ describe('the verdict', () => {
         [{ loadThreadUtilization: 0.97 }, /: agent two: a load thread was busy 97 %/],
         [{ scheduleLagMs: latencies(30) }, /: agent two: operations started late by 30.00 ms/],
         [{ eventLoopDelayMs: { p99: 40, max: 50 } }, /: agent two: the load threads were late by 40.0 ms/],
-        [{ startLateMs: 120 }, /: agent two: it began up to 120.2 ms later than the others/],
-        [{ clockUncertaintyMs: 150 }, /: agent two: it began up to 150.5 ms later.* known to ±150.0 ms/],
+        [{ startLateMs: 120 }, /: agent two: the agent started up to 120.2 ms later than the others/],
+        [{ clockUncertaintyMs: 150 }, /: agent two: the agent started up to 150.5 ms later.* known to ±150.0 ms/],
       ] as const) {
         const { kind, reasons } = withSecond(changes);
         expect([kind, reasons.length]).toEqual(['GENERATOR-BOUND', 1]);
