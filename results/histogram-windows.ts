@@ -1,6 +1,5 @@
-// Reads histograms.hlog: how many operations of one kind had which latency, window by window. HdrHistogram's log keeps
-// latencies to a thousandth. Here they are counted in larger steps (latency-steps.ts), so that a run of a day fits into
-// memory.
+// Reads the per-window latency histograms in histograms.hlog. They are reduced to the coarser buckets of
+// latency-steps.ts, so that a day-long run fits in memory.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { decodeFromCompressedBase64 } from 'hdr-histogram-js';
@@ -11,17 +10,20 @@ import { fileLabel } from './tables.js';
 export interface HistogramWindow {
   fromSeconds: number;
   toSeconds: number;
-  /** Samples by step: step i holds latencies from `stepUs(i)` to `stepUs(i + 1)`; steps without samples are absent. */
+  /** Sample counts by step. Step i covers `stepUs(i)` to `stepUs(i + 1)`, and empty steps are absent. */
   counts: ReadonlyMap<number, number>;
 }
 
-/** A histogram: tag, start and length in seconds, maximum, and the encoded counts. */
+/** Matches a log line: tag, start and length in seconds, maximum, and encoded counts. */
 const line = /^Tag=([^,]*),([\d.]+),([\d.]+),[\d.]+,(\S+)$/;
 
 /** Tags of histograms other than an operation's response times. */
 const otherTimes = /:(?:service|schedule-lag|timeout|definite|indefinite)$/;
 
-/** The response times of each operation, by its label in file names. A killed run's incomplete last line is dropped. */
+/**
+ * Returns each operation's response times, keyed by its file label. An incomplete last line from a killed run
+ * is ignored.
+ */
 export async function readHistograms(path: string): Promise<Map<string, HistogramWindow[]>> {
   const windows = new Map<string, HistogramWindow[]>();
   let number = 0;

@@ -1,20 +1,20 @@
-// Latencies counted in steps of a tenth, the finest that an eye can see on a logarithmic axis: the cells of a heat map. Pure,
-// and free of anything that only Node.js has.
+// Logarithmic latency buckets ("steps") about 10% wide, used for heat maps. This file also runs in the
+// browser.
 import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 
-/** Steps between 1 µs and 10 µs, as between any latency and its tenfold. */
+/** The number of steps per factor of ten. */
 export const stepsPerDecade = 24;
 
-/** The shortest latency of a step, in microseconds. */
+/** Returns the lower bound of a step, in microseconds. */
 export function stepUs(step: number): number {
   return 10 ** (step / stepsPerDecade);
 }
 
-/** The samples of a histogram, by step. */
+/** Counts a histogram's samples by step. */
 export function stepCounts(of: Histogram): Map<number, number> {
   const steps = new StepCounter();
   const histogram = of as JsHistogram;
-  // Its iterators take thirty times as long.
+  // The library's iterators are thirty times slower than this loop.
   const last = histogram.countsArrayIndex(histogram.maxValue);
   for (let index = 0; index <= last; index++) {
     const count = histogram.getCountAtIndex(index);
@@ -23,16 +23,16 @@ export function stepCounts(of: Histogram): Map<number, number> {
   return steps.counts;
 }
 
-/** Counts ascending latencies by step. */
+/** Counts latencies by step. They must be added in ascending order. */
 export class StepCounter {
   readonly counts = new Map<number, number>();
-  /** The step of the last latency, and its end. */
+  /** The step of the previous latency, and that step's upper bound. */
   #step = 0;
   #endUs = 0;
 
   /**
-   * Latencies are whole microseconds: 3 stands for all from 2.5 to 3.5, over several steps. Without that, short
-   * latencies would leave gaps that no store has.
+   * A recorded 3 µs stands for 2.5 to 3.5 µs, so its count is spread over several steps. Otherwise short
+   * latencies would leave artificial gaps.
    */
   add(us: number, count: number): void {
     const { counts } = this;

@@ -1,13 +1,13 @@
-// results.json of a run folder: what CSV tables cannot hold, such as identity, configuration, verdict, and statistics of the
-// whole run. bench writes it, charts draw it; this file knows neither. The CSV tables are in tables.ts.
-// A part that is `optional` is absent in runs that did not have it, and in those of older versions.
+// The schema of results.json, which holds a run's identity, configuration, checks and overall statistics. The
+// CSV tables are defined in tables.ts. An optional field is absent if it does not apply to the run, or if an
+// older version wrote the file.
 import { conclusionSchema, outcomeSchema } from './checks.js';
 import * as z from 'zod';
 import { failureClasses } from './tables.js';
 
 /** Latencies of one operation in the measured phase, in milliseconds. */
 const latencyStatisticsSchema = z.object({
-  /** Samples. */
+  /** The number of samples. */
   count: z.number().int().positive(),
   min: z.number(),
   mean: z.number(),
@@ -23,20 +23,20 @@ export type LatencyStatistics = z.infer<typeof latencyStatisticsSchema>;
 const operationStatisticsSchema = z.object({
   /** Successful operations. */
   ok: z.number().int(),
-  /** Those of them that were reads and found no value. */
+  /** Successful reads that found no value. They are included in `ok`. */
   missing: z.number().int(),
   failed: z.number().int(),
-  /** What the successful operations count for; equal to `ok` unless the driver says more. */
+  /** Units of work completed. Equal to `ok` unless the driver reports its own units. */
   units: z.number(),
   /** `ok` per measured second. */
   opsPerSecond: z.number(),
-  /** Of successful operations, from the intended start; null without a sample. */
+  /** Latency of successful operations from their scheduled start. Null without samples. */
   responseTimeMs: latencyStatisticsSchema.nullable(),
-  /** Of successful operations, from the actual start. */
+  /** Latency of successful operations from their actual start. */
   serviceTimeMs: latencyStatisticsSchema.nullable(),
-  /** Of failed operations, from the intended start. */
+  /** Latency of failed operations from their scheduled start, by failure class. */
   failedTimeMs: z.record(z.enum(failureClasses), latencyStatisticsSchema.nullable()).optional(),
-  /** Failed attempts that were retried; they are no part of `ok` or `failed`. */
+  /** Failed attempts that were retried. They are not included in `ok` or `failed`. */
   retried: z.number().int().optional(),
   /** Operations that were due and never started: dropped at the in-flight limit, or skipped because they were late. */
   dropped: z.number().int().optional(),
@@ -52,11 +52,11 @@ const operationStatisticsSchema = z.object({
 });
 export type OperationStatistics = z.infer<typeof operationStatisticsSchema>;
 
-/** One reason for failure. */
+/** The count of one error code for one operation. */
 const errorCountSchema = z.object({
   operation: z.string(),
   code: z.string(),
-  /** The operation certainly had no effect; otherwise it may have had one. */
+  /** True if the operation certainly had no effect. Otherwise it may have taken effect. */
   definite: z.boolean(),
   count: z.number().int(),
   /** The message of one such error. */
@@ -71,7 +71,7 @@ const verdictSchema = z.object({
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 
-/** A bound that the run had to keep. */
+/** The result of one threshold. */
 const thresholdOutcomeSchema = z.object({
   threshold: z.string(),
   /** True only when the outcome is `passed`. */
@@ -79,16 +79,16 @@ const thresholdOutcomeSchema = z.object({
   outcome: outcomeSchema.optional(),
   /** In ops/s, milliseconds, or a share; null without a sample. */
   value: z.number().nullable(),
-  /** The value as a text. */
+  /** The formatted value, and why it is not enough if the outcome is inconclusive. */
   measured: z.string(),
 });
 export type ThresholdOutcome = z.infer<typeof thresholdOutcomeSchema>;
 
-/** A span of the run that charts shade, in seconds since the start. */
+/** A period that charts shade, in seconds since the start of the run. */
 const annotationSchema = z.object({
   /**
-   * `starting`: killed servers were started again and were not ready yet. `recovery`: from the end of a fault until
-   * throughput was as before it.
+   * `starting` lasts while restarted servers are not ready yet. `recovery` lasts from the end of a fault
+   * until the load has recovered.
    */
   kind: z.enum(['fault', 'starting', 'recovery', 'warm-up', 'cool-down']),
   label: z.string(),
@@ -97,38 +97,41 @@ const annotationSchema = z.object({
 });
 export type Annotation = z.infer<typeof annotationSchema>;
 
-/** A test of one series of windows for a trend: Mann-Kendall's p-value, and Theil and Sen's change over the phase. */
+/**
+ * A trend test over the windows: the Mann-Kendall p-value, and the Theil-Sen estimate of the change over the
+ * phase.
+ */
 const trendSchema = z.object({ pValue: z.number(), relativeChange: z.number(), isTrend: z.boolean() });
 export type Trend = z.infer<typeof trendSchema>;
 
-/** The machine in the measured phase; null for what its system does not tell. */
+/** The machine's load during the measured phase. A field is null if the system does not report it. */
 const machineLoadSchema = z.object({
-  /** Share of all processors that was in use, 0 to 1. */
+  /** Total CPU usage, from 0 to 1. */
   cpuShare: z.number(),
-  /** In use by other programs than the load generator and the servers that it started. */
+  /** CPU usage by programs other than the load generator and the servers that it started. */
   othersShare: z.number().nullable(),
-  /** Taken by the host of a virtual machine. */
+  /** CPU steal time on a virtual machine. */
   stolenShare: z.number().nullable(),
-  /** Share of the time in which some program waited for a processor. */
+  /** The share of time in which some process was waiting for a CPU. */
   waitingShare: z.number().nullable(),
-  /** Share of the time in which a container was held back by its own limit. */
+  /** The share of time in which the container was throttled by its CPU limit. */
   throttledShare: z.number().nullable(),
-  /** Change in speed of a fixed piece of work, from the beginning to the end: 0.4 is 40 % faster. */
+  /** The change in speed of a fixed calculation from start to end. 0.4 means 40% faster. */
   speedChange: z.number(),
 });
 export type MachineLoad = z.infer<typeof machineLoadSchema>;
 
-/** A stretch of the run that was faster or slower than the rest, and makes the result of the whole run another one. */
+/** A period that was faster or slower than the rest of the run, by enough to distort the overall result. */
 const stretchSchema = z.object({
   of: z.enum(['throughput', 'medianResponseTime']),
   /** Seconds since the measured phase began. */
   fromSeconds: z.number(),
   toSeconds: z.number(),
-  /** Of its mean from that of the rest: -0.4 is 40 % lower. */
+  /** The period's mean relative to the mean of the rest. -0.4 means 40% lower. */
   relativeChange: z.number(),
-  /** Of the mean of all windows from that of the rest. */
+  /** The overall mean relative to the mean of the rest. */
   relativeEffect: z.number(),
-  /** Of the machine in that stretch, in what it had to give; null where that is not known. */
+  /** The change in available CPU capacity during the period, or null if unknown. */
   machineChange: z.number().nullable(),
 });
 export type Stretch = z.infer<typeof stretchSchema>;
@@ -138,11 +141,11 @@ const steadyStateSchema = z.object({
   windows: z.number().int(),
   throughput: trendSchema.nullable(),
   medianResponseTime: trendSchema.nullable(),
-  /** What the machine itself had to give: its speed, without what others took. */
+  /** The trend in available CPU capacity: the machine's speed, less what other programs used. */
   machine: trendSchema.nullable().optional(),
-  /** null when there was none, beyond chance. */
+  /** Null if no period was significantly different. */
   stretch: stretchSchema.nullable().optional(),
-  /** Why there was no test; the trends are null then. */
+  /** Why the test was skipped. The trends are null in that case. */
   notTested: z.string().nullable(),
 });
 export type SteadyState = z.infer<typeof steadyStateSchema>;
@@ -158,7 +161,7 @@ const runEndSchema = z.enum([
 ]);
 export type RunEnd = z.infer<typeof runEndSchema>;
 
-/** A generator's name and parameters; a parameter may be a generator again. */
+/** A generator's name and parameters. A parameter may itself be a generator. */
 type GeneratorSpecRow = readonly (string | number | GeneratorSpecRow)[];
 const generatorSpecSchema: z.ZodType<GeneratorSpecRow> = z.lazy(() =>
   z.array(z.union([z.string(), z.number(), generatorSpecSchema])).readonly(),
@@ -166,7 +169,7 @@ const generatorSpecSchema: z.ZodType<GeneratorSpecRow> = z.lazy(() =>
 
 const thinkTimeSchema = z.object({ kind: z.enum(['constant', 'exponential']), meanMs: z.number() });
 
-/** A span of the offered rate in operations per second; see bench/schedule/rate-profile.ts. */
+/** One segment of the rate profile, in operations per second. See bench/schedule/rate-profile.ts. */
 const rateSpanSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('hold'), seconds: z.number(), rate: z.number() }),
   z.object({ kind: z.literal('ramp'), seconds: z.number(), fromRate: z.number(), toRate: z.number() }),
@@ -196,17 +199,20 @@ const scheduleOutcomeSchema = z.object({
 });
 export type ScheduleOutcome = z.infer<typeof scheduleOutcomeSchema>;
 
-/** A fault in the middle of the run, and its effect on the load. null stands for what was not seen. */
+/** A fault and its effect on the load. A field is null if it was not observed. */
 const faultReportSchema = z.object({
   label: z.string(),
   kind: z.string(),
   target: z.array(z.string()),
   fromSeconds: z.number(),
-  /** When it began to be undone: a killed server was started again, and was ready at `toSeconds`. */
+  /**
+   * When undoing the fault began. For a killed server this is its restart, and `toSeconds` is when it was
+   * ready.
+   */
   undoneFromSeconds: z.number().optional(),
-  /** null when it lasted to the end, as for a server that was killed and not started again. */
+  /** Null if the fault lasted until the end of the run, as for a server that was not restarted. */
   toSeconds: z.number().nullable(),
-  /** `cut-short`: the run ended first. `failed`: `message` says why. */
+  /** `cut-short` means that the run ended first. For `failed`, `message` gives the reason. */
   state: z.enum(['done', 'cut-short', 'failed', 'not-begun']),
   message: z.string().nullable(),
   /** The file with the output of a command. */
@@ -221,11 +227,11 @@ const faultReportSchema = z.object({
       beforePerSecond: z.number().nullable(),
       /** Throughput of the worst second. */
       lowestPerSecond: z.number().nullable(),
-      /** lowest / before. */
+      /** The ratio of the lowest throughput to the throughput before the fault. */
       depth: z.number().nullable(),
       /** Failures from the beginning of the fault to the recovery. */
       errors: z.number().int(),
-      /** From the beginning of the fault to the first failure. */
+      /** Time from the start of the fault to the first failure. */
       firstErrorSeconds: z.number().nullable(),
       worstLatencyMs: z.number().nullable(),
       /**
@@ -247,15 +253,15 @@ const verificationSchema = z.object({
   keys: z.number().int(),
   reads: z.number().int(),
   writes: z.number().int(),
-  /** Reads whose values the driver did not hand over. */
+  /** Reads whose values the driver did not report. */
   unseenReads: z.number().int(),
-  /** One in so many keys was checked, with all of its operations. */
+  /** One in this many keys was checked, with all of its operations. */
   sampledOneIn: z.number().int(),
   /** Keys whose linearizability was not decided. Only results of version 0.1 have any. */
   undecidedKeys: z.number().int(),
   /**
-   * The reads after the run of each checked key that had an acknowledged write, or a value from before the run. `skipped`
-   * says why there were none.
+   * The final reads, one for each checked key that had an acknowledged write or an earlier value. `skipped`
+   * says why none were made.
    */
   audit: z.object({ keys: z.number().int(), unread: z.number().int(), skipped: z.string().nullable(),
   /** Why some keys stayed unread. */
@@ -274,15 +280,18 @@ const verificationSchema = z.object({
       collidingKeys: z.number().int(),
     })
     .optional(),
-  /** Count by kind. */
+  /** The number of violations of each kind. */
   violations: z.record(z.string(), z.number().int()),
   expected: z.array(z.string()),
-  /** The expectations that were not met. */
+  /** The required guarantees that were violated. */
   broken: z.array(z.string()),
-  /** A stale read gave an older value than one acknowledged before it began. That alone is no violation. */
+  /**
+   * A stale read returned something older than a write that was acknowledged before it began. Only
+   * `linearizable` forbids that.
+   */
   staleness: z.object({
     staleReads: z.number().int(),
-    /** Of all reads. */
+    /** Stale reads as a share of all reads. */
     share: z.number(),
     /** Milliseconds from the newer value's acknowledgement to the start of the read. */
     ageMs: spreadSchema.nullable(),
@@ -297,12 +306,12 @@ const agentReportSchema = z.object({
   name: z.string(),
   host: z.string(),
   cpus: z.number().int(),
-  /** Numbers of its load threads, from 1, as in measurements.csv. */
+  /** Its load threads' numbers, starting at 1 as in measurements.csv. */
   threads: z.array(z.number().int()),
   workers: z.number().int(),
-  /** Greatest possible difference between its clock and that of the machine that led the run. */
+  /** The maximum possible offset between its clock and the coordinator's. */
   clockUncertaintyMs: z.number(),
-  /** Delay of its last thread's start, by its own clock. */
+  /** How late its last thread started, by its own clock. */
   startLateMs: z.number(),
   loadThreadUtilization: z.number(),
   /** null in a closed loop. */
@@ -319,34 +328,34 @@ export type AgentReport = z.infer<typeof agentReportSchema>;
 
 const runSchema = z.object({
   id: z.string(),
-  /** As --name, --tag and --note gave them. */
+  /** The values of --name, --tag and --note. */
   name: z.string().optional(),
   tags: z.array(z.string()).readonly().optional(),
   note: z.string().optional(),
-  /** ISO 8601, UTC; the moment when the first operation could start. */
+  /** When the first operation could start, in ISO 8601 and UTC. */
   startedAt: z.string(),
-  /** Of the measured phase, without warm-up and cool-down; null when only the number of operations was limited. */
+  /** The planned length of the measured phase. Null if only the number of operations was limited. */
   plannedSeconds: z.number().nullable(),
   measuredSeconds: z.number(),
   end: runEndSchema,
   /** The driver's reason to abort the run. */
   abortReason: z.string().optional(),
-  /** Operations of warm-up and cool-down, which no statistics count. */
+  /** Operations in the warm-up and cool-down, which are excluded from all statistics. */
   outside: z.object({ ok: z.number().int(), failed: z.number().int() }).optional(),
 });
 
-/** A text, its words, or several commands that were sent together. */
+/** A command as a string, as a list of arguments, or as several commands sent together. */
 const commandSchema = z.union([z.string(), z.array(z.string()), z.array(z.array(z.string()))]);
 
 const outcomesSchema = z.record(z.string(), z.enum(['ok', 'missing', 'failed']));
 
-/** The configuration in force. */
+/** The effective configuration. */
 const configSchema = z.object({
   driver: z.string(),
   /** `max`: a closed loop; `rate`: an open loop with a `schedule`. */
   mode: z.enum(['max', 'rate']),
   schedule: scheduleConfigSchema.nullable().optional(),
-  /** Between two operations of a worker in a closed loop; null for none. */
+  /** The pause between a worker's operations in a closed loop, or null for none. */
   thinkTime: thinkTimeSchema.nullable().optional(),
   rampUpSeconds: z.number().optional(),
   warmUpSeconds: z.number().optional(),
@@ -360,17 +369,17 @@ const configSchema = z.object({
   concurrentWorkers: z.number().int(),
   threads: z.number().int(),
   connections: z.string(),
-  /** Whether built-in drivers waited for replies without sleeping. */
+  /** Whether built-in drivers busy-polled for replies. */
   busyPoll: z.boolean().optional(),
   operations: z.array(
     z.object({
       name: z.string(),
       weight: z.number(),
-      /** The driver's operation, where it has another name. */
+      /** The driver's operation, if it differs from the name. */
       operation: z.string().optional(),
-      /** A command of the store in its place. */
+      /** The store command that was sent instead of a driver operation. */
       command: commandSchema.optional(),
-      /** What its replies counted as, where it has rules of its own. */
+      /** This operation's own rules for classifying replies. */
       outcomes: outcomesSchema.optional(),
       keyGenerator: generatorSpecSchema.optional(),
       valueGenerator: generatorSpecSchema.optional(),
@@ -380,16 +389,16 @@ const configSchema = z.object({
       thinkTime: thinkTimeSchema.optional(),
     }),
   ),
-  /** What replies counted as, where the user has said so for the whole run. */
+  /** The run's rules for classifying replies. */
   outcomes: outcomesSchema.optional(),
-  /** How a worker chooses its next operation, where weight alone does not decide. */
+  /** How a worker picks its next operation. Omitted when it is random by weight. */
   order: z
     .union([
       z.enum(['random', 'even', 'sequence']),
       z.object({ transitions: z.record(z.string(), z.record(z.string(), z.number())) }),
     ])
     .optional(),
-  /** The replayed trace, which decides on keys, sizes and moments. */
+  /** The replayed trace, which supplies keys, sizes and start times. */
   trace: z
     .object({
       file: z.string(),
@@ -401,7 +410,7 @@ const configSchema = z.object({
     .optional(),
   /** The named workload that the configuration came from. */
   workload: z.string().optional(),
-  /** The records that were put before the run. */
+  /** The records that were written before the run. */
   preload: z
     .object({
       keyGenerator: generatorSpecSchema,
@@ -409,11 +418,11 @@ const configSchema = z.object({
       command: commandSchema.optional(),
     })
     .optional(),
-  /** Commands that were run once, before the records were put and after the run. */
+  /** Commands that ran once, before the preload and after the run. */
   setup: z.array(z.string()).optional(),
   teardown: z.array(z.string()).optional(),
   keyGenerator: generatorSpecSchema,
-  /** Every key begins with it. */
+  /** The prefix of every key. */
   keyPrefix: z.string().optional(),
   valueGenerator: generatorSpecSchema,
   /** Equal for runs with the same operations, keys and values. */
@@ -428,28 +437,28 @@ const configSchema = z.object({
   driverOptions: z.record(z.string(), z.unknown()),
 });
 
-/** What the load generator itself used. With several machines: sums, or the values of the worst. */
+/** The load generator's own resource usage. With agents, each field is the sum or the worst value. */
 const generatorSchema = z.object({
-  /** CPU time (user and system) of the generator's process per operation, in microseconds; with warm-up and cool-down. */
+  /** The generator's user and system CPU time per operation, including warm-up and cool-down. */
   cpuUsPerOp: z.number(),
   /** Share of the measured phase that the busiest load thread spent working, 0 to 1. */
   loadThreadUtilization: z.number(),
   /**
-   * From the moment when an operation could have started (it was due and a worker was free) to its start: what the
-   * generator itself adds to response times. null in a closed loop, which has no schedule.
+   * The delay from when an operation could have started (it was due and a worker was free) to its start. This
+   * is what the generator adds to response times. Null in a closed loop.
    */
   scheduleLagMs: latencyStatisticsSchema.nullable(),
-  /** How late the machine wakes a sleeping thread, 99th percentile: no generator that sleeps can be earlier. */
+  /** The p99 delay with which the machine wakes a sleeping thread. It is a floor on schedule lag. */
   wakeLateMs: z.number().optional(),
   rssBytesMax: z.number(),
   /** Resident memory after one minute (or at the start of a shorter run) and at the end. */
   rssBytesEarly: z.number(),
   rssBytesEnd: z.number(),
-  /** CPU time of the generator's process, in processors. */
+  /** The generator's average CPU usage, in cores. */
   cpuCores: z.number().optional(),
-  /** Share of all processors that was in use, by any process. */
+  /** The machine's total CPU usage, from 0 to 1. */
   machineCpuShare: z.number().nullable().optional(),
-  /** Of the load threads in the measured phase. */
+  /** The load threads' event loop delay in the measured phase. */
   eventLoopDelayMs: z.object({ p99: z.number(), max: z.number() }).optional(),
   gcPauses: z.object({ count: z.number().int(), totalMs: z.number(), maxMs: z.number() }).optional(),
   agents: z.array(agentReportSchema).optional(),
@@ -459,12 +468,14 @@ export const resultsSchema = z.object({
   schemaVersion: z.literal(1),
   run: runSchema,
   config: configSchema,
-  /** The measured store: a line for people, and the endpoints. */
+  /** The store under test: a readable description and its endpoints. */
   target: z.object({ description: z.string(), endpoints: z.array(z.string()) }),
   versions: z.object({
     rkv: z.string(),
     node: z.string(),
-    /** The Git commit of the folder that the run was started in, with `-dirty` if files had changed; null without one. */
+    /**
+     * The Git commit of the working directory, with `-dirty` if it had changes. Null outside a repository.
+     */
     commit: z.string().nullable().optional(),
   }),
   machine: z.object({
@@ -478,7 +489,7 @@ export const resultsSchema = z.object({
   conclusion: conclusionSchema.optional(),
   verdict: verdictSchema,
   thresholds: z.array(thresholdOutcomeSchema).optional(),
-  /** In the order of their times. */
+  /** The faults in time order. */
   faults: z.array(faultReportSchema).optional(),
   verification: verificationSchema.optional(),
   total: operationStatisticsSchema,
@@ -487,19 +498,19 @@ export const resultsSchema = z.object({
   schedule: scheduleOutcomeSchema.nullable().optional(),
   steadyState: steadyStateSchema.optional(),
   errors: z.array(errorCountSchema),
-  /** Size of operations.trace; `isWhole` is false when there were more operations than can be replayed. */
+  /** The size of operations.trace. `isWhole` is false if the run had more operations than can be replayed. */
   recorded: z
     .object({ operations: z.number().int(), bytes: z.number().int(), isWhole: z.boolean() })
     .optional(),
-  /** With `--clean-up`: how many keys of the prefix were deleted after the run, and why not all of them. */
+  /** The result of `--clean-up`: the number of keys deleted, and the reason if some remain. */
   cleanUp: z
     .object({ keyPrefix: z.string(), deleted: z.number().int(), problem: z.string().nullable() })
     .optional(),
-  /** Why the commands of `teardown` did not all succeed. */
+  /** The error of a teardown command that failed. */
   teardownProblem: z.string().optional(),
-  /** Files that are missing or end too early, as on a full disk. */
+  /** Files that are missing or truncated, for example because the disk was full. */
   unwritten: z.array(z.object({ file: z.string(), reason: z.string() })).optional(),
-  /** Live sinks of metrics: windows sent to each, failures, and the first problem. */
+  /** For each live metrics sink: the windows sent, the failures, and the first error. */
   sinks: z
     .array(
       z.object({
@@ -510,7 +521,7 @@ export const resultsSchema = z.object({
       }),
     )
     .optional(),
-  /** `--server-metrics`: series recorded of each page, those beyond the limit, and pages that could not be read. */
+  /** For each `--server-metrics` URL: the series recorded, those over the limit, and failed scrapes. */
   serverMetrics: z
     .array(
       z.object({

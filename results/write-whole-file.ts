@@ -1,8 +1,8 @@
-// Replaces a file at once: readers see the old content or the whole new one, whatever fails.
+// Replaces a file atomically, so that readers see either the old content or all of the new.
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
-/** Rejects with the error of the disk; the old file is then as it was. */
+/** Rejects with the file system's error, leaving the old file unchanged. */
 export async function writeWholeFile(path: string, content: string | Uint8Array): Promise<void> {
   // In the same folder, because a rename works only within one file system.
   const temporary = join(dirname(path), `.${basename(path)}.${process.pid}.tmp`);

@@ -1,4 +1,4 @@
-// `rkv bench`: the verbs of the load generator.
+// Registers the subcommands of `rkv bench`.
 import type { CommandModule } from 'yargs';
 import { compareCommand } from '../compare/compare-command.js';
 import { fromCommand } from '../from/from-command.js';

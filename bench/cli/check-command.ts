@@ -1,4 +1,4 @@
-// `rkv bench check`: makes all the checks that `run` makes before it starts, and prints the plan or every problem.
+// `rkv bench check` validates a configuration as `run` does, and prints the plan or every problem.
 
 import type { Argv, CommandModule } from 'yargs';
 import { commandText } from '../commands/command-template.js';
@@ -59,7 +59,7 @@ interface CheckedPlan {
   hash: string;
 }
 
-/** The plan; of several tests, that of the first one, and all of them as `tests`. */
+/** For a suite of tests, prints the first plan at the top level and all plans under `tests`. */
 function checkedJson(checked: readonly CheckedPlan[]): string {
   const all = checked.map(({ plan, notes, hash }) => ({
     workloadHash: hash,

@@ -1,4 +1,5 @@
-// `rkv bench list` and `rkv bench drivers`: the workloads, generators, drivers and random algorithms to choose from.
+// `rkv bench list` and `rkv bench drivers` print the available workloads, generators, drivers and random
+// algorithms.
 import type { CommandModule } from 'yargs';
 import { builtInDriver, builtInDriverNames } from '../../drivers/index.js';
 import { namedWorkloads, recordsDefault } from '../config/workloads.js';
@@ -36,7 +37,7 @@ export const listCommand: CommandModule<object, ListArguments> = {
         })),
         {
           name: redisBenchmark,
-          about: 'the tests of that tool, one after the other, on the drivers redis and rkv',
+          about: 'redis-benchmark’s tests in sequence, for the redis and rkv drivers',
           details: [
             `--workload ${redisBenchmark}:TESTS:KEYS (default all tests, on one key)`,
             `tests: ${redisTests.map(({ name }) => name).join(', ')}`,

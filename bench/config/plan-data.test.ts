@@ -60,7 +60,7 @@ test('each text of a setup is a command, and so is each list of words', () => {
   expect(wordsOf(['FLUSHDB', ['SET', 'a', 'b c']])).toEqual(['FLUSHDB', 'SET a b c']);
   expect(planOf({})).not.toHaveProperty('setup');
   expect(() => planOf({ setup: 'SET {ky} 1' })).toThrow(
-    /setup: \{ky\} is no placeholder; did you mean \{key\}/,
+    /setup: \{ky\} is not a placeholder; did you mean \{key\}/,
   );
   expect(() => planOf({ teardown: 'X' }, { takesCommands: false })).toThrow(/teardown: .*no commands/);
 });

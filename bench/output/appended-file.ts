@@ -1,20 +1,19 @@
-// A file that grows while a run lasts. Appended rows are in the file when `append` returns, so a killed run leaves
-// whole rows. A full disk costs neither the run nor a row: rows wait in memory, and are written as soon as there is
-// room.
+// An append-only result file. Rows are written before `append` returns, so a killed run leaves only whole
+// rows. On a full disk, rows are buffered in memory and written once there is space.
 import { closeSync, ftruncateSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
 
-/** Bytes that may wait for room; beyond them the file ends. A higher value bridges a longer time and takes memory. */
+/** The maximum number of bytes buffered while the disk is full. Beyond it, the file is left incomplete. */
 const waitingBytesMax = 8 * 2 ** 20;
-/** The longest row. */
+/** The maximum length of a row. */
 const rowBytesMax = 4096;
 
 export class AppendedFile {
   readonly name: string;
-  /** The length of the file, always at the end of a chunk. */
+  /** The file's length, which is always on a chunk boundary. */
   bytes = 0;
-  /** Why rows are missing at the end of the file; undefined while it is complete. */
+  /** Why the file is incomplete, or undefined while it is complete. */
   problem: string | undefined;
   readonly #file: number;
   #waiting: Uint8Array[] = [];
@@ -23,7 +22,7 @@ export class AppendedFile {
 
   constructor(path: string) {
     this.name = basename(path);
-    // In append mode writes go to the end even after the file was cut.
+    // Append mode keeps writing at the end even after the file has been truncated.
     this.#file = openSync(path, 'ax+');
   }
 
@@ -36,7 +35,7 @@ export class AppendedFile {
     if (this.#waitingBytes > waitingBytesMax) this.#end();
   }
 
-  /** Writes the waiting rows, as far as there is room. */
+  /** Writes as many buffered rows as fit on the disk. */
   flush(): void {
     while (this.#waiting.length > 0) {
       const next = this.#waiting[0]!;
@@ -55,7 +54,7 @@ export class AppendedFile {
     if (!this.#hasEnded) this.problem = undefined;
   }
 
-  /** Ends the file after the last whole line within `bytesMax`, and frees the rest. */
+  /** Truncates the file after the last whole line within `bytesMax`. */
   endWithLine(bytesMax: number): void {
     const from = Math.max(0, Math.min(this.bytes, bytesMax) - rowBytesMax);
     const tail = Buffer.alloc(Math.min(this.bytes, bytesMax) - from);
@@ -70,7 +69,10 @@ export class AppendedFile {
     this.bytes = bytes;
   }
 
-  /** Later rows are ignored: an agent may still send some before it learns of the end. */
+  /**
+   * Rows appended after this are ignored, because an agent may send some before it learns that the run has
+   * ended.
+   */
   close(): void {
     this.flush();
     this.#end();
@@ -84,12 +86,12 @@ export class AppendedFile {
   }
 }
 
-/** How many bytes a large file keeps when the others need room: half of them, or all but 16 MiB. */
+/** Returns how much of a large file to keep when other files need space. It frees half, up to 16 MiB. */
 export function keptBytes(bytes: number): number {
   return Math.max(Math.floor(bytes / 2), bytes - 16 * 2 ** 20);
 }
 
-/** A table with the separators of basho_bench: fields by comma and space, lines by LF. */
+/** A CSV file in basho_bench's style: fields are separated by a comma and a space, and lines end with LF. */
 export class CsvFile {
   readonly file: AppendedFile;
 
@@ -101,7 +103,7 @@ export class CsvFile {
 
   append(rows: readonly (readonly (string | number)[])[]): void {
     if (rows.length === 0) return;
-    // Numbers with a fixed number of decimals come as strings, and are written unquoted.
+    // Fixed-point numbers are passed as strings and must not be quoted.
     this.file.append(
       stringify(rows as (string | number)[][], { delimiter: ', ', record_delimiter: '\n', quote: false }),
     );
@@ -114,36 +116,36 @@ export class CsvFile {
 
 type Cell = string | number | QuotedText;
 
-/** A text that stands in quotes, whatever is in it. */
+/** A cell that is always quoted. */
 interface QuotedText {
   quotedText: string;
 }
 
-/** Rows as RFC 4180 has them: fields by comma, quotes where they are needed. */
+/** Formats rows according to RFC 4180. */
 export function quotedRows(rows: readonly (readonly Cell[])[]): string {
   const object = (cell: unknown) => ({ value: (cell as QuotedText).quotedText, quoted: true });
   return stringify(rows as Cell[][], { record_delimiter: '\n', cast: { object } });
 }
 
-/** What spreadsheets make a date or a truth value of. */
+/** Matches words that spreadsheets convert to dates or booleans. */
 const mistaken = /^(?:true|false|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[-/ ]?\d+)$/i;
 
 /**
- * A text from outside, such as a key or a label: in quotes where a spreadsheet would take it for a formula, a date or another
- * number than is written there. `42` stays bare, `007` and `=1+1` do not.
+ * Quotes untrusted text, such as a key or label, if a spreadsheet would read it as a formula, a date or a
+ * different number. `42` stays unquoted, while `007` and `=1+1` are quoted.
  */
 export function textCell(text: string): Cell {
   const isNumber = String(Number(text)) === text && Number.isSafeInteger(Number(text));
-  // The pattern of all letters takes a millisecond to compile, which the first row of a run would cost its load.
+  // Try ASCII first: compiling the Unicode pattern takes a millisecond, which would delay the load.
   const isWord = (/^[a-z_]/.test(text) || /^\p{L}/u.test(text)) && !mistaken.test(text);
   return text === '' || isNumber || isWord ? text : { quotedText: text };
 }
 
-/** Why a file could not be written, for people. Rethrows errors that are not the file system's. */
+/** Explains why a file could not be written. Rethrows anything that is not a file system error. */
 export function reasonOfFailure(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'ENOSPC') return 'the disk is full';
-  if (code === 'EDQUOT') return 'the disk quota is used up';
+  if (code === 'EDQUOT') return 'the disk quota is exceeded';
   if (!/^E[A-Z0-9]+$/.test(code)) throw error;
   return (error as Error).message;
 }

@@ -1,6 +1,5 @@
-// A histogram as HdrHistogram's logs hold it: its compressed encoding, version 2, in Base64. The encoder of
-// hdr-histogram-js visits every counter, which takes the store's processor for milliseconds in each window; this one
-// visits those in use.
+// Encodes histograms in HdrHistogram's compressed V2 format, in Base64. The encoder in hdr-histogram-js
+// visits every counter, which takes milliseconds per window. This one visits only the non-empty counters.
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { LatencyHistogram } from '../statistics/index.js';
 
@@ -8,9 +7,9 @@ const plainCookie = 0x1c84_9313;
 const compressedCookie = 0x1c84_9314;
 const headBytes = 40;
 const significantDigits = 3;
-/** A gap and a count. */
+/** The maximum encoded size of one gap and one count. */
 const counterBytesMax = 3 + 8;
-/** A small window and hash table: with the defaults, zlib clears 256 KiB for some hundred bytes. */
+/** With its default settings, zlib clears 256 KiB to compress a few hundred bytes. */
 const smallInput = { windowBits: 11, memLevel: 4, chunkSize: 2048 };
 
 export function encodeHistogram(histogram: LatencyHistogram): string {
@@ -28,7 +27,7 @@ export function encodeHistogram(histogram: LatencyHistogram): string {
   plain.writeUInt32BE(plainCookie, 0);
   plain.writeUInt32BE(end - headBytes, 4);
   plain.writeUInt32BE(significantDigits, 12);
-  // The lowest and the highest value, each in 64 bits, and the ratio for histograms of fractions.
+  // Write the lowest and highest trackable value (64 bits each), and the integer-to-double conversion ratio.
   plain.writeUInt32BE(1, 20);
   plain.writeUInt32BE(histogram.coveredUs, 28);
   plain.writeDoubleBE(1, 32);
@@ -40,8 +39,8 @@ export function encodeHistogram(histogram: LatencyHistogram): string {
 }
 
 /**
- * Calls `visit` for each counter in use, in growing order, without building a histogram. Throws an Error if the text is
- * not a histogram as rkv writes it: of three digits, from 1 on.
+ * Calls `visit` for each non-empty counter in ascending order, without building a histogram. Throws unless
+ * the histogram has rkv's layout (three significant digits, lowest value 1).
  */
 export function visitCounters(encoded: string, visit: (index: number, count: number) => void): void {
   const plain = inflateSync(Buffer.from(encoded, 'base64').subarray(8), { chunkSize: 4096 });
@@ -49,7 +48,7 @@ export function visitCounters(encoded: string, visit: (index: number, count: num
     plain.readUInt32BE(0) === plainCookie &&
     plain.readUInt32BE(12) === significantDigits &&
     plain.readUInt32BE(20) === 1;
-  if (!isOwn) throw new Error('histograms.hlog has a histogram that rkv has not written');
+  if (!isOwn) throw new Error('histograms.hlog contains a histogram that rkv did not write');
   const end = Math.min(plain.length, headBytes + plain.readUInt32BE(4));
   for (let at = headBytes, index = 0; at < end; ) {
     let byte = plain[at++]!;
@@ -65,12 +64,15 @@ export function visitCounters(encoded: string, visit: (index: number, count: num
   }
 }
 
-/** The highest value that a counter stands for. The first 2048 are exact; then each 1024 are twice as wide. */
+/**
+ * Returns the highest value in a counter. The first 2048 counters are exact; after that, the width doubles
+ * every 1024.
+ */
 export function highestOfCounter(index: number): number {
   return index < 2048 ? index : ((index % 1024) + 1025) * (1 << ((index >> 10) - 1)) - 1;
 }
 
-/** Seven bits a byte, the lowest first; returns the end. */
+/** Writes a LEB128 integer and returns its end offset. */
 function writeVarint(bytes: Buffer, start: number, value: number): number {
   let at = start;
   let rest = value;

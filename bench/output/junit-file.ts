@@ -15,7 +15,7 @@ export interface JunitSuite {
   conclusion: Conclusion;
 }
 
-/** Call it before a long run: rejects when `writeJunit` would fail, and leaves no file. */
+/** Checks before a long run that the file can be written, without leaving it behind. */
 export async function checkJunit(path: string): Promise<void> {
   const isThere = existsSync(path);
   const file = await open(path, 'a').catch((error: Error) => refuse(path, error));
@@ -59,7 +59,7 @@ function caseLines({ name, outcome, reason, required }: Check): string[] {
 const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
 
 function attribute(text: string): string {
-  // XML has no form for most control characters.
+  // XML cannot represent most control characters.
   const line = oneLine(text, Number.POSITIVE_INFINITY);
   return line.replace(/[&<>"]/g, (character) => entities[character]!);
 }

@@ -1,7 +1,6 @@
-// The files of a run's folder, except for charts: one class or function per file, which knows its format. Those that
-// grow with the run are classes around an `AppendedFile`; the others are written whole. results/README.md describes
-// each file for users, results/tables.ts defines the columns, and bench/run/run-files.ts decides when what is
-// written.
+// The writers of a run's result files, one per format. Files that grow during the run are classes around an
+// `AppendedFile`, and the others are written at once. results/tables.ts defines the columns, and
+// bench/run/run-files.ts decides when each file is written.
 
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,8 +27,8 @@ import { AppendedFile, CsvFile, keptBytes, quotedRows, textCell } from './append
 import { encodeHistogram } from './histogram-encoding.js';
 
 /**
- * The two operations whose files would have one name, or undefined. Names that differ by case alone collide, too:
- * there are file systems that do not tell them apart.
+ * Returns two operations whose file names would collide, if any. The comparison ignores case, as some file
+ * systems do.
  */
 export function collidingOperations(operations: readonly string[]): [string, string] | undefined {
   const seen = new Map<string, string>();
@@ -43,8 +42,8 @@ export function collidingOperations(operations: readonly string[]): [string, str
 }
 
 /**
- * summary.csv and <op>_latencies.csv: a row per window, byte for byte as basho_bench formats it. Where service times
- * differ from response times, <op>_service.csv has them in the same columns.
+ * Writes summary.csv and <op>_latencies.csv with one row per window, in exactly basho_bench's format. If
+ * service times differ from response times, <op>_service.csv has them in the same columns.
  */
 export class WindowTables {
   readonly #summary: CsvFile;
@@ -66,7 +65,7 @@ export class WindowTables {
     return [this.#summary, ...this.#latencies, ...this.#service].map(({ file }) => file);
   }
 
-  /** `latencies` and `service` in the order of the operations. */
+  /** `latencies` and `service` have one entry per operation. */
   append(summary: SummaryRow, latencies: readonly LatencyRow[], service: readonly LatencyRow[] = []): void {
     const [elapsed, window] = [seconds(summary.elapsedSeconds), seconds(summary.windowSeconds)];
     const cells = { ...summary, elapsed, window };
@@ -88,19 +87,22 @@ export class WindowTables {
 function latencyCells(row: LatencyRow): (string | number)[] {
   const { elapsedSeconds, windowSeconds, n, minUs, meanUs, medianUs, p95Us, p99Us, p999Us, maxUs, errors } =
     row;
-  // Without samples basho_bench writes whole zeros; an operation that succeeds may count for no units.
+  // basho_bench writes an integer 0 when there are no samples. `n` alone cannot tell, because a success may
+  // count for zero units.
   const mean = n === 0 && meanUs === 0 ? 0 : meanUs.toFixed(1);
   const latencies = [Math.round(minUs), mean, medianUs, p95Us, p99Us, p999Us, Math.round(maxUs)];
   return [seconds(elapsedSeconds), seconds(windowSeconds), n, ...latencies, errors];
 }
 
-/** Rounded to microseconds, the resolution of the clock, and always written as a float, as Erlang does. */
+/** Rounds to microseconds and always includes a decimal point, as Erlang does. */
 function seconds(value: number): string {
   const rounded = Math.round(value * 1e6) / 1e6;
   return Number.isInteger(rounded) ? rounded.toFixed(1) : String(rounded);
 }
 
-/** schedule.csv: per window of an open loop, the operations offered and the schedule lag. */
+/**
+ * Writes schedule.csv, which has the offered operations and the schedule lag in each window of an open loop.
+ */
 export class ScheduleFile {
   readonly #file: CsvFile;
 
@@ -138,7 +140,7 @@ export class HistogramLog {
     this.file = new AppendedFile(join(folder, 'histograms.hlog'));
   }
 
-  /** Writes the head. Timestamps count from `startedAtMs`, in milliseconds since 1970. */
+  /** Writes the header. Later timestamps are relative to `startedAtMs`, a Unix time in milliseconds. */
   begin(startedAtMs: number): void {
     const seconds = (startedAtMs / 1000).toFixed(3);
     const date = new Date(startedAtMs).toISOString();
@@ -152,7 +154,7 @@ export class HistogramLog {
     this.file.append(`${lines.join('\n')}\n`);
   }
 
-  /** A window of one tag. */
+  /** Appends one tag's histogram for one window. */
   append(operation: string, fromMs: number, toMs: number, histogram: LatencyHistogram): void {
     // Commas and spaces separate fields in this format.
     const tag = operation.replace(/[,\s=]/g, '_');
@@ -177,7 +179,10 @@ export interface Measurement {
   value: number;
 }
 
-/** measurements.csv: figures of the generator, the machine and the servers during the run, a row per value. */
+/**
+ * Writes measurements.csv, which has one row per sampled metric of the generator, the machine and the
+ * servers.
+ */
 export class MeasurementsFile {
   readonly file: AppendedFile;
 
@@ -202,15 +207,15 @@ export class MeasurementsFile {
     this.file.close();
   }
 
-  /** Quotes where needed: names of server metrics contain commas and quotes. */
+  /** Server metric names can contain commas and quotes, so this file uses RFC 4180 quoting. */
   #write(rows: Parameters<typeof quotedRows>[0]): void {
     if (rows.length > 0) this.file.append(quotedRows(rows));
   }
 }
 
 /**
- * Six digits after the point, or six that count for a value below one: with six in all, a large counter would never seem to
- * rise.
+ * Keeps six decimals, or six significant digits below 1. Six significant digits everywhere would hide
+ * increments of large counters.
  */
 function measuredText(value: number): string {
   return String(Number(Math.abs(value) < 1 ? value.toPrecision(6) : value.toFixed(6)));
@@ -218,7 +223,10 @@ function measuredText(value: number): string {
 
 const sampleColumns = ['timestamp', 'unit', 'microseconds'];
 
-/** <op>_single.csv: a row per successful operation. Only on request, as it costs more than all other files together. */
+/**
+ * Writes <op>_single.csv with one row per successful operation. This costs more than all other files
+ * together.
+ */
 export class SamplesFiles {
   readonly #files: CsvFile[];
   #hasEnded = false;
@@ -229,7 +237,10 @@ export class SamplesFiles {
     );
   }
 
-  /** Four numbers per sample: operation, completion (ms since 1970), units, microseconds. */
+  /**
+   * Each sample is four numbers: operation, completion time (Unix milliseconds), units and latency in
+   * microseconds.
+   */
   append(samples: Float64Array): void {
     if (this.#hasEnded) return;
     const rows = this.#files.map((): number[][] => []);
@@ -247,7 +258,7 @@ export class SamplesFiles {
     return this.#files.map(({ file }) => file);
   }
 
-  /** Stops writing and shortens the files, so that the run's other files, which are far smaller, have room. */
+  /** Stops writing and truncates the files, to make room for the run's other, much smaller files. */
   giveWay(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
@@ -261,9 +272,9 @@ export class SamplesFiles {
 
 export const traceFileName = 'operations.trace';
 
-/** operations.trace: the recorded operations, in chunks that the load threads encode (bench/trace/recording.ts). */
+/** Writes operations.trace from the chunks that the load threads encode (see bench/trace/recording.ts). */
 export class TraceFile {
-  /** Operations written, by load thread. */
+  /** The number of operations written for each load thread. */
   readonly operations: number[];
   readonly file: AppendedFile;
   readonly #chunks: { from: number; thread: number; operations: number }[] = [];
@@ -287,12 +298,12 @@ export class TraceFile {
     return this.file.bytes;
   }
 
-  /** False once something was left out because the disk was full. */
+  /** False once operations have been omitted because the disk was full. */
   get isWhole(): boolean {
     return !this.#hasEnded;
   }
 
-  /** Stops writing and cuts the file at the end of a chunk, so that the run's other files have room. */
+  /** Stops writing and truncates the file at a chunk boundary, to make room for the run's other files. */
   giveWay(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
@@ -312,11 +323,10 @@ export class TraceFile {
 }
 
 /**
- * errors.csv: how often each operation has failed so far, by reason. Replaces the file after each window with errors. A
- * reason is written as in basho_bench: {{label,op},reason}.
+ * Rewrites errors.csv with the error counts so far. Reasons use basho_bench's notation, {{label,op},reason}.
  */
 export function writeErrorsFile(folder: string, errors: readonly ErrorCount[]): void {
-  // Definite and indefinite failures of one code are one reason here, as there is no column to tell them apart.
+  // The file has no column for `definite`, so definite and indefinite failures with the same code are merged.
   const counts = new Map<string, number>();
   for (const { operation, code, count } of errors) {
     const reason = `{{${operation},${operation}},${code}}`;
@@ -329,10 +339,7 @@ export function writeErrorsFile(folder: string, errors: readonly ErrorCount[]): 
   renameSync(`${path}.new`, path);
 }
 
-/**
- * faults.csv: a row per fault, with its effect on the load; a field is empty when nothing was observed. No file
- * without faults.
- */
+/** Writes faults.csv with one row per fault, if there were any. A field is empty if it was not observed. */
 export function writeFaultsFile(folder: string, faults: readonly FaultReport[]): void {
   if (faults.length === 0) return;
   const rows = faults.map(({ label, kind, target, state, fromSeconds, toSeconds, effect }) => [
@@ -357,7 +364,7 @@ function fixed(value: number | null | undefined, digits: number): string {
   return value == null ? '' : value.toFixed(digits);
 }
 
-/** percentiles.csv: the percentile curves of the measured phase. */
+/** Writes percentiles.csv, the percentile curves of the measured phase. */
 export function writePercentilesFile(folder: string, rows: readonly PercentileRow[]): void {
   const fields = rows.map(({ operation, time, percentile, us, count }) => [
     textCell(operation),
@@ -376,7 +383,7 @@ interface ViolationLine {
   readonly detail: string;
 }
 
-/** violations.csv: the first violations of each kind that a verified run found, by time. */
+/** Writes violations.csv, a sample of the violations in time order. */
 export function writeViolationsFile(folder: string, violations: readonly ViolationLine[]): void {
   const rows = violations.map(({ kind, key, atSeconds, detail }) => [
     atSeconds.toFixed(6),
@@ -387,7 +394,7 @@ export function writeViolationsFile(folder: string, violations: readonly Violati
   writeFileSync(join(folder, 'violations.csv'), quotedRows([violationColumns, ...rows]));
 }
 
-/** results.json: everything that is no table. Written whole or not at all. */
+/** Writes results.json atomically. */
 export async function writeResultsFile(folder: string, results: Results): Promise<void> {
   const text = JSON.stringify(resultsSchema.parse(results), null, 2);
   await writeWholeFile(join(folder, 'results.json'), `${text}\n`);

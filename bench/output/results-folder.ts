@@ -1,5 +1,4 @@
-// A run's folder, `<base>/<run id>`, and the link `<base>/current` to the newest one. `checkResultsBase` finds a folder
-// that cannot be written before anything is started.
+// Creates a run's folder, `<base>/<run id>`, and points the link `<base>/current` at it.
 
 import { lstat, mkdir, mkdtemp, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -7,12 +6,12 @@ import { customAlphabet } from 'nanoid';
 import { RkvError } from '../../platform/rkv-error.js';
 import { reasonOfFailure } from './appended-file.js';
 
-/** Without letters and digits that are easily confused, so that an id can be read out. */
+/** The alphabet omits characters that are easily confused, so that an id can be read aloud. */
 const randomPart = customAlphabet('23456789abcdefghjkmnpqrstuvwxyz', 4);
-/** Of a name in an id, so that the path stays short. */
+/** The run name is truncated in its id to keep paths short. */
 const nameLengthMax = 40;
 
-/** `20261221-140833-nightly-7y7f`: sorted by time, found by name; by the local time, as people remember it. */
+/** Returns an id such as `20261221-140833-nightly-7y7f`, which sorts by local start time. */
 export function newRunId(name = '', now = new Date()): string {
   const two = (value: number): string => String(value).padStart(2, '0');
   const date = `${now.getFullYear()}${two(now.getMonth() + 1)}${two(now.getDate())}`;
@@ -25,25 +24,25 @@ export function newRunId(name = '', now = new Date()): string {
   return [date, time, ...(label === '' ? [] : [label]), randomPart()].join('-');
 }
 
-/** Room for the files of a short run, without its charts. */
+/** Enough space for the files of a short run without charts. */
 const roomBytes = 64 * 1024;
 
 export class ResultsFolderError extends RkvError {
   override readonly name = 'ResultsFolderError';
 }
 
-/** Rejects with ResultsFolderError when runs cannot be written below `base`. Leaves no files. */
+/** Rejects with a ResultsFolderError if runs cannot be written under `base`. Leaves no files behind. */
 export async function checkResultsBase(base: string): Promise<void> {
   const existing = await nearestExisting(resolve(base));
   if (!(await stat(existing).catch(refuse(base))).isDirectory()) {
     throw new ResultsFolderError(
-      `results folder "${base}": ${existing} is a file; name a folder with --results DIR`,
+      `results folder "${base}": ${existing} is a file; choose a folder with --results DIR`,
     );
   }
-  // Only a trial covers read-only and special file systems, and root, who passes every permission check. It is made
-  // in an existing folder, as creating several folders at once never returns on some of those file systems.
+  // Only a real write detects read-only and special file systems, especially as root, who passes every
+  // permission check. Use an existing folder, because a recursive mkdir hangs on some of those file systems.
   const trial = await mkdtemp(join(existing, '.rkv-')).catch(refuse(base));
-  // A full disk may still take folders, but no files.
+  // A full disk may still allow new folders, so also write a file.
   const written = writeFile(join(trial, 'room'), Buffer.alloc(roomBytes));
   await written.catch(refuse(base)).finally(() => rm(trial, { recursive: true, force: true }));
   const current = join(base, 'current');
@@ -55,7 +54,7 @@ export async function checkResultsBase(base: string): Promise<void> {
   }
 }
 
-/** Creates the folder of a run, which may have a name, and points `current` at it. */
+/** Creates a run's folder and points `current` at it. */
 export async function createResultsFolder(
   base: string,
   name?: string,
@@ -80,7 +79,7 @@ export async function createResultsFolder(
 
 function refuse(base: string): (error: unknown) => never {
   return (error) => {
-    // Node.js itself refuses names that no file can have.
+    // Node.js rejects invalid file names before it calls the file system.
     const isNameWrong = (error as NodeJS.ErrnoException).code === 'ERR_INVALID_ARG_VALUE';
     const reason = isNameWrong ? (error as Error).message : reasonOfFailure(error);
     throw unwritableFolder(base, reason);
@@ -89,11 +88,13 @@ function refuse(base: string): (error: unknown) => never {
 
 export function unwritableFolder(folder: string, reason: string): ResultsFolderError {
   return new ResultsFolderError(
-    `results folder "${folder}" cannot be written (${reason}); name another one with --results DIR`,
+    `results folder "${folder}" cannot be written (${reason}); choose another with --results DIR`,
   );
 }
 
-/** Does not follow links: a dangling link exists, and is then found to be no folder. */
+/**
+ * Does not follow links, so a dangling link counts as existing and is then reported as not being a folder.
+ */
 async function nearestExisting(path: string): Promise<string> {
   const found = await lstat(path).then(
     () => true,

@@ -1,28 +1,29 @@
-// Removes secrets from texts that go into results: commands, URLs, header lines and messages. Results are published, and kept
-// for years. A text that only looks like a secret is removed as well. A placeholder such as `{key}` stays: a replay needs it.
+// Redacts credentials in commands, URLs, headers and messages before they are stored, because results are
+// shared and archived. Text that merely looks like a secret is redacted too. Placeholders such as `{key}` are
+// kept, because a replay needs them.
 
 export const notKept = '(not kept)';
 
-/** How the names of secrets end, in headers, flags, variables, options and queries. */
+/** Suffixes that mark a header, flag, variable, option or query parameter as secret. */
 const names =
   'pass(?:word|wd|phrase|code)?|pwd|secret|token|jwt|credentials?|cookie|signature|sig|auth(?:orization)?|session[-_]?id|(?:api|app|application|auth|access|account|license|master|private|secret|subscription)[-_]?key|\\bx-[\\w-]{0,60}key';
 const secretName = new RegExp(`(?:${names})$`, 'i');
 
-/** A placeholder such as `{value}`, or the rest of a key: `auth:user:{key}`. */
+/** Excludes placeholders such as `{value}` and key templates such as `auth:user:{key}`. */
 const noPlaceholder = `(?!["']?\\{[a-z][^\\s"']*\\}|[\\w:.-]*\\{key\\b)`;
 const word = `(?:"[^"]*"|'[^']*'|[^\\s"']+)`;
 
-/** What stands before a secret in a command. */
+/** Patterns that precede a secret in a command. */
 const leads = [
   // --password value
   `(?<![\\w-])--?[\\w-]*(?:${names})\\s+(?!-)`,
-  // A header whose words stand apart: X-Api-Key: value, Authorization: Bearer value
+  // A header split into separate arguments: X-Api-Key: value
   `(?:${names}):\\s+`,
   '\\bauthorization:\\s+[\\w-]+\\s+',
   // curl -u user:password, etcdctl --user=user:password
   `(?:^|\\s)(?:-u\\s*|--(?:proxy-)?user[\\s=]+)["']?[^\\s:'"]+:`,
   '\\b(?:redis|valkey|keydb)-(?:cli|benchmark)\\b.*\\s-a\\s+',
-  // Case does not count here, and -P3306 is a port.
+  // The pattern ignores case, so it must not match the port flag -P3306.
   '\\b(?:mysql|mariadb)[\\w-]*\\s(?:.*\\s)?-p(?!\\d{1,5}(?!\\S))',
   '\\bsshpass\\s+-p\\s*',
   // Redis: AUTH user password, CONFIG SET requirepass password, ACL SETUSER user >password
@@ -32,7 +33,8 @@ const leads = [
   // SQL: PASSWORD 'password', IDENTIFIED BY 'password'
   `\\b(?:password|identified\\s+(?:with\\s+\\S+\\s+)?by)\\s+(?=')`,
 ].join('|');
-// The cheap test comes first: looking back from each blank of a long row of them would take seconds.
+// Test for a non-space first: running the lookbehind from every space in a long run of them would take
+// seconds.
 const behindLead = `(?=\\S)(?<=${leads})${noPlaceholder}`;
 
 const patterns: readonly (readonly [RegExp, string])[] = [
@@ -51,12 +53,12 @@ const patterns: readonly (readonly [RegExp, string])[] = [
     `$1${notKept}`,
   ],
   [new RegExp(`${behindLead}(?<!\\(not )(?:\\(not kept\\)|${word})`, 'gi'), notKept],
-  // Tokens that show what they are: of JSON Web Tokens, and long ones of letters in both cases and digits.
+  // Self-evident tokens: JWTs, and long strings that mix upper case, lower case and digits.
   [/\beyJ[\w-]+(?:\.[\w-]+)*/g, notKept],
   [/(?<![\w-])(?=[\w-]*[a-z])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}/g, notKept],
 ];
 
-/** Whether an option or a header of this name holds a secret. The name of a file with one is no secret. */
+/** Whether an option or header with this name holds a secret. The path of a password file is not a secret. */
 export function isSecretName(name: string): boolean {
   return secretName.test(name);
 }
@@ -65,7 +67,7 @@ export function textWithoutSecrets(text: string): string {
   return patterns.reduce((left, [pattern, kept]) => left.replace(pattern, kept), text);
 }
 
-/** The words of a command, where a secret may be a word of its own, or the end of one. */
+/** Redacts a command's arguments. A secret can be a whole argument or the end of one. */
 export function commandWithoutSecrets(words: readonly string[]): string[] {
   const secretStart = new RegExp(behindLead, 'gi');
   let before = '';
@@ -73,7 +75,7 @@ export function commandWithoutSecrets(words: readonly string[]): string[] {
     secretStart.lastIndex = before.length;
     const at = (secretStart.exec(before + one)?.index ?? Number.NaN) - before.length;
     before += `${one} `;
-    // A word with blanks before the secret is a command of its own, as behind sh -c.
+    // An argument with spaces before the secret is itself a command line, as after `sh -c`.
     const isOwn = at >= 0 && !/\s/.test(one.slice(0, at));
     return isOwn ? `${one.slice(0, at)}${notKept}` : textWithoutSecrets(one);
   });

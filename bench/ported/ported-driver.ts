@@ -1,12 +1,15 @@
-// Adapter for drivers that are ported from basho_bench or rcl_bench line by line: they keep their three functions, and
-// tuples become lists. `{ok, State}` is `['ok', state]`, `{{ok, Units}, State}` is `[['ok', units], state]`.
+// Adapts drivers ported line by line from basho_bench or rcl_bench. They keep their functions, and tuples
+// become arrays: `{ok, State}` is `['ok', state]`, and `{{ok, Units}, State}` is `[['ok', units], state]`.
 
 import type { DrawKey, DrawValue, Driver, Outcome, WorkerOptions } from '../driver.js';
 import { type PortedSettings, withPortedSettings } from './ported-settings.js';
 
 type OrPromise<T> = T | Promise<T>;
 
-/** Returned or thrown by `run`. The number behind `ok` is a latency that the driver has measured, in microseconds. */
+/**
+ * What `run` returns or throws. In `['ok', number, state]`, the number is a latency in microseconds that the
+ * driver measured.
+ */
 export type PortedResult<State> =
   | readonly ['ok' | 'silent' | readonly ['ok' | 'silent', number], State]
   | readonly ['ok', number, State]
@@ -23,10 +26,24 @@ export interface PortedDriver<State>
     valueGenerator: DrawValue,
     state: State,
   ): OrPromise<PortedResult<State>>;
-  /** Gets `normal` at the end, or the error that `run` has thrown; `new` then starts the worker again. */
+  /**
+   * Called with `normal` at the end of the run, or with the error that `run` threw. After an error, `new`
+   * restarts the worker.
+   */
   terminate?(reason: unknown, state: State): OrPromise<unknown>;
 }
 
+/**
+ * Turns a driver in the style of rcl_bench into an rkv driver. Its settings functions become the driver's defaults.
+ *
+ * @example
+ * export default portedDriver({
+ *   name: 'noop',
+ *   new: (id) => ['ok', { id }],
+ *   run: (operation, keygen, valuegen, state) => ['ok', state],
+ *   concurrent_workers: () => ['ok', 2],
+ * });
+ */
 export function portedDriver<State>(ported: PortedDriver<State>): Driver {
   const { new: start, run, terminate, ...rest } = ported;
   return {
@@ -47,7 +64,7 @@ export function portedDriver<State>(ported: PortedDriver<State>): Driver {
           try {
             returned = await run(operation, drawKey, drawValue, state);
           } catch (thrown) {
-            // A thrown list counts like a returned one.
+            // As in Erlang, a thrown result is treated like a returned one.
             if (!Array.isArray(thrown)) {
               hasCrashed = true;
               await terminate?.(thrown, state);
@@ -56,7 +73,7 @@ export function portedDriver<State>(ported: PortedDriver<State>): Driver {
             returned = thrown;
           }
           const outcome = outcomeOf(returned);
-          // The loop counts anything else as a bug of the driver.
+          // The load loop reports anything else as a driver bug.
           if (outcome === undefined) return returned as Outcome;
           const list = returned as readonly unknown[];
           if (hasState(list)) state = list.at(-1) as State;
@@ -89,7 +106,7 @@ function outcomeOf(returned: unknown): Outcome | undefined {
     case 'silent':
       return length === 2 ? { kind: 'silent' } : undefined;
     case 'error':
-      // basho_bench counted nothing when the state was forgotten, as some of its own drivers did.
+      // The state may be missing here, because some of basho_bench's own drivers omit it.
       return { kind: 'failed', code: textOf(first), message: textOf(first) };
     case 'stop':
       return { kind: 'stop' };

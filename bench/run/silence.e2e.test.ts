@@ -32,9 +32,7 @@ test('a store that is dead for most of a short run is not VALID', async () => {
     const { code, results } = await bench(folder, {});
     expect(code).toBe(5);
     expect(results.verdict.kind).toBe('UNSTABLE');
-    expect(results.verdict.reasons[0]).toMatch(
-      /^Check the store: no operation succeeded after \d\.\d s \(\d\.\d of 5\.0 s\)/,
-    );
+    expect(results.verdict.reasons[0]).toMatch(/^No operation succeeded after \d\.\d s \(\d\.\d of 5\.0 s\)/);
   });
 });
 

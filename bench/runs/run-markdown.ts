@@ -90,7 +90,7 @@ function facts({ run, config, target, machine, versions }: Results): [name: stri
     ['load', `${workers}, ${loop}, ${describeMode(mode)}, ${Number(run.measuredSeconds.toPrecision(3))} s`],
     ['keys and values', `${spec(config.keyGenerator)}, ${spec(config.valueGenerator)}`],
     ['store', codeSpan(target.description)],
-    ['machine', codeSpan(`${machine.cpu}, ${machine.cpus} processors, ${machine.os}`)],
+    ['machine', codeSpan(`${machine.cpu}, ${machine.cpus} cores, ${machine.os}`)],
     ['versions', codeSpan(`rkv ${versions.rkv}, Node.js ${versions.node}`)],
     ...(versions.commit == null ? [] : [['commit', codeSpan(versions.commit)] as [string, string]]),
     ...(run.tags === undefined || run.tags.length === 0

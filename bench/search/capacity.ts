@@ -1,10 +1,10 @@
-// The highest rate at which a store keeps its service level, with an interval, from the trials of a search. Latencies say
-// more than whether a trial passed: 19 ms and 2 ms both keep a bound of 20 ms, but only the first is close to the capacity.
+// Estimates the highest rate that meets an SLO, with an interval. It uses each trial's latency rather than
+// only its outcome: 19 ms and 2 ms both meet a 20 ms bound, but only the first is close to capacity.
 import type { Interval } from '../statistics/index.js';
 import { distanceOf, isCounted, nearMax, type Trial } from './trial.js';
 
 export interface Capacity {
-  /** Operations per second at which half of the trials pass. */
+  /** The rate at which half of the trials pass. */
   readonly rate: number;
   readonly interval: Interval;
 }
@@ -12,22 +12,22 @@ export interface Capacity {
 const places = 400;
 
 /**
- * How steeply the logarithm of latency / bound rises with that of the rate: from a store that slows down gently to one
- * that goes from idle to overloaded within a few percent.
+ * Candidate slopes of log(latency / bound) against log(rate), from a gradual slowdown to a cliff within a few
+ * percent.
  */
 const slopes = gridOf(1, 60, 12);
 
-/** How much the logarithm of latency / bound differs between trials at the same rate (standard deviation). */
+/** Candidate standard deviations of log(latency / bound) between trials at the same rate. */
 const noises = gridOf(0.03, 0.6, 7);
 
-/** The probability that a trial goes against the curve by chance. */
+/** The probability that a trial is an outlier. */
 const lapse = 0.02;
 
 /**
- * The capacity with its interval. Around the bound, the logarithm of the latency is assumed to rise in a line with that
- * of the rate, with noise of the same size everywhere. All capacities, slopes and noises on a grid are weighted by how
- * well they explain the trials. That the search chose rates by earlier trials does not bias this. Undefined when no
- * trial passed or none failed: the capacity is then outside of the rates tried.
+ * Estimates the capacity. The model is that near the bound, log latency is linear in log rate with constant
+ * noise. Every capacity, slope and noise on a grid is weighted by its likelihood, which is not biased by the
+ * search's adaptive choice of rates. Returns undefined if all trials passed or all failed, because the
+ * capacity is then outside the tested range.
  */
 export function capacityOf(trials: readonly Trial[], confidence: number): Capacity | undefined {
   const counted = trials.filter(isCounted);
@@ -51,21 +51,22 @@ export function capacityOf(trials: readonly Trial[], confidence: number): Capaci
   return { rate: quantile(0.5), interval: { low: quantile(tail), high: quantile(1 - tail) } };
 }
 
-/** What a trial tells: how far from the bound it was, or only that this was above or below `limit`. */
+/** A trial's distance from the bound, or only the fact that it was above or below `limit`. */
 type Observation = { kind: 'at'; distance: number } | { kind: 'above' | 'below'; limit: number };
 
 function observationOf(trial: Trial): Observation {
   const distance = distanceOf(trial);
-  // A trial can also fail by errors, or because the store served too little.
+  // A trial can also fail because of errors or low throughput, so its latency may disagree with its outcome.
   if (distance === undefined || trial.passed !== distance < 0)
     return { kind: trial.passed ? 'below' : 'above', limit: 0 };
   if (Math.abs(distance) <= nearMax) return { kind: 'at', distance };
   return distance > 0 ? { kind: 'above', limit: nearMax } : { kind: 'below', limit: -nearMax };
 }
 
-/** How well a capacity explains the trials, summed over all slopes and noises. */
+/** Returns the likelihood of a capacity, summed over all slopes and noise levels. */
 function scoreOf(capacityLog: number, points: readonly (Observation & { log: number })[]): number {
-  // Passes and failures alone only tell noise / slope, and on a grid of ratios a greater one stands for more of them.
+  // Outcomes alone determine only the ratio noise / slope, and on a logarithmic grid a larger ratio covers a
+  // wider range.
   const hasValues = points.some(({ kind }) => kind === 'at');
   let score = 0;
   for (const slope of slopes) {
@@ -78,7 +79,7 @@ function scoreOf(capacityLog: number, points: readonly (Observation & { log: num
   return score;
 }
 
-/** The probability of an observation where `expected` is the distance by the curve; a density if it has a value. */
+/** Returns the likelihood of an observation, given the distance that the model predicts. */
 function likelihoodOf(observation: Observation, expected: number, noise: number): number {
   if (observation.kind === 'at') {
     const deviation = (observation.distance - expected) / noise;
@@ -86,12 +87,12 @@ function likelihoodOf(observation: Observation, expected: number, noise: number)
     return lapse / (2 * nearMax) + (1 - lapse) * density;
   }
   const above = (expected - observation.limit) / noise;
-  // The normal distribution, within a hundredth.
+  // A logistic approximation of the normal CDF, accurate to 0.01.
   const share = 1 / (1 + Math.exp(-1.702 * (observation.kind === 'above' ? above : -above)));
   return lapse + (1 - 2 * lapse) * share;
 }
 
-/** Numbers at equal ratios. */
+/** Returns `count` logarithmically spaced numbers. */
 function gridOf(from: number, to: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => from * (to / from) ** (i / (count - 1)));
 }

@@ -1,4 +1,4 @@
-/** The highest rate that keeps a service level: which rate to try next, and what the trials tell. */
+/** Searches for the highest rate that meets an SLO. */
 export { type Capacity, capacityOf } from './capacity.js';
 export { nextStep, type SearchSettings } from './next-step.js';
 export { runSearch, type SearchReport, trialMs } from './run-search.js';

@@ -1,8 +1,7 @@
-// Decides which rate a search tries next, and what it has found: a pure function of the trials so far, so that a
-// search can be continued from its list of trials. Doubling or halving finds a rate that holds and one that fails;
-// then the space between them is divided until it is narrow enough, where the latencies so far place the capacity. A rate
-// holds when most of its trials pass, since one bad second of the machine must not decide; one trial is enough far from
-// the service level. A trial that failed while the generator was late does not count, and is repeated.
+// Chooses a search's next rate. This is a pure function of the trials so far, so a search can be resumed from
+// its list of trials. It doubles or halves the rate until it has one that passes and one that fails, then
+// narrows the gap using the estimated capacity. Near the SLO a majority of trials decides, so that one bad
+// second on the machine cannot. A trial that failed while the generator was late is ignored and repeated.
 import { capacityOf } from './capacity.js';
 import { distanceOf, isCounted, isNear, nearMax, type Trial } from './trial.js';
 
@@ -11,7 +10,7 @@ export interface SearchSettings {
   readonly from: number;
   /** The highest rate to try. */
   readonly to: number;
-  /** Trials per rate, an odd number. There are fewer when the first ones already make a majority. */
+  /** The number of trials per rate, which must be odd. Trials stop early once there is a majority. */
   readonly repeats: number;
   /** The search ends when the lowest failing rate is at most this share above the highest that holds. */
   readonly precision: number;
@@ -27,15 +26,17 @@ export type Step =
 /** A trial fails when the store serves less than this share of the offered rate, whatever its latencies. */
 export const servedShareMin = 0.98;
 
-/** The capacity is known well enough when its interval is at most so many times as wide as the precision. */
+/** Trials are repeated until the capacity's interval is at most this many times as wide as the precision. */
 const uncertaintyMax = 3;
 
 const confidence = 0.95;
 
-/** A store that serves less than this share is overloaded without a doubt. */
+/** A store that serves less than this share of the offered rate is clearly overloaded. */
 const overloadedShareMax = 0.8;
 
-/** After this many trials of a rate that the generator spoiled, the generator is the limit there. */
+/**
+ * After this many generator-bound trials at one rate, the search concludes that the generator is the limit.
+ */
 const boundTrialsMax = 3;
 
 export function nextStep(trials: readonly Trial[], settings: SearchSettings): Step {
@@ -48,7 +49,7 @@ export function nextStep(trials: readonly Trial[], settings: SearchSettings): St
   const bound = undecided.find((rate) => isGeneratorLimit(trials, rate));
   if (undecided.length > 0 && bound === undefined) return { kind: 'try', rate: undecided[0]! };
   if (bound !== undefined) return { kind: 'generator-bound', rate: bound, holds };
-  // A failure below a rate that holds was chance; the first failure above counts.
+  // A failure below a passing rate was noise, so use the first failure above it.
   const fails = rates.find(
     (rate) => rate > (holds ?? 0) && decisionOn(trials, rate, settings.repeats) === false,
   );
@@ -68,7 +69,10 @@ export function nextStep(trials: readonly Trial[], settings: SearchSettings): St
   return again === undefined ? { kind: 'done', holds, fails } : { kind: 'try', rate: again };
 }
 
-/** One of two rates next to the capacity, as long as the latter is too uncertain; undefined when that is enough. */
+/**
+ * Returns one of the two rates around the capacity to repeat, or undefined once the estimate is precise
+ * enough.
+ */
 function rateToRepeat(
   trials: readonly Trial[],
   { repeats, precision }: SearchSettings,
@@ -83,7 +87,7 @@ function rateToRepeat(
   return countAt(rate!) < 2 * repeats ? rate : undefined;
 }
 
-/** What the store served at most while it was offered `rate`, if that was clearly less; otherwise 0. */
+/** Returns the highest throughput achieved while the store was overloaded at `rate`, or 0 if it never was. */
 function servedAt(trials: readonly Trial[], rate: number): number {
   return Math.max(
     0,
@@ -95,7 +99,10 @@ function isOverloaded({ achieved, rate }: Trial): boolean {
   return achieved < overloadedShareMax * rate;
 }
 
-/** The next rate between two: the capacity by the latencies so far, away from both ends, or halfway. */
+/**
+ * Picks a rate between two others: the estimated capacity, kept away from both ends, or else their geometric
+ * mean.
+ */
 function middleOf(trials: readonly Trial[], holds: number, fails: number): number {
   const halved = Math.sqrt(holds * fails);
   const capacity = trials.some(isNear) ? capacityOf(trials, confidence)?.rate : undefined;
@@ -104,7 +111,7 @@ function middleOf(trials: readonly Trial[], holds: number, fails: number): numbe
   return holds * (fails / holds) ** Math.min(0.8, Math.max(0.2, share));
 }
 
-/** Whether a trial decides alone: so far from the service level that chance hardly changes it. */
+/** Whether a trial is so far from the SLO that noise could not change its outcome. */
 function isClear(trial: Trial): boolean {
   return trial.passed ? (distanceOf(trial) ?? 0) < -nearMax : isOverloaded(trial);
 }
@@ -115,7 +122,7 @@ function decisionOn(trials: readonly Trial[], rate: number, repeats: number): bo
   if (ofRate[0] !== undefined && isClear(ofRate[0])) return ofRate[0].passed;
   const majority = Math.floor(repeats / 2) + 1;
   let [passed, failed] = [0, 0];
-  // The first majority stays, whatever later trials say.
+  // The first majority is final, even if later trials disagree.
   for (const trial of ofRate) {
     if (trial.passed) passed++;
     else failed++;
@@ -129,12 +136,12 @@ function isGeneratorLimit(trials: readonly Trial[], rate: number): boolean {
   return bound.length >= boundTrialsMax || bound.some(({ generatorBusy }) => generatorBusy === true);
 }
 
-/** Trials of a rate that the generator spoiled. */
+/** Returns the trials at a rate that failed while the generator was the limit. */
 export function boundTrials(trials: readonly Trial[], rate: number): Trial[] {
   return trials.filter((trial) => trial.rate === rate && !isCounted(trial));
 }
 
-/** To three significant digits, which are easy to read. */
+/** Rounds to three significant digits. */
 function rounded(rate: number): number {
   return rate < 100 ? Math.max(1, Math.round(rate)) : Number(rate.toPrecision(3));
 }

@@ -1,5 +1,5 @@
-// Runs a search: one run per trial, and after each trial the list of trials goes to search.json, so that an
-// interrupted search can be continued. next-step.ts chooses the rates.
+// Runs a search with one run per trial. search.json is saved after each trial, so that an interrupted search
+// can be resumed.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ export interface SearchReport {
   /** A hash of the workload, so that trials of different workloads are never mixed. */
   readonly workload: string;
   readonly trials: readonly Trial[];
-  /** undefined until the search has ended. */
+  /** Undefined until the search has ended. */
   readonly end?: Exclude<Step, { kind: 'try' }>;
   readonly capacity?: Capacity;
   readonly conclusion?: Conclusion;
@@ -36,8 +36,8 @@ interface SearchOptions {
   /** Requires an upper bound on the capacity that the store, not the generator, set. */
   readonly strict?: boolean;
   /**
-   * Makes one run at a rate. `boundBefore` counts earlier trials of the rate that the generator spoiled. Undefined
-   * when interrupted.
+   * Runs one trial. `boundBefore` counts earlier generator-bound trials at this rate. Resolves with undefined
+   * if interrupted.
    */
   runAt(rate: number, boundBefore: number): Promise<{ results: Results; folder: string } | undefined>;
   onTrial(trial: Trial, trials: readonly Trial[]): void;
@@ -47,7 +47,7 @@ export type ConcludedSearch = SearchReport & { readonly conclusion: Conclusion }
 
 const reportFile = 'search.json';
 
-/** Continues with the trials in the folder, if there are any. Undefined when interrupted. */
+/** Resumes from the trials in the folder, if there are any. Resolves with undefined if interrupted. */
 export async function runSearch(options: SearchOptions): Promise<ConcludedSearch | undefined> {
   const { folder, start, runAt, onTrial } = options;
   const trials = [...(await earlierTrials(folder, start))];
@@ -135,25 +135,25 @@ function levelOf({ threshold, value }: ThresholdOutcome): Trial['levels'] {
 }
 
 /**
- * Whether the generator itself spoiled a trial: its threads had no time left, it sent operations late although a
- * worker was free, or it read replies late. Busy workers do not count here, though they make a run's verdict
- * GENERATOR-BOUND: in an open loop, that is also how an overloaded store looks.
+ * Says whether the generator limited a trial: its threads were saturated, it sent operations late despite a
+ * free worker, or it read replies late. Busy workers do not count, because in an open loop that is also what
+ * an overloaded store looks like.
  */
 export function generatorLimit({ generator, total, schedule }: Results): 'busy' | 'late' | undefined {
   if (generator.loadThreadUtilization > busyShareMax) return 'busy';
-  // Then service times include the generator's delay, and so does the time for which workers were busy.
+  // Event loop delay inflates service times, and with them the time that workers appear busy.
   const loopDelayMs = generator.eventLoopDelayMs?.p99 ?? 0;
   if (loopDelayMs > Math.max(loopDelayMsMax, total.serviceTimeMs?.p99 ?? 0)) return 'late';
-  // The store was too slow for this rate with this number of workers, whatever else was late.
+  // The workers were waiting for the store, so any lag is a consequence of that.
   if ((schedule?.limitedShare ?? 0) > limitedShareMax) return undefined;
   const lagMsMax = Math.max(lagMsMin, lagShareMax * (total.responseTimeMs?.p99 ?? 0));
   return (generator.scheduleLagMs?.p99 ?? 0) > lagMsMax ? 'late' : undefined;
 }
 
-/** Operations beyond the highest bounded percentile, at least: with fewer, chance decides. */
+/** A trial needs this many operations above its highest percentile, or noise decides the outcome. */
 const beyondMin = 10;
 
-/** Limit for lengthening a trial; --duration may be longer. */
+/** Trials are extended automatically up to this length. --duration can exceed it. */
 const lengthenedMsMax = 60_000;
 
 interface TrialLoad {
@@ -161,15 +161,15 @@ interface TrialLoad {
   readonly rate: number;
   readonly thresholds: readonly Threshold[];
   /**
-   * Trials of this rate that the generator spoiled. Each doubles the length of the next, so that a hiccup weighs
-   * half.
+   * Earlier generator-bound trials at this rate. Each doubles the next trial's length, to dilute brief
+   * stalls.
    */
   readonly boundBefore: number;
 }
 
 /**
- * The length of a trial: `durationMs`, or longer when percentiles need more operations. At 100 operations per second,
- * the 99th percentile of one second is a single operation.
+ * Returns a trial's length, extended if its percentiles need more operations. At 100 operations per second,
+ * the p99 of one second is a single operation.
  */
 export function trialMs({ durationMs, rate, thresholds, boundBefore }: TrialLoad): number {
   const shares = thresholds.map(({ metric: { statistic } }) => {

@@ -5,13 +5,13 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ExitCode } from '../../platform/exit-codes.js';
+import { readRate } from '../../platform/numbers.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { flagText, modeFlags, type RunArguments, runFlags } from '../config/flags.js';
 import { operationsMaxDefault } from '../config/plan-verification.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import { readRate } from '../../platform/numbers.js';
 import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../output/index.js';
 import { drawFindings } from '../run/draw-charts.js';
 import { untilInterrupted } from '../run/interruption.js';
@@ -51,7 +51,7 @@ function options(yargs: Argv): Argv {
       results: 'Folder for the results; each search gets a folder in it',
       json: 'Print the report as JSON',
       duration: `Length of a trial (default ${trialDuration}); longer where a percentile needs more operations`,
-      warmUp: `Length of the same load before each trial (default ${trialWarmUp})`,
+      warmUp: `Warm-up before each trial (default ${trialWarmUp})`,
     },
   })
     .option('slo', {
@@ -59,7 +59,7 @@ function options(yargs: Argv): Argv {
       array: true,
       default: ['p99 < 10ms'],
       describe:
-        'Service level that a rate must meet; may be repeated. The store must also serve 98 % of the offered rate',
+        'SLO that a rate must meet; may be repeated. The store must also serve 98% of the offered rate',
     })
     .option('from', { ...text, default: '1000', describe: 'First rate to try, in operations per second' })
     .option('to', { ...text, default: '10000000', describe: 'Highest rate to try' })
@@ -95,7 +95,7 @@ async function search(given: SearchArguments): Promise<number> {
   const workload = hashOf((await prepareAt(settings.from, base)).plan);
   if (resume !== undefined && !existsSync(join(resume, 'search.json')))
     throw new ConfigurationError([
-      { path: '--resume', message: `"${resume}" has no search.json; name the folder of an earlier search` },
+      { path: '--resume', message: `"${resume}" has no search.json; give the folder of an earlier search` },
     ]);
   await checkResultsBase(resume ?? base);
   if (junit !== undefined) await checkJunit(junit);

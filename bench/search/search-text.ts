@@ -1,4 +1,4 @@
-// A search for people: latency by rate, and the highest rate that meets the service level.
+// Formats a search's result: latency by rate, and the highest rate that meets the SLO.
 
 import { coloursFor } from '../formats.js';
 import { formatMetric } from '../statistics/index.js';
@@ -23,12 +23,12 @@ export function searchText(report: ConcludedSearch): string {
     lines.push(
       pc.yellow(`At ${rate(end.rate)} the load generator was the limit; the store may serve more.`),
       isBusy
-        ? 'Its threads had no time left: search again with more --threads, or with --agents.'
+        ? 'Its threads were saturated. Search again with more --threads or with --agents.'
         : 'It was late in every trial that failed: use a quieter machine, --agents, or a longer --duration.',
     );
   }
   if (holds === undefined && report.conclusion.outcome === 'inconclusive')
-    lines.push(`The search says nothing about the store and ${slo.join(' and ')}.`);
+    lines.push(`The search could not tell whether the store meets ${slo.join(' and ')}.`);
   else if (holds === undefined) lines.push(`No rate meets ${slo.join(' and ')}.`);
   else if (capacity === undefined)
     lines.push(
@@ -38,7 +38,7 @@ export function searchText(report: ConcludedSearch): string {
     const { low, high } = capacity.interval;
     lines.push(
       pc.bold(`${rate(holds)} is the highest rate that met ${slo.join(' and ')}`),
-      `Half of the trials pass at ${rate(capacity.rate)} (${Math.round(confidence * 100)} % interval ${rate(low)} to ${rate(high)})`,
+      `Half of the trials pass at ${rate(capacity.rate)} (${Math.round(confidence * 100)}% interval ${rate(low)} to ${rate(high)})`,
     );
   }
   if (trials.some(({ passed, workersBusy }) => !passed && workersBusy))
@@ -58,7 +58,7 @@ export function trialLine(trial: Trial, number: number): string {
   return `${`${number}`.padStart(3)}  ${rate(trial.rate)}: p99 ${p99}  ${verdict}`;
 }
 
-/** A line per rate, lowest first, with the latencies of its median trial. */
+/** Returns one line per rate in ascending order, with the latencies of its median trial. */
 function curve(trials: readonly Trial[]): string[] {
   const rates = [...new Set(trials.map((trial) => trial.rate))].sort((a, b) => a - b);
   return rates.map((offered) => {

@@ -1,11 +1,11 @@
-// What a search knows of one trial, and which trials count.
+// The record of one search trial, and the rules for which trials count.
 import type { CheckOutcome } from '../../results/checks.js';
 
 /** One run of a search at one offered rate. */
 export interface Trial {
-  /** Operations per second that were offered. */
+  /** The offered rate, in operations per second. */
   readonly rate: number;
-  /** Operations per second that succeeded. */
+  /** The rate of successful operations. */
   readonly achieved: number;
   /** The store met every threshold and served the offered rate. */
   readonly passed: boolean;
@@ -18,26 +18,29 @@ export interface Trial {
   /** Response times in milliseconds; null when nothing succeeded. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
-  /** The latencies that the service level limits, in milliseconds. */
+  /** The latencies that the SLO bounds. */
   readonly levels: readonly { metric: string; valueMs: number | null; boundMs: number }[];
-  /** The load generator was late, or at its limit: a failure is then not the store's. */
+  /** Whether the generator was late or saturated, in which case a failure is not the store's fault. */
   readonly generatorBound: boolean;
-  /** A load thread had no time left, so another trial would give the same. */
+  /** Whether a load thread was saturated, so that repeating the trial would not help. */
   readonly generatorBusy?: boolean;
-  /** Due operations waited for a worker most of the time: with more workers the store may serve more. */
+  /**
+   * Whether due operations waited for a worker most of the time. The store might serve more with more
+   * workers.
+   */
   readonly workersBusy: boolean;
   /** The folder of the run. */
   readonly folder: string;
 }
 
-/** Whether a trial counts: one that passed does, however late the generator was. */
+/** A passing trial always counts. A failing one counts only if the generator kept up. */
 export function isCounted({ passed, generatorBound }: Trial): boolean {
   return passed || !generatorBound;
 }
 
 /**
- * How far a trial was from the service level: the logarithm of latency / bound, of the metric that is nearest to its bound
- * or furthest above it. Undefined without a bound on latencies.
+ * Returns a trial's distance from the SLO as log(latency / bound) for its worst metric. Undefined if the SLO
+ * has no latency bound.
  */
 export function distanceOf({ levels }: Trial): number | undefined {
   const distances = levels.flatMap(({ valueMs, boundMs }) =>
@@ -46,7 +49,7 @@ export function distanceOf({ levels }: Trial): number | undefined {
   return distances.length === 0 ? undefined : Math.max(...distances);
 }
 
-/** Only so close to the bound does a latency count by its value; the curve is not a line over longer distances. */
+/** Latency is used by value only within this distance of the bound, where the curve is roughly linear. */
 export const nearMax = Math.log(2);
 
 export function isNear(trial: Trial): boolean {

@@ -1,9 +1,11 @@
-// Finds the stretch of a run that was faster or slower than the rest, and says how far it moves the mean of the whole run: the first
-// seconds of a new store, or a while in which something else had the machine. Pure.
+// Finds a period in which a run was unusually fast or slow, such as a new store's first seconds, and measures
+// how far it shifts the run's mean.
 import { changePoints } from './change-points.js';
 import { mean } from './significance.js';
 
-/** Places are shares of the series, from 0 to 1; changes are shares of the mean of the rest. */
+/**
+ * Positions are fractions of the series, from 0 to 1. Changes are relative to the mean outside the period.
+ */
 export interface DifferentStretch {
   readonly from: number;
   readonly to: number;
@@ -12,14 +14,16 @@ export interface DifferentStretch {
 }
 
 interface EffectLimits {
-  /** Smaller effects on the mean of the whole series do not matter, as a share of it and in its unit. */
+  /**
+   * The smallest effect on the overall mean that is reported, as a share of the mean and in absolute units.
+   */
   readonly relativeMin: number;
   readonly absoluteMin: number;
 }
 
-/** Chance seldom moves a mean by as much as the limits ask for, so far fewer series than this have a false alarm. */
+/** The real false alarm rate is much lower, because noise rarely also exceeds the effect limits. */
 const significance = 0.05;
-/** Neighbours are put together, which also makes them depend less on each other. */
+/** Adjacent values are averaged into blocks, which also reduces their autocorrelation. */
 const blocksMax = 40;
 
 export function differentStretch(values: readonly number[], limits: EffectLimits): DifferentStretch | null {
@@ -31,7 +35,7 @@ export function differentStretch(values: readonly number[], limits: EffectLimits
   return changes.length === 0 ? null : oddPart(blocks, changes, limits);
 }
 
-/** The rest is the longest part between two changes, so that a slow beginning in several steps is one stretch. */
+/** The baseline is the longest segment between change points, so a gradual warm-up counts as one period. */
 function oddPart(
   blocks: readonly number[],
   changes: readonly number[],
@@ -46,7 +50,7 @@ function oddPart(
   const moves = ({ from, to }: Part): number =>
     blocks.slice(from, to).reduce((sum, value) => sum + value - usual, 0) * Math.sign(effect);
   const shiftOf = (part: Part): number => moves(part) / lengthOf(part);
-  // Not a part in which the change has only just begun.
+  // Ignore segments in which the change has barely started.
   const oddMin = Math.max(relativeMin * usual, Math.max(...parts.map(shiftOf)) / 4);
   const odd = joinNeighbours(parts.filter((part) => shiftOf(part) > oddMin));
   const [one] = odd;
@@ -60,14 +64,17 @@ function oddPart(
   };
 }
 
-/** Further from the median than this many standard deviations, as the median deviation gives them, is no chance. */
+/**
+ * A value is an outlier beyond this many standard deviations from the median, estimated from the median
+ * absolute deviation.
+ */
 const deviationsMax = 5;
-/** A single value may be a stall. */
+/** A single outlier may just be a stall. */
 const startMin = 2;
 
 /**
- * How many of the first values are far from those of the second half, all on the same side; 0 for none. In a short run these are
- * too few for a test of ranks, which does not see how far away they are.
+ * Counts the leading values that are outliers, all on the same side, relative to the second half of the
+ * series. A short run has too few of them for a rank test, which ignores how far away they are.
  */
 function differentStart(values: readonly number[]): number {
   const half = values.slice(values.length >> 1);
@@ -103,7 +110,7 @@ function lengthOf({ from, to }: Part): number {
   return to - from;
 }
 
-/** How much a series differs within a stretch from what it is outside of it. */
+/** Returns the relative difference between a series inside and outside a period. */
 export function changeWithin(
   values: readonly number[],
   { from, to }: Pick<DifferentStretch, 'from' | 'to'>,

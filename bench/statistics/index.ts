@@ -1,4 +1,4 @@
-/** Statistics of latencies, metrics and thresholds of a run, and tests of significance. */
+/** Latency statistics, metrics, thresholds and significance tests. */
 export { type ChangePoint, changePoints } from './change-points.js';
 export { inclusiveLatencies } from './inclusive-latencies.js';
 export {

@@ -1,10 +1,10 @@
-// Latencies of a load thread, a window or a run, and the numbers that are printed of them. Recording touches one
-// counter of a typed array, in the bucket layout of Gil Tene's HdrHistogram with three significant digits: values are
-// exact below 2048 µs, and within 0.1 % above. Buckets hold whole microseconds from 1 up (a shorter latency counts as
-// 1); count, sum, minimum and maximum are kept exactly beside them. Percentiles are never averaged.
+// A latency histogram with the bucket layout of Gil Tene's HdrHistogram at three significant digits: exact
+// below 2048 µs and within 0.1% above. Recording increments one counter in a typed array. Buckets hold whole
+// microseconds from 1 up, while count, sum, minimum and maximum are tracked exactly. Percentiles are never
+// averaged.
 //
-// What is done for each window costs by the counters in use, some hundreds, and not by their range, which is ten times
-// that: it takes a processor from the load and the store meanwhile.
+// Per-window work is proportional to the few hundred non-empty counters rather than to their range, because
+// it takes CPU time away from the load and the store.
 
 import assert from 'node:assert/strict';
 import { build, type Histogram, type JsHistogram } from 'hdr-histogram-js';
@@ -13,15 +13,15 @@ import { StepCounter } from '../../results/latency-steps.js';
 import type { LatencyStatistics } from '../../results/schema.js';
 import type { LatencyRow } from '../../results/tables.js';
 
-/** The longest latency that has a bucket of its own, over 71 minutes; longer ones count there. */
+/** The largest trackable latency, about 71 minutes. Longer ones are clamped to it. */
 export const trackableUsMax = 2 ** 32 - 1;
 const subBuckets = 2048;
 const half = subBuckets / 2;
-/** Bits of a value that the first bucket covers. */
+/** The number of value bits that the first bucket covers. */
 const firstBits = 11;
-/** Initial counters, for latencies below 4096 µs. A longer latency doubles the range. */
+/** The initial counters cover latencies below 4096 µs. The range doubles as needed. */
 const counterCountMin = 3 * half;
-/** Numbers in front of the counters in an encoded histogram: count, sum, minimum, maximum. */
+/** An encoded histogram starts with four numbers: count, sum, minimum and maximum. */
 const headNumbers = 4;
 
 export class LatencyHistogram {
@@ -30,7 +30,7 @@ export class LatencyHistogram {
   #sumUs = 0;
   #minUs = Number.POSITIVE_INFINITY;
   #maxUs = 0;
-  /** The indexes of the counters in use; the first `#sortedCount` of them ascend. */
+  /** The indexes of the non-empty counters. The first `#sortedCount` of them are sorted. */
   #used = new Uint16Array(counterCountMin);
   #usedCount = 0;
   #sortedCount = 0;
@@ -39,28 +39,28 @@ export class LatencyHistogram {
     return this.#count;
   }
 
-  /** Exact; Infinity when there is no sample. */
+  /** The exact minimum, or Infinity if there are no samples. */
   get minUs(): number {
     return this.#minUs;
   }
 
-  /** Exact; 0 when there is no sample. */
+  /** The exact maximum, or 0 if there are no samples. */
   get maxUs(): number {
     return this.#maxUs;
   }
 
-  /** Exact; 0 when there is no sample. */
+  /** The exact mean, or 0 if there are no samples. */
   get meanUs(): number {
     return this.#count === 0 ? 0 : this.#sumUs / this.#count;
   }
 
-  /** The longest latency that has a counter so far. */
+  /** The largest latency that the allocated counters cover. */
   get coveredUs(): number {
     return lowestOf(this.#counts.length) - 1;
   }
 
   record(us: number): void {
-    // In this form NaN fails as well. A call of assert() in place of the condition would allocate an array.
+    // Written this way, the check also rejects NaN. Calling assert() on every record would allocate an array.
     if (!(us >= 0 && us < Number.POSITIVE_INFINITY)) assert.fail('a latency is finite and not negative');
     if (us < this.#minUs) this.#minUs = us;
     if (us > this.#maxUs) this.#maxUs = us;
@@ -80,7 +80,7 @@ export class LatencyHistogram {
     this.#add(counterIndex(us), times - 1);
   }
 
-  /** Adds all samples of `other`; exact. */
+  /** Adds all samples of `other` without loss of precision. */
   merge(other: LatencyHistogram): void {
     if (other.#count === 0) return;
     const { indexes, counts } = other.counters();
@@ -89,7 +89,10 @@ export class LatencyHistogram {
     this.#addCounters(indexes, counts);
   }
 
-  /** The indexes of the counters in use, ascending, and all counts by index. Valid until the next change. */
+  /**
+   * Returns the sorted indexes of the non-empty counters, and all counts. Both are valid until the next
+   * change.
+   */
   counters(): { readonly indexes: Uint16Array; readonly counts: Float64Array } {
     const indexes = this.#used.subarray(0, this.#usedCount);
     if (this.#sortedCount < indexes.length) indexes.sort();
@@ -97,7 +100,7 @@ export class LatencyHistogram {
     return { indexes, counts: this.#counts };
   }
 
-  /** The samples as numbers that can be posted to another thread: the head, then ascending pairs of counter and count. */
+  /** Encodes the histogram for another thread: the header, then (index, count) pairs in ascending order. */
   encode(): Float64Array {
     const { indexes, counts } = this.counters();
     const encoded = new Float64Array(headNumbers + 2 * indexes.length);
@@ -110,7 +113,7 @@ export class LatencyHistogram {
     return encoded;
   }
 
-  /** Adds what `encode` gave, here or in another thread; exact. */
+  /** Adds the samples of an encoded histogram without loss of precision. */
   mergeEncoded(encoded: Float64Array): void {
     if (encoded.length <= headNumbers) return;
     this.#addHead(encoded[0]!, encoded[1]!, encoded[2]!, encoded[3]!);
@@ -129,8 +132,8 @@ export class LatencyHistogram {
   }
 
   /**
-   * The latencies at ascending percentiles above 0, as HdrHistogram gives them: the upper end of a counter, which may
-   * lie above the largest sample in it. There must be a sample.
+   * Returns the latencies at the given ascending percentiles, which must be above 0. As in HdrHistogram, each
+   * is the upper bound of a counter and may exceed the largest sample. The histogram must not be empty.
    */
   percentilesUs(percentiles: readonly number[]): number[] {
     const { indexes, counts } = this.counters();
@@ -145,7 +148,7 @@ export class LatencyHistogram {
     return latencies;
   }
 
-  /** The samples by the steps of a heat map. */
+  /** Returns the sample counts in the heat map's buckets. */
   stepCounts(): Map<number, number> {
     const { indexes, counts } = this.counters();
     const steps = new StepCounter();
@@ -153,7 +156,7 @@ export class LatencyHistogram {
     return steps.counts;
   }
 
-  /** The same samples as an hdr-histogram-js histogram. */
+  /** Converts to an hdr-histogram-js histogram. */
   fold(): Histogram {
     const histogram = build({
       lowestDiscernibleValue: 1,
@@ -167,7 +170,7 @@ export class LatencyHistogram {
     return histogram;
   }
 
-  // These two loops stand alone, since V8 compiles all of a hot function while the load runs.
+  // These two loops are separate methods, so that V8 has only a small function to optimize during the run.
   #addCounters(indexes: Uint16Array, counts: Float64Array): void {
     for (let i = 0; i < indexes.length; i++) this.#add(indexes[i]!, counts[indexes[i]!]!);
   }
@@ -185,7 +188,7 @@ export class LatencyHistogram {
 
   #cover(index: number): void {
     if (index < this.#counts.length) return;
-    // Whole buckets: what a histogram covers ends at a power of two.
+    // Grow by whole buckets, so that the covered range ends at a power of two.
     const counts = new Float64Array((Math.floor(index / half) + 1) * half);
     const used = new Uint16Array(counts.length);
     counts.set(this.#counts);
@@ -202,7 +205,7 @@ export class LatencyHistogram {
   }
 }
 
-/** Where a latency is counted: whole microseconds, rounded to the nearest. */
+/** Returns the counter for a latency, rounded to the nearest microsecond. */
 function counterIndex(us: number): number {
   const value = us < 1 ? 1 : us >= trackableUsMax ? trackableUsMax : Math.round(us);
   const bucket = value < subBuckets ? 0 : 32 - firstBits - Math.clz32(value);
@@ -217,18 +220,21 @@ function lowestOf(index: number): number {
   return (index - bucket * half) * 2 ** bucket;
 }
 
-/** The number of the sample at a percentile, from 1. The last bit is left out: 99.9 % of 1000 is 999.0000000000001. */
+/**
+ * Returns the 1-based rank of a percentile. The epsilon corrects rounding: 99.9% of 1000 evaluates to
+ * 999.0000000000001.
+ */
 function rankOf(percentile: number, count: number): number {
   const rank = (percentile / 100) * count;
   return Math.max(1, Math.ceil(rank - Number.EPSILON * 2 ** Math.floor(Math.log2(rank))));
 }
 
-/** The percentiles of a whole run, as shares of the samples; results.json has each of them. */
+/** The quantiles that results.json reports. */
 export const latencyQuantiles: Readonly<Record<LatencyQuantile, number>> = percentileShares;
 
 export type LatencyQuantile = Extract<keyof LatencyStatistics, `p${string}`>;
 
-/** Statistics of a whole run in milliseconds; null when there is no sample. */
+/** Returns the statistics in milliseconds, or null if there are no samples. */
 export function latencyStatistics(histogram: LatencyHistogram): LatencyStatistics | null {
   if (histogram.count === 0) return null;
   const latencies = histogram.percentilesUs(Object.values(latencyQuantiles).map((share) => 100 * share));
@@ -270,10 +276,12 @@ export interface SpectrumStep {
   readonly count: number;
 }
 
-/** Points of a percentile curve for each halving of the distance to the maximum, as in HdrHistogram's own iterator. */
+/** The number of points per halving of the distance to 100%, as in HdrHistogram's percentile iterator. */
 const stepsPerHalf = 5;
 
-/** The percentile curve from the minimum (0) to the maximum (100), both exact; empty when there is no sample. */
+/**
+ * Returns the percentile curve from the exact minimum to the exact maximum. Empty if there are no samples.
+ */
 export function percentileSpectrum(histogram: LatencyHistogram): SpectrumStep[] {
   const total = histogram.count;
   if (total === 0) return [];
@@ -284,7 +292,7 @@ export function percentileSpectrum(histogram: LatencyHistogram): SpectrumStep[] 
   for (const share of shares(total)) {
     const wanted = Math.max(1, Math.ceil(share * total));
     while (reached.totalCountToThisValue < wanted && values.hasNext()) reached = values.next();
-    // A bucket's end may lie beyond the samples in it.
+    // A bucket's upper bound may exceed its samples, so clamp it.
     const us = Math.min(Math.max(reached.valueIteratedTo, histogram.minUs), histogram.maxUs);
     steps.push({ percentile: share * 100, us, count: reached.totalCountToThisValue });
   }
@@ -293,7 +301,7 @@ export function percentileSpectrum(histogram: LatencyHistogram): SpectrumStep[] 
   return steps;
 }
 
-/** Ends where a single sample is left above. */
+/** Yields percentile shares until only one sample remains above. */
 function* shares(total: number): Generator<number> {
   for (let left = 1; left * total >= 1; left /= 2) {
     for (let step = 0; step < stepsPerHalf; step++) {

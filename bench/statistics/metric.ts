@@ -1,6 +1,5 @@
-// The numbers of a run by name, and bounds on them: `rate`, `p99`, `get.p99`, `put.service.mean`, `errors < 0.1%`.
-// Thresholds, comparisons and searches all use these names. A new metric is one entry: a count goes into
-// `countedStatistics`, a percentile into `latencyQuantiles` of latency-histogram.ts.
+// Named metrics of a run, such as `rate`, `p99`, `get.p99` and `put.service.mean`. Thresholds, comparisons
+// and searches all use them. To add one, extend `countedStatistics`, or `latencyQuantiles` for a percentile.
 
 import { formatRate, isSupported } from '../../results/format.js';
 import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
@@ -8,9 +7,9 @@ import { isLowerBound } from '../../results/unanswered.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
 
 export interface Metric {
-  /** Its one spelling, for example `get.p99`. */
+  /** The canonical name, such as `get.p99`. */
   readonly name: string;
-  /** null for all operations together. */
+  /** Null means all operations together. */
   readonly operation: string | null;
   /** Response time starts when the operation was due, service time when it was sent. */
   readonly time: 'response' | 'service';
@@ -45,7 +44,7 @@ const metricPattern = new RegExp(
     .join('|')})$`,
 );
 
-/** The metric that a text names, or an error message. */
+/** Parses a metric name. Returns an error message if it is invalid. */
 export function parseMetric(text: string): Metric | string {
   const match = metricPattern.exec(text.trim());
   if (match === null)
@@ -60,8 +59,8 @@ export function parseMetric(text: string): Metric | string {
 }
 
 /**
- * The value of a metric in a run: operations per second, a share from 0 to 1, or milliseconds. Undefined where the run
- * has no sample of it; an error message where the run has no such operation.
+ * Returns a metric's value in operations per second, as a share from 0 to 1, or in milliseconds. Returns
+ * undefined if the run has no samples, and an error message if it has no such operation.
  */
 export function metricValue(results: Results, metric: Metric): number | undefined | string {
   const { operation, time, statistic } = metric;
@@ -83,7 +82,7 @@ function latenciesOf(statistics: OperationStatistics, time: Metric['time']): Lat
     : (statistics.inclusiveTimeMs ?? statistics.responseTimeMs);
 }
 
-/** The number of operations behind a percentile, where they are too few for it. */
+/** Returns the sample count if it is too small to support the percentile, and otherwise undefined. */
 export function tooFewOperations(
   results: Results,
   { operation, time, statistic }: Metric,
@@ -102,7 +101,7 @@ export function isHigherBetter({ statistic }: Metric): boolean {
   return isCounted(statistic) && countedStatistics[statistic].isHigherBetter;
 }
 
-/** A value with its unit, for people. */
+/** Formats a value with its unit. */
 export function formatMetric(value: number, statistic: StatisticName): string {
   switch (unitOf(statistic)) {
     case 'ops/s':
@@ -114,7 +113,7 @@ export function formatMetric(value: number, statistic: StatisticName): string {
   }
 }
 
-/** The same with the number of its operations, where they are too few for a percentile: `1.2 ms of 22`. */
+/** Formats a value and appends the sample count if it is too small, as in `1.2 ms of 22`. */
 export function formatMetricOf(value: number, statistic: StatisticName, tooFew: number | undefined): string {
   return `${formatMetric(value, statistic)}${tooFew === undefined ? '' : ` of ${tooFew.toLocaleString('en-US')}`}`;
 }

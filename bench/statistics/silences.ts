@@ -1,8 +1,8 @@
-// Finds silences: periods in which operations were due and none succeeded. Windows without a success form a silence;
-// it only counts when neither chance nor the length of replies explains it, as a store of a few operations a second
-// also has empty windows.
+// Finds silences: consecutive windows in which operations were due and none succeeded. A store that serves a
+// few operations per second also has empty windows, so a silence counts only if neither randomness nor slow
+// replies explain it.
 
-/** Probability below which it is no chance that all successes, spread evenly, miss a silence. */
+/** A silence is significant if evenly spread successes would all miss it with less than this probability. */
 const chanceMax = 1e-4;
 /** Maximum number of silences; beyond it, the shorter half is dropped. */
 const silencesMax = 2048;
@@ -29,14 +29,14 @@ interface SilenceContext {
   measuredMs: number;
   /** All operations that were due; null in a closed loop. */
   offered: number | null;
-  /** Longest normal time between two successes of a worker: nearly all replies, and think time. */
+  /** The longest normal gap between a worker's successes: p99 latency plus think time. */
   pauseMs: number;
 }
 
 export class SilenceWatch {
   #silences: Silence[] = [];
 
-  /** Call it for each window, in order. */
+  /** Must be called for each window, in order. */
   add({ fromMs, toMs, ok, offered }: WatchedWindow): void {
     const last = this.#silences.at(-1);
     if (ok > 0) {
@@ -48,13 +48,13 @@ export class SilenceWatch {
       last.offered += offered ?? 0;
       return;
     }
-    // Without due operations, an empty window is no silence.
+    // A window in which nothing was due is not a silence.
     if (offered === 0) return;
     if (this.#silences.length >= silencesMax) this.#silences = longerHalf(this.#silences);
     this.#silences.push({ fromMs, toMs, offered: offered ?? 0, isLast: true });
   }
 
-  /** The silences that chance and long replies do not explain, by time. */
+  /** Returns the silences that randomness and slow replies do not explain, in time order. */
   significant({ ok, measuredMs, offered, pauseMs }: SilenceContext): Silence[] {
     return this.#silences.filter((silence) => {
       const lengthMs = silence.toMs - silence.fromMs;

@@ -1,22 +1,22 @@
-// Tests whether a run was in a steady state: whether throughput and median response time have a trend over the windows of the
-// measured phase, or a stretch that differs from the rest, such as the first seconds of a new store. Both must be significant
-// and large, since over hours the smallest drift is significant, and in a short run chance alone can look large.
+// Tests whether a run was in a steady state, by looking for a trend or an unusual period in its throughput
+// and median latency. A finding must be both statistically significant and large: over hours even a tiny
+// drift is significant, and in a short run noise can look large.
 import type { SteadyState, Stretch, Trend } from '../../results/schema.js';
 import { changeWithin, differentStretch } from './different-stretch.js';
 import { mannKendall, mean } from './significance.js';
 
 const steadyStateTest = 'Mann-Kendall trend test with the Theil-Sen slope';
 const significance = 0.01;
-/** Changes over the measured phase that matter, as shares of the median over the windows. */
+/** The smallest changes over the measured phase that matter, relative to the median window. */
 const throughputChangeMin = 0.1;
 const latencyChangeMin = 0.5;
-/** Smaller changes of the median response time are normal for a machine. */
+/** Median latency drifts by less than this on any machine. */
 const latencyChangeMsMin = 0.1;
-/** Smaller changes of the machine are normal, and change no verdict. */
+/** Smaller changes in machine speed are normal and never affect a verdict. */
 const machineChangeMin = 0.05;
-/** Complete windows that the test needs. */
+/** The number of complete windows that the test needs. */
 export const windowsMin = 10;
-/** Maximum number of windows in the test, chosen evenly: distant windows depend less on each other than neighbours. */
+/** Longer runs are sampled evenly down to this many windows, which also reduces autocorrelation. */
 const windowsTestedMax = 200;
 
 export interface WindowSample {
@@ -26,12 +26,12 @@ export interface WindowSample {
 }
 
 interface SteadyStateInput {
-  /** At equal distances. */
+  /** Evenly spaced samples. */
   windows: readonly WindowSample[];
   windowSeconds: number;
   /** The offered load was constant. */
   isConstant: boolean;
-  /** What the machine itself had to give in each window; empty where that is not known. */
+  /** The CPU capacity available to the run in each window. Empty if unknown. */
   machine?: readonly number[];
 }
 
@@ -64,12 +64,12 @@ export function steadyStateOf({
   };
 }
 
-/** Windows of a second that are compared with as many before them. */
+/** The number of one-second windows that are compared with the same number before them. */
 export const settlingWindows = 5;
-/** New servers gain less with every second, so what is still to come is of the same size as this. */
+/** Warm-up gains shrink every second, so the remaining gain is about as small as this limit. */
 const gainMax = 0.03;
 
-/** Whether servers no longer become faster, by their speed in each window since their start. */
+/** Whether the servers have stopped getting faster, given their speed in each window since they started. */
 export function hasSettled(speeds: readonly number[]): boolean {
   if (speeds.length < 2 * settlingWindows) return false;
   const last = mean(speeds.slice(-settlingWindows));
@@ -89,7 +89,7 @@ function trendOf(values: readonly number[], relativeMin: number, absoluteMin: nu
   return { pValue, relativeChange, isTrend };
 }
 
-/** Of throughput, or else of the median response time, since an open loop gives the throughput. */
+/** Looks at throughput first, then at median latency, because an open loop keeps throughput constant. */
 function stretchAmong({
   windows,
   windowSeconds,
@@ -97,7 +97,7 @@ function stretchAmong({
 }: Required<Pick<SteadyStateInput, 'windows' | 'windowSeconds' | 'machine'>>): Stretch | null {
   const medians = windows.flatMap(({ medianMs }) => medianMs ?? []);
   const rates = windows.map(({ opsPerSecond }) => opsPerSecond);
-  // Half of what a trend may change over the phase: by so much, a trend changes the mean.
+  // A linear trend shifts the mean by half of its total change, so use half of the trend limits.
   const inThroughput = differentStretch(rates, { relativeMin: throughputChangeMin / 2, absoluteMin: 0 });
   const found =
     inThroughput ??

@@ -109,9 +109,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
       await ask(stores[1]!, 'set b:500 0 0 6\r\ntheirs');
       const sets = await statOf(store, 'cmd_set');
       const { code, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...few));
-      expect(stderr).toMatch(
-        /cleanUp: would delete existing keys, such as b:500; choose a --key-prefix/,
-      );
+      expect(stderr).toMatch(/cleanUp: would delete existing keys, such as b:500; choose a --key-prefix/);
       expect(await ask(stores[1]!, 'get b:500')).toBe('VALUE b:500 0 6\r\ntheirs\r\nEND');
       expect([code, await statOf(store, 'cmd_set'), await statOf(store, 'curr_items')]).toEqual([3, sets, 2]);
     });

@@ -84,7 +84,9 @@ export class KeyByKey {
       if (ok > missing)
         return seen.first?.toString() ?? `one of these: ${describeKeys(load.keyGenerator, plan.keyPrefix)}`;
       if (problem !== undefined)
-        throw new Error(`cannot check whether this run’s keys already exist (${problem}); nothing was written`);
+        throw new Error(
+          `cannot check whether this run’s keys already exist (${problem}); nothing was written`,
+        );
       if (missing < count)
         throw new Error(
           'the driver does not report whether each key exists, which --clean-up requires; remove --clean-up',

@@ -69,9 +69,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
       const { code, stderr } = await runRkv(
         flags(folder, '--key-prefix', 'bench:', '--clean-up', '--setup', 'SET setup 1', '--preload'),
       );
-      expect(stderr).toMatch(
-        /cleanUp: would delete existing keys, such as bench:theirs; choose/,
-      );
+      expect(stderr).toMatch(/cleanUp: would delete existing keys, such as bench:theirs; choose/);
       expect([code, cli('DBSIZE')]).toEqual([3, '3']);
     });
   });
@@ -179,7 +177,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
         '--results',
         folder,
       ]);
-      expect(other.stderr).toMatch(/is a Redis server, and none of rkv; add --driver redis/);
+      expect(other.stderr).toMatch(/is a Redis server, not an rkv server; add --driver redis/);
       expect([unreachable.code, other.code, cli('DBSIZE')]).toEqual([3, 3, '3']);
     });
   });

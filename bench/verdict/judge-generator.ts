@@ -130,7 +130,9 @@ export function limitReasons(input: VerdictInput, areHeld: boolean): Reason[] {
     const left = backlog > 0 ? `, with ${backlog} operations still waiting at the end` : '';
     const found = `only ${formatRate(achievedPerSecond)}/s of ${formatRate(offeredPerSecond)}/s offered were achieved${left}`;
     if (limitedShare > 0) return reason(found);
-    return [{ advice: 'Use more --threads or a lower rate', found: `${found}, since the generator was late` }];
+    return [
+      { advice: 'Use more --threads or a lower rate', found: `${found}, since the generator was late` },
+    ];
   }
   if (limitedShare > limitedShareMax)
     return reason(`operations waited for a worker ${percent(limitedShare)} of the time`);

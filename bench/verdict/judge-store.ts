@@ -51,7 +51,7 @@ function emptyReasons({ end, unmeasured }: VerdictInput): Reason[] {
 const whatToDoAfter: Readonly<Record<string, string>> = {
   interrupted: 'Let the run finish',
   'shutdown-on-error': 'Check the errors',
-  aborted: "Check why the driver aborted",
+  aborted: 'Check why the driver aborted',
   crashed: 'Check the driver and the store’s replies',
 };
 

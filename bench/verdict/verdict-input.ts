@@ -72,7 +72,7 @@ export function sentences(reasons: readonly Reason[]): string[] {
   const found = new Map<string, string[]>();
   for (const { advice, found: one } of reasons) found.set(advice, [...(found.get(advice) ?? []), one]);
   return [...found].map(([advice, findings]) => {
-    const text = findings.join('; ');
+    const text = [...new Set(findings)].join(', and ');
     return `${text.charAt(0).toUpperCase()}${text.slice(1)}. ${advice}`;
   });
 }

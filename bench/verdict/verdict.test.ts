@@ -77,13 +77,13 @@ describe('the verdict', () => {
   });
 
   test.each<[string, Partial<VerdictInput>, string, RegExp]>([
-    ['nothing succeeded', { ok: 0, failed: 5 }, 'INVALID', /^Check the store: no operation succeeded/],
-    ['nothing was due', { ok: 0 }, 'INVALID', /^Plan a longer run or a higher rate/],
+    ['nothing succeeded', { ok: 0, failed: 5 }, 'INVALID', /^No operation succeeded.*\. Check the store$/],
+    ['nothing was due', { ok: 0 }, 'INVALID', /\. Use a longer run or a higher rate/],
     [
       'the warm-up took all operations',
       { ok: 0, unmeasured: 1000 },
       'INVALID',
-      /--max-operations.*all 1,000 operations/,
+      /All 1,000 operations.*--max-operations/,
     ],
     [
       'the warm-up took all keys',
@@ -91,13 +91,13 @@ describe('the verdict', () => {
       'INVALID',
       /--warm-up, or more keys/,
     ],
-    ['more failed', { failed: 1001 }, 'INVALID', /more operations failed \(1001\) than succeeded \(1000\)/],
-    ['it was interrupted', { end: 'interrupted', measuredSeconds: 3 }, 'INVALID', /after 3\.0 s of 10\.0 s/],
+    ['more failed', { failed: 1001 }, 'INVALID', /more operations failed \(1001\) than succeeded \(1000\)/i],
+    ['it was interrupted', { end: 'interrupted', measuredSeconds: 3 }, 'INVALID', /after 3\.0 s of 10\.0 s/i],
     [
       'the store broke a promise',
       { verification: { ...verification, violations: { 'lost-write': 3 }, broken: ['no-lost-writes'] } },
       'INVALID',
-      /broke a guarantee \(no-lost-writes\): lost-write 3/,
+      /broke a guarantee \(no-lost-writes\): lost-write 3/i,
     ],
     [
       'nobody saw what was read',
@@ -109,7 +109,7 @@ describe('the verdict', () => {
       'a server was lost',
       { serversLost: ['node2'] },
       'UNSTABLE',
-      /^Check the store: servers lost during the run: node2$/,
+      /^Servers lost during the run: node2\. Check the store$/,
     ],
     [
       'the driver does not know get_own_puts',
@@ -119,7 +119,7 @@ describe('the verdict', () => {
         errors: [{ operation: 'get_own_puts', code: 'crash', definite: false, count: 250, example: '' }],
       },
       'UNSTABLE',
-      /give it a list of its operations, or use --operations get=1,put=2: no get_own_puts succeeded/,
+      /No get_own_puts succeeded.*give it a list of its operations/,
     ],
     [
       'one operation always failed',
@@ -129,92 +129,92 @@ describe('the verdict', () => {
         errors: [{ operation: 'put', code: 'READONLY', definite: true, count: 250, example: '' }],
       },
       'UNSTABLE',
-      /^Check the errors: no put succeeded \(250 READONLY\)$/,
+      /^No put succeeded \(250 READONLY\)\. Check the errors$/,
     ],
     [
       'the number of operations ended it long before its time',
       { ok: 50, plannedSeconds: 30, measuredSeconds: 0.01 },
       'UNSTABLE',
-      /^Run 1,200 operations or more: 50 operations are too few/,
+      /^50 operations are too few.*\. Run 1,200 operations or more$/,
     ],
     [
       'the number of operations ended it, and its time is too short as well',
       { ok: 1, plannedSeconds: 2, measuredSeconds: 0.01 },
       'UNSTABLE',
-      /^Run 1,200 operations or more, and 20 s or more: 1 operation is too few/,
+      /^1 operation is too few.*\. Run 1,200 operations or more, and 20 s or more$/,
     ],
     [
       'it had no planned time, and few keys',
       { ok: 50, end: 'all-workers-stopped', plannedSeconds: null },
       'UNSTABLE',
-      /^Use more keys, or a generator that repeats them: 50 operations are too few/,
+      /^50 operations are too few.*\. Use more keys, or a generator that repeats them$/,
     ],
-    ['the thread was busy', { busyShare: 0.91 }, 'GENERATOR-BOUND', /was busy 91 % of the time/],
+    ['the thread was busy', { busyShare: 0.91 }, 'GENERATOR-BOUND', /was busy 91% of the time/i],
     [
       'the event loop was late',
       { loopDelayP99Ms: 11 },
       'GENERATOR-BOUND',
-      /the load threads were late by 11\.0 ms/,
+      /the load threads were late by 11\.0 ms/i,
     ],
     [
       'the whole machine was busy',
       { loopDelayP99Ms: 11, machineCpuShare: 0.998 },
       'GENERATOR-BOUND',
-      /^Stop other programs or generate the load from another machine: the load threads were late/,
+      /^The load threads were late.*\. Stop other programs or generate the load from another machine$/,
     ],
     [
       'starts were late',
       { schedule, scheduleLagMs: latencies(1.5) },
       'GENERATOR-BOUND',
-      /operations started late by 1\.50 ms/,
+      /operations started late by 1\.50 ms/i,
     ],
     [
       'operations were dropped',
       { schedule: { ...schedule, dropped: 2 } },
       'GENERATOR-BOUND',
-      /^Add --workers to see .*: 2 of 1000 operations \(0\.2 %\) never started: all 10 workers were busy/,
+      /^2 of 1000 operations \(0\.2%\) never started: all 10 workers were busy.*\. Add --workers to see .*$/,
     ],
     [
       'less was achieved than offered',
       { schedule: { ...schedule, achievedPerSecond: 97, backlog: 30 } },
       'GENERATOR-BOUND',
-      /only 97\/s of 100\/s offered were achieved, with 30 operations still waiting/,
+      /only 97\/s of 100\/s offered were achieved, with 30 operations still waiting/i,
     ],
     [
       'all workers were busy most of the time',
       { schedule: { ...schedule, limitedShare: 0.51 } },
       'GENERATOR-BOUND',
-      /waited for a worker 51 % of the time/,
+      /waited for a worker 51% of the time/i,
     ],
     [
       'throughput fell',
       { steadyState: { ...good.steadyState, throughput: trend } },
       'UNSTABLE',
-      /^Use --warm-up or a longer run: the store became slower during the run: throughput fell by 26 %$/,
+      /^The store became slower during the run: throughput fell by 26%\. Use --warm-up or a longer run$/,
     ],
     [
       'throughput fell by more than its median',
       { steadyState: { ...good.steadyState, throughput: { ...trend, relativeChange: -2.4 } } },
       'UNSTABLE',
-      /throughput fell by 100 %$/,
+      /throughput fell by 100%\./i,
     ],
     [
       'the store died and never came back',
       { silences: [silence(3, 10, true)], busyShare: 1 },
       'UNSTABLE',
-      /^Check the store: no operation succeeded after 3\.0 s \(7\.0 of 10\.0 s\)/,
+      /^No operation succeeded after 3\.0 s \(7\.0 of 10\.0 s\)\. Check the store/,
     ],
     [
       'the store died at the end of a long run',
       { silences: [silence(595, 600, true)], plannedSeconds: 600, measuredSeconds: 600 },
       'UNSTABLE',
-      /succeeded after 595\.0 s \(5\.0 of 600\.0 s\)/,
+      /succeeded after 595\.0 s \(5\.0 of 600\.0 s\)/i,
     ],
     [
       'the store was frozen now and then',
       { silences: [silence(3, 4), silence(6, 7)] },
       'UNSTABLE',
-      /^Check the store: no operation succeeded for 2\.0 of 10\.0 s, first at 3\.0 s/,
+      /^No operation succeeded for 2\.0 of 10\.0 s, first at 3\.0 s.*\. Check the store$/,
     ],
   ])('says so when %s', (_what, change, kind, reason) => {
     const verdict = verdictOf({ ...good, ...change });
@@ -231,22 +231,22 @@ describe('the verdict', () => {
         scheduleLagMs: latencies(9),
         loopDelayP99Ms: 50,
       },
-      /^Stop other programs or generate the load from another machine: this machine was 100 % busy, so these numbers are too low$/,
+      /^CPU usage was 100%, so throughput is understated\. Stop other programs or generate the load from another machine$/,
     ],
     [
       'the host of the machine had others to serve',
       { machineLoad: { ...good.machineLoad!, stolenShare: 0.12 } },
-      /^Measure later or on a dedicated machine: .* gave 12 % of its processors to others$/,
+      /^CPU steal time was 12%\. Measure later or on a dedicated machine$/,
     ],
     [
       'a container was held back',
       { machineLoad: { ...good.machineLoad!, throttledShare: 0.3 } },
-      /^Raise the container’s CPU limit: the container was throttled 30 % of the time$/,
+      /^The container was throttled 30% of the time\. Raise the container’s CPU limit$/,
     ],
     [
       'its 99th percentile is that of 22 operations',
       { ok: 22 },
-      /^Run 10 min or more: 22 operations are too few for a 99th percentile$/,
+      /^22 operations are too few for a 99th percentile\. Run 10 min or more$/,
     ],
     [
       'nobody tested whether it was steady',
@@ -255,7 +255,7 @@ describe('the verdict', () => {
         measuredSeconds: 5,
         steadyState: { ...good.steadyState, windows: 5, notTested: 'x' },
       },
-      /^Run 20 s or more: 5 windows are too few to see whether the store is steady$/,
+      /^5 windows are too few to see whether the store is steady\. Run 20 s or more$/,
     ],
     [
       'it was both too short and too small',
@@ -263,7 +263,7 @@ describe('the verdict', () => {
         ...{ ok: 300, plannedSeconds: null, measuredSeconds: 0.3 },
         steadyState: { ...good.steadyState, windows: 0, notTested: 'x' },
       },
-      /^Run 20,000 operations or more: 0 windows are too few .*, and 300 operations are too few for a 99th/,
+      /^0 windows are too few .*, and 300 operations are too few for a 99th.*\. Run 20,000 operations or more$/,
     ],
     [
       'its keys were used up',
@@ -272,22 +272,22 @@ describe('the verdict', () => {
         measuredSeconds: 0.2,
         steadyState: { ...good.steadyState, notTested: 'x' },
       },
-      /^Use more keys, or a generator that repeats them: the keys ran out after 0\.2 s of 10\.0 s$/,
+      /^The keys ran out after 0\.2 s of 10\.0 s\. Use more keys, or a generator that repeats them$/,
     ],
     [
       'some workers had no keys',
       { keylessWorkers: 9 },
-      /^Use more keys or fewer --workers: 9 of 10 workers ran out of keys while the others continued$/,
+      /^9 of 10 workers ran out of keys while the others continued\. Use more keys or fewer --workers$/,
     ],
     [
       'it was too small, since workers had no keys',
       { ok: 10, plannedSeconds: null, keylessWorkers: 9 },
-      /^Use more keys, or a generator that repeats them: 10 operations are too few/,
+      /^10 operations are too few.*\. Use more keys, or a generator that repeats them$/,
     ],
     [
       'all reads missed',
       { operations: { get: { ok: 600, missing: 600 }, put: { ok: 400, missing: 0 } } },
-      /^Write the keys first, with --preload .*ycsb-b: all 600 reads of get found nothing$/,
+      /^All 600 reads of get found nothing\. Write the keys first, with --preload .*ycsb-b$/,
     ],
     [
       'all reads missed after a preload',
@@ -295,7 +295,7 @@ describe('the verdict', () => {
         operations: { get: { ok: 600, missing: 600 } },
         load: { operations: [{ name: 'get' }], preload: {} },
       },
-      /^Check that --preload writes the keys that are read/,
+      /\. Check that --preload writes the keys that are read/,
     ],
     [
       'a command found nothing',
@@ -303,7 +303,7 @@ describe('the verdict', () => {
         operations: { user: { ok: 600, missing: 600 } },
         load: { operations: [{ name: 'user', command: 'HGET' }] },
       },
-      /^Write the keys first, with --preload 'COMMAND'/,
+      /\. Write the keys first, with --preload 'COMMAND'/,
     ],
   ])('is UNSTABLE, with what to do first, when %s', (_what, change, reason) => {
     const { kind, reasons } = verdictOf({ ...good, busyShare: 1, ...change });
@@ -318,17 +318,17 @@ describe('the verdict', () => {
     expect(reasonWith({ ...faster, relativeChange: 0.4 })).toEqual({
       kind: 'UNSTABLE',
       reasons: [
-        'Measure again when the machine is idle: this machine became 40 % faster during the run, and throughput rose by 44 % with it',
+        'This machine became 40% faster during the run, and throughput rose by 44% with it. Measure again when the machine is idle',
       ],
     });
-    const theStore = /^Use --warm-up or a longer run: the store became faster during the run/;
+    const theStore = /^The store became faster during the run.*\. Use --warm-up or a longer run$/;
     expect(reasonWith(null).reasons[0]).toMatch(theStore);
     expect(reasonWith({ ...faster, isTrend: false }).reasons[0]).toMatch(
       /, and this machine did not: throughput/,
     );
     expect(reasonWith({ ...faster, relativeChange: -0.4 }).reasons[0]).toMatch(theStore);
     expect(reasonWith({ ...faster, relativeChange: 0.1 }).reasons[0]).toMatch(
-      /the store became faster during the run, and this machine only by 10 %: throughput/,
+      /the store became faster during the run, and this machine only by 10%: throughput/i,
     );
   });
 
@@ -347,8 +347,8 @@ describe('the verdict', () => {
       steadyState: { ...good.steadyState, throughput: faster, machine: { ...faster, isTrend: false } },
     });
     expect(reasons).toEqual([
-      expect.stringContaining('gave 12 % of its processors to others'),
-      'Measure again when the machine is idle: throughput rose by 44 % during the run, and this machine may be the cause',
+      expect.stringContaining('CPU steal time was 12%'),
+      'Throughput rose by 44% during the run, and this machine may be the cause. Measure again when the machine is idle',
     ]);
   });
 
@@ -369,25 +369,25 @@ describe('the verdict', () => {
       return reasons[0];
     };
     expect(reasonWith({})).toBe(
-      'Use --warm-up 10s: in the first 5 s throughput was 60 % lower than in the rest of the run, which makes the result 15 % too low',
+      'In the first 5 s throughput was 60% lower than in the rest of the run, which makes the result 15% too low. Use --warm-up 10s',
     );
     expect(reasonWith({ fromSeconds: 20, toSeconds: 31 })).toMatch(
-      /^Investigate that period or measure again: from 20 s to 31 s throughput/,
+      /^From 20 s to 31 s throughput.*\. Investigate that period or measure again$/,
     );
-    expect(reasonWith({ machineChange: -0.5 })).toMatch(/^Measure again when the machine is idle: in the/);
+    expect(reasonWith({ machineChange: -0.5 })).toMatch(
+      /^In the.*\. Measure again when the machine is idle$/,
+    );
     // The charts' axis includes the warm-up, and the advice must be more than the run had.
-    expect(reasonWith({}, 20)).toMatch(/^Use --warm-up 30s: from 20 s to 25 s throughput/);
-    expect(reasonWith({ fromSeconds: 9, toSeconds: 13 }, 600)).toMatch(/: from 609 s to 613 s throughput/);
+    expect(reasonWith({}, 20)).toMatch(/^From 20 s to 25 s throughput.*\. Use --warm-up 30s$/);
+    expect(reasonWith({ fromSeconds: 9, toSeconds: 13 }, 600)).toMatch(/^From 609 s to 613 s throughput/);
   });
 
   test('says when the machine, and not the generator, was late', () => {
     const late = { ...good, schedule, scheduleLagMs: latencies(3) };
-    expect(verdictOf({ ...late, wakeLateMs: 0.2 }).reasons[0]).toMatch(/^Use more --threads/);
+    expect(verdictOf({ ...late, wakeLateMs: 0.2 }).reasons[0]).toMatch(/\. Use more --threads/);
     expect(verdictOf({ ...late, wakeLateMs: 2 })).toEqual({
       kind: 'GENERATOR-BOUND',
-      reasons: [
-        expect.stringMatching(/^Generate the load from a less busy machine: .* late by 2\.00 ms$/),
-      ],
+      reasons: [expect.stringMatching(/^.* late by 2\.00 ms\. Generate the load from a less busy machine$/)],
     });
   });
 
@@ -415,7 +415,7 @@ describe('the verdict', () => {
     // A few failures are not why workers are busy all of the time with what succeeds.
     const slow = { ...good, schedule: late, failed: 5, errors, serviceTimeMs: latencies(90, 50) };
     expect(verdictOf(slow)).toMatchObject({ kind: 'GENERATOR-BOUND' });
-    expect(verdictOf(slow).reasons[0]).toMatch(/^Add --workers .*all 10 workers were busy/);
+    expect(verdictOf(slow).reasons[0]).toMatch(/all 10 workers were busy.*Add --workers/);
   });
 
   test.each<[string, Partial<VerdictInput>]>([
@@ -437,7 +437,7 @@ describe('the verdict', () => {
       'every operation had its turn, and a part was not counted',
       { schedule: { ...schedule, offered: 2000, offeredPerSecond: 200 } },
     ],
-    ['98 % was achieved', { schedule: { ...schedule, achievedPerSecond: 98 } }],
+    ['98% was achieved', { schedule: { ...schedule, achievedPerSecond: 98 } }],
     [
       'a trend was not meant',
       { steadyState: { ...good.steadyState, throughput: { ...trend, isTrend: false } } },
@@ -452,7 +452,7 @@ describe('the verdict', () => {
     expect(verdictOf(both).reasons).toHaveLength(2);
     expect(verdictOf({ ...both, serversLost: ['node1'] }).kind).toBe('UNSTABLE');
     expect(verdictOf({ ...both, ok: 0, failed: 1 }).reasons).toEqual([
-      'Check the store: no operation succeeded',
+      'No operation succeeded. Check the store',
     ]);
   });
 
@@ -479,11 +479,14 @@ describe('the verdict', () => {
     test('looks at each of them, and names the one that did badly', () => {
       expect(withSecond({}).kind).toBe('VALID');
       for (const [changes, reason] of [
-        [{ loadThreadUtilization: 0.97 }, /: agent two: a load thread was busy 97 %/],
+        [{ loadThreadUtilization: 0.97 }, /^Agent two: a load thread was busy 97%/],
         [{ scheduleLagMs: latencies(30) }, /: agent two: operations started late by 30.00 ms/],
         [{ eventLoopDelayMs: { p99: 40, max: 50 } }, /: agent two: the load threads were late by 40.0 ms/],
         [{ startLateMs: 120 }, /: agent two: the agent started up to 120.2 ms later than the others/],
-        [{ clockUncertaintyMs: 150 }, /: agent two: the agent started up to 150.5 ms later.* known to ±150.0 ms/],
+        [
+          { clockUncertaintyMs: 150 },
+          /: agent two: the agent started up to 150.5 ms later.* known to ±150.0 ms/,
+        ],
       ] as const) {
         const { kind, reasons } = withSecond(changes);
         expect([kind, reasons.length]).toEqual(['GENERATOR-BOUND', 1]);

@@ -1,7 +1,7 @@
 // The verdict says whether a run's results can be trusted, and gives every reason why not. The rules and
 // limits are in the judge-*.ts files, and docs/reference/verdicts-and-exit-codes.md lists them.
 import type { Verdict } from '../../results/schema.js';
-import { generatorReasons, failuresHeldWorkers, limitReasons } from './judge-generator.js';
+import { failuresHeldWorkers, generatorReasons, limitReasons } from './judge-generator.js';
 import { disturbedReasons, tooSmallReasons, trendReasons } from './judge-measurement.js';
 import { failingReasons, invalidReasons, lostReasons, missReasons } from './judge-store.js';
 import { otherMachine, type Reason, sentences, type VerdictInput } from './verdict-input.js';

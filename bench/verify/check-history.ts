@@ -1,6 +1,5 @@
-// Checks the history of a verified run, key by key: phantoms, sessions, freshness, linearizability, and what the
-// final reads did not find. It is sound: each violation follows from the times of calls and returns on one clock
-// alone.
+// Checks a verified run's history key by key for phantoms, session guarantees, stale reads, linearizability
+// and lost writes. The check is sound: every violation follows from call and return times on a single clock.
 import {
   foreignValueId,
   groupByKey,
@@ -18,7 +17,7 @@ import { type CheckedHistory, type ViolationKind, ViolationList } from './verifi
 
 /** Newer versions are counted up to this number. */
 const versionsBehindMax = 1000;
-/** Maximum number of stale reads with age and distance. */
+/** The maximum number of stale reads whose age and version distance are kept. */
 const stalenessMax = 100_000;
 
 export interface CheckOptions {
@@ -40,14 +39,14 @@ export function checkHistory(history: History, options: CheckOptions): CheckedHi
   return { keys: keys - skipped, sampledOneIn: history.sampledOneIn, ...check.found() };
 }
 
-/** The state of a check; most of it belongs to the current key. */
+/** The checker's state. Most of it is reset for each key. */
 class Check {
   readonly #auditor: number;
   readonly #writes = new KeyWrites();
   readonly #newer = new NewerWrites();
   readonly #violations = new ViolationList();
   readonly #staleness = { staleReads: 0, agesMs: [] as number[], versionsBehind: [] as number[] };
-  /** By worker: the value that it last read or wrote of the current key. */
+  /** The value of the current key that each worker last read and last wrote. */
   readonly #seen = new Map<number, number>();
   readonly #written = new Map<number, number>();
   readonly #readers = new Set<number>();
@@ -105,7 +104,7 @@ class Check {
     const conflict = zoneConflict(writes);
     if (conflict === undefined) return false;
     const [first, second] = conflict;
-    // The time from which on both of them existed.
+    // Report the conflict at the time when both values had been observed or written.
     const us = Math.max(writes.last[first]!, writes.last[second]!);
     const detail = (): string =>
       `${describe(writes, first)} and ${describe(writes, second)} have no possible order`;
@@ -145,8 +144,8 @@ class Check {
 
   #noteWrite(at: number): void {
     const { worker, value, returnUs } = this.#operations;
-    // Only acknowledged writes must be seen. A worker has one operation at a time, so this one is over before its
-    // next read.
+    // Only acknowledged writes must be visible. A worker runs one operation at a time, so this write ends
+    // before its next read.
     if (returnUs[at] === Number.POSITIVE_INFINITY || worker[at] === this.#auditor) return;
     this.#written.set(worker[at]!, this.#writes.numberOfWrite(at, value[at]!));
   }
@@ -172,7 +171,7 @@ class Check {
     const before = this.#seen.get(session);
     if (before !== undefined && this.#isOlder(seen, before))
       this.#violation('monotonic-reads', at, `worker ${session} read something older than what it had read`);
-    // A read after one of several possible deletes sets no bound for later reads.
+    // A read that may have seen any of several deletes does not constrain later reads.
     if (!isAmbiguous) this.#seen.set(session, seen);
     const overtakenUs = this.#newer.overtakenAtUs(seen);
     if (overtakenUs >= callUs[at]!) {
@@ -186,7 +185,10 @@ class Check {
     this.#stale(seen, callUs[at]!, overtakenUs);
   }
 
-  /** Reported at the time when the lost write was acknowledged, as the final reads come after everything else. */
+  /**
+   * Reports the loss at the time when the write was acknowledged, because the final reads all come after the
+   * run.
+   */
   #lost(at: number, seen: number, overtakenUs: number): void {
     const { key, callUs } = this.#operations;
     const detail = (): string => {
@@ -197,7 +199,7 @@ class Check {
     this.#violations.add('lost-write', key, Math.max(0, overtakenUs) / 1e6, detail);
   }
 
-  /** Reported at the first read that no longer found the value; the time when it vanished is unknown. */
+  /** Reports the first read that no longer found the value. The exact time when it vanished is unknown. */
   #vanished(auditAt: number): void {
     const { kind, value, returnUs } = this.#operations;
     let at = auditAt;
@@ -307,12 +309,12 @@ class NewerWrites {
       this.#earliestAck[i] = Math.min(this.#acks[i]!, this.#earliestAck[i + 1]!);
   }
 
-  /** The first acknowledgement of a newer write than `value`, in microseconds; Infinity if there is none. */
+  /** Returns when a write newer than `value` was first acknowledged, or Infinity if none was. */
   overtakenAtUs(value: number): number {
     return this.#earliestAck[this.#firstAfter(this.#writes!.return[value]!)]!;
   }
 
-  /** Number of newer writes than `value` that were acknowledged before a time, up to `max`. */
+  /** Counts the writes newer than `value` that were acknowledged before `timeUs`, up to `max`. */
   countBefore(value: number, timeUs: number, max: number): number {
     let found = 0;
     for (let i = this.#firstAfter(this.#writes!.return[value]!); i < this.#count && found < max; i++) {

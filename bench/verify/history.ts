@@ -1,6 +1,6 @@
-// The history of a verified run: what each worker read and wrote, within a fixed amount of memory. When it is full,
-// half of the keys are dropped with all of their operations, and no longer recorded. So the history of a remaining
-// key is always complete, and violations found in it are real.
+// The history of a verified run, in a fixed amount of memory. When it is full, half of the keys are dropped
+// along with all of their operations. The history of each remaining key is therefore complete, and any
+// violation in it is real.
 import assert from 'node:assert/strict';
 import { spreadInteger } from '../random/index.js';
 
@@ -8,15 +8,15 @@ export const kindRead = 0;
 export const kindPut = 1;
 export const kindDelete = 2;
 
-/** A read that found nothing, or a delete, without a name or revision from the store. */
+/** The id of a miss or a delete for which the store gave no name or revision. */
 export const sawNothing = -1;
 
-/** The id of a value: its writer, and the number of the writer's put. */
+/** A value's id combines its writer with the sequence number of that writer's put. */
 export function valueId(writer: number, sequence: number): number {
   return writer * sequencesMax + sequence;
 }
 
-/** The id of a value from before the run, or from another client; below `sawNothing`. */
+/** Returns the id of a value from before the run or from another client. These ids are below `sawNothing`. */
 export function earlierValueId(writer: number, sequence: number): number {
   return -2 - valueId(writer, sequence);
 }
@@ -38,21 +38,21 @@ export function isEarlierValue(id: number): boolean {
   return id < sawNothing && !isNothing(id);
 }
 
-/** More puts than one worker makes in any run. */
+/** An upper bound on the number of puts by one worker. */
 export const sequencesMax = 2 ** 36;
 
 /** Ids below this belong to deletes. */
 const deletesBelow = -2 - 2 ** 52;
 const deleteNamesMax = 2 ** 51;
 
-/** The id of a delete that the store names, and of a read that found nothing after it. */
+/** Returns the id shared by a delete that the store names and by the misses that saw it. */
 export function namedDeleteId(hash: number): number {
   return deletesBelow - 1 - (hash % deleteNamesMax);
 }
 
 /**
- * The id of a delete at a revision of the store, a number that every write raises; also of a read that found nothing
- * at a revision, and so saw the last delete up to it.
+ * Returns the id of a delete or a miss at a store revision. Every write increments the revision, so a miss
+ * saw the last delete at or before its revision.
  */
 export function revisionId(revision: number): number {
   return deletesBelow - 1 - deleteNamesMax - revision;
@@ -70,7 +70,7 @@ export function isNothing(id: number): boolean {
 export interface HistoryOperation {
   kind: number;
   worker: number;
-  /** The key, or the hash of its bytes, as a whole number from 0 up. */
+  /** The integer key, or a non-negative hash of the key's bytes. */
   key: number;
   /** The id of the value written or read. */
   value: number;
@@ -92,7 +92,7 @@ export class History {
   readonly #capacity: number;
   #mask = 0;
 
-  /** Takes about 35 bytes per operation of `operationsMax`. */
+  /** Allocates about 35 bytes per operation. */
   constructor(operationsMax: number) {
     assert(
       Number.isInteger(operationsMax) && operationsMax >= 2,
@@ -137,7 +137,7 @@ export class History {
     }
   }
 
-  /** Keeps the keys whose hash has one more zero bit. */
+  /** Halves the sample by requiring one more zero bit in a key's hash. */
   #dropHalf(): void {
     this.#mask = this.#mask * 2 + 1;
     let kept = 0;
@@ -185,7 +185,10 @@ export function groupByKey(history: History): KeyGroups {
   return { order, starts };
 }
 
-/** Insertion sort while few operations are out of order; otherwise a full sort. */
+/**
+ * Uses insertion sort because the operations are nearly sorted, and falls back to a full sort if they are
+ * not.
+ */
 function sortByCall(order: Int32Array, from: number, to: number, callUs: Float64Array): void {
   let movesLeft = 8 * (to - from);
   for (let i = from + 1; i < to; i++) {
@@ -205,8 +208,8 @@ function sortByCall(order: Int32Array, from: number, to: number, callUs: Float64
 const capacityFirst = 64;
 
 /**
- * The operations of one key in the order of their calls. In the history they are far apart, and the check reads them
- * several times, so they are copied once. Reused from key to key.
+ * One key's operations in call order. They are scattered in the history and read several times, so they are
+ * copied into this reusable buffer.
  */
 export class KeyOperations {
   count = 0;

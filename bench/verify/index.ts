@@ -1,4 +1,4 @@
-/** Verified runs: values that name their write, histories of reads and writes, and the violations in them. */
+/** Verification: self-identifying values, the history of reads and writes, and the checks on it. */
 export { type CheckOptions, checkHistory } from './check-history.js';
 export { guaranteeChecks } from './guarantee-checks.js';
 export {

@@ -1,5 +1,5 @@
-// The values of one key: the write of each, and the reads that returned it. It is reused from key to key, so that a
-// million keys need no more memory than the largest.
+// Indexes one key's values: the write of each value and the reads that returned it. The instance is reused,
+// so a million keys need no more memory than the busiest one.
 import {
   isEarlierValue,
   isNothing,
@@ -20,29 +20,35 @@ export class KeyWrites {
   /** Number of values; 0 is the initial value, and the others are in the order of their calls. */
   count = 0;
   /**
-   * False when a read found nothing after one of several possible deletes: the history may then be wrong although no
+   * False if a miss may have seen any of several deletes. The history can then be invalid even though no
    * zones conflict.
    */
   isExact = true;
   readonly #deletes = new KeyDeletes();
   readonly #numbers = new Map<number, number>();
-  /** By value: call and return of its write; the first return and the last call of all operations on it. */
+  /**
+   * For each value: the call and return of its write, and the earliest return and latest call of any
+   * operation on it.
+   */
   call = new Float64Array(64);
   return = new Float64Array(64);
   first = new Float64Array(64);
   last = new Float64Array(64);
   reads = new Int32Array(64);
-  /** The initial value as the first read of it returned it: nothing, or a value from before the run. NaN until then. */
+  /**
+   * The id that the first read of the initial value returned: nothing, or a value from before the run. NaN
+   * until that read.
+   */
   #initialId = Number.NaN;
   /**
-   * The number for reads that found nothing although the key had a value from before the run and no delete explains
-   * it. It counts as older than everything else. -1 if there were no such reads.
+   * The value number of unexplained misses on a key that had a value before the run. It counts as older than
+   * everything else. -1 if there were no such misses.
    */
   absent = -1;
-  /** Reads that found nothing and were called by this time may have come before all other operations. */
+  /** A miss that was called by this time may have preceded all other operations. */
   #firstsUntilUs = Number.POSITIVE_INFINITY;
 
-  /** Loads the operations of one key. `onMistake` gets impossible reads. */
+  /** Loads one key's operations and calls `onMistake` for each impossible read. */
   load(operations: KeyOperations, onMistake: (operation: number, mistake: ReadMistake) => void): void {
     this.#numbers.clear();
     this.#deletes.clear();
@@ -79,8 +85,8 @@ export class KeyWrites {
   }
 
   /**
-   * The number of the value that a read returned, or -1 if it was never written. Not for reads that are
-   * `isAmbiguous`.
+   * Returns the number of the value that a read returned, or -1 if it was never written. The read must not be
+   * ambiguous.
    */
   numberOf(id: number): number {
     const known = isRevision(id) ? this.#deletes.lastUpTo(id) : this.#numbers.get(id);
@@ -95,24 +101,30 @@ export class KeyWrites {
     return this.absent;
   }
 
-  /** Whether a read found nothing after one of several possible deletes. */
+  /** Whether a miss may have seen any of several deletes. */
   isAmbiguous(id: number, callUs: number, returnUs: number): boolean {
     if (id === sawNothing && callUs <= this.#firstsUntilUs) return false;
     if (id !== sawNothing && !(isRevision(id) && this.#deletes.hasAnonymous)) return false;
     return this.#deletes.wereCalledBy(returnUs);
   }
 
-  /** The newest of the deletes that such a read may have seen: the assumption in favour of the store. */
+  /**
+   * Returns the newest delete that an ambiguous miss may have seen, which is the assumption most favorable to
+   * the store.
+   */
   mostLenientBy(timeUs: number): number {
     return this.#deletes.mostLenientBy(timeUs) ?? initialValue;
   }
 
-  /** The number of the put or delete with this index among the operations. */
+  /** Returns the value number of the put or delete at index `at`. */
   numberOfWrite(at: number, id: number): number {
     return id > sawNothing ? this.#numbers.get(id)! : this.#deletes.numberAt(at);
   }
 
-  /** Updates until when a read that found nothing may have come first. It never did if the key had an initial value. */
+  /**
+   * Narrows the period in which a miss may have come first. There is no such period if the key had an initial
+   * value.
+   */
   #noteFirsts(id: number, returnUs: number): void {
     if (id === sawNothing) return;
     this.#firstsUntilUs = isEarlierValue(id)
@@ -122,7 +134,8 @@ export class KeyWrites {
 
   #numberOfRead(id: number, callUs: number, returnUs: number): number {
     if (this.isAmbiguous(id, callUs, returnUs)) {
-      // Assume a delete of its own, at any time: what is wrong even then is certainly wrong.
+      // Give the miss its own delete at an arbitrary time. Any conflict that remains is then a real
+      // violation.
       this.isExact = false;
       return this.#add(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY);
     }
@@ -133,7 +146,7 @@ export class KeyWrites {
       this.#deletes.hasAnonymous &&
       !this.#numbers.has(id)
     )
-      // The name of a delete whose outcome is unknown, or of one before the run.
+      // The miss names a delete whose outcome is unknown, or one from before the run.
       this.#numbers.set(id, this.#add(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY));
     return this.numberOf(id);
   }
@@ -171,15 +184,15 @@ export class KeyWrites {
 }
 
 /**
- * The deletes of one key, and which of them a read that found nothing may have seen. Some stores name the delete or
- * report their revision; for others, it is any delete that had been called by then.
+ * Tracks one key's deletes, to work out which of them a miss may have seen. Some stores name the delete or
+ * report a revision. For the others, it can be any delete that had been called by then.
  */
 class KeyDeletes {
-  /** Whether a delete has neither name nor revision: the store has none, or its result is unknown. */
+  /** Whether some delete has no name or revision, because the store gives none or its outcome is unknown. */
   hasAnonymous = false;
   /** The number of each delete, by its index among the operations. */
   readonly #numbers = new Map<number, number>();
-  /** Calls of the deletes in order, and for each the delete up to it that returned last. */
+  /** The deletes' call times in order, and for each prefix of them, the delete that returned last. */
   readonly #calls: number[] = [];
   readonly #lastOver: { number: number; returnUs: number }[] = [];
   /** Deletes with a revision; later revisions have smaller ids. */
@@ -198,7 +211,7 @@ class KeyDeletes {
     this.#revisions.length = 0;
   }
 
-  /** In the order of their calls. */
+  /** Deletes must be added in call order. */
   add(at: number, number: number, id: number, times: { callUs: number; returnUs: number }): void {
     this.#numbers.set(at, number);
     this.#calls.push(times.callUs);
@@ -212,7 +225,7 @@ class KeyDeletes {
     }
   }
 
-  /** The number of the delete with this index among the operations. */
+  /** Returns the value number of the delete at index `at`. */
   numberAt(at: number): number {
     return this.#numbers.get(at)!;
   }
@@ -223,8 +236,8 @@ class KeyDeletes {
   }
 
   /**
-   * The delete that returned last, of those that had been called by then. If this one proves no violation, none does.
-   * Undefined when there was none.
+   * Returns the delete that returned last among those called by `timeUs`, or undefined if there is none. If
+   * assuming this delete shows a violation, so does assuming any other.
    */
   mostLenientBy(timeUs: number): number | undefined {
     return this.#lastOver[countUpTo(this.#calls, (call) => call <= timeUs) - 1]?.number;
@@ -238,7 +251,7 @@ class KeyDeletes {
   }
 }
 
-/** The number of entries at the start that match; all later ones must not match. */
+/** Counts the leading entries that match, by binary search. No later entry may match. */
 function countUpTo<Entry>(entries: readonly Entry[], matches: (entry: Entry) => boolean): number {
   let [low, high] = [0, entries.length];
   while (low < high) {

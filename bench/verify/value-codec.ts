@@ -1,7 +1,6 @@
-// Values that name the write they come from, so that a read shows which write it saw. A value starts with a header of
-// 32 bytes. The rest comes from a pool that is filled from the seed, starting at a position that follows from writer
-// and sequence: so every value can be reproduced, and a torn or mixed one is found. Each thread has its own codec,
-// which allocates nothing.
+// Encodes values that identify their write, so that a read reveals which write it saw. After a 32-byte header, the body is
+// a slice of a seeded pool at an offset derived from the writer and sequence. Every value can therefore be regenerated,
+// which exposes torn or mixed values. Each thread has its own codec, which allocates nothing.
 //
 // | bytes | contents |
 // |---|---|
@@ -21,15 +20,15 @@ export type Checksum = (bytes: Uint8Array) => number;
 export const headerBytes = 32;
 const checkedBytes = 28;
 const magic = 0x524b_5656;
-/** Values of format 1 had a time in place of the run. They count as foreign, like all from before the run. */
+/** Format 1 stored a time instead of the run number. Such values count as foreign. */
 const format = 2;
 
-/** What is wrong with a value. `foreign`: it has no such header, so another client wrote it. */
+/** How a value is invalid. `foreign` means that it lacks rkv's header. */
 export type ValueMistake = 'foreign' | 'torn' | 'of another key' | 'of another length' | 'with another body';
 
 /**
- * The number that tells the values of one run from those of all others: its start in microseconds since 1970, in 48 bits.
- * It is only compared for equality, never by size, since the clocks of two runs may differ by hours.
+ * Returns the number that distinguishes a run's values: its start as Unix microseconds, truncated to 48 bits.
+ * Run numbers are compared only for equality, because the clocks of two runs may differ by hours.
  */
 export function runNumber(startEpochMs: number): number {
   return Math.floor(startEpochMs * 1000) % 2 ** 48;
@@ -78,7 +77,7 @@ export class ValueCodec {
     for (let to = at + headerBytes; to < end; from = 0) to += pool.copy(target, to, from, from + end - to);
   }
 
-  /** Reads the header of `source[start..end)` into the fields. Returns the first mistake in it. */
+  /** Decodes the header of `source[start..end)` into the fields, and returns the first problem with it. */
   decode(source: Buffer, start: number, end: number, keyHash: number): ValueMistake | undefined {
     if (end - start < 5 || source.readUInt32BE(start) !== magic || source[start + 4] !== format)
       return 'foreign';
@@ -112,9 +111,8 @@ export class ValueCodec {
 }
 
 /**
- * The number below 2^53 that represents a key of bytes in a history: 32 and 21 bits from two hashes like FNV-1a
- * (Fowler, Noll and Vo), with MurmurHash3's finalizer. `KeyNames` detects the rare case of two keys with the same
- * number.
+ * Hashes a key to an integer below 2^53, from two FNV-1a-style hashes with MurmurHash3's finalizer.
+ * `KeyNames` detects the rare collisions.
  */
 export function hashKey(bytes: Uint8Array, start: number, end: number): number {
   let low = 0x811c_9dc5 | 0;
@@ -134,13 +132,10 @@ function finished(mixed: number): number {
   return hash ^ (hash >>> 16);
 }
 
-/**
- * The bytes of the keys in a history, by their numbers: for the final reads, for reports, and to detect shared
- * numbers.
- */
+/** Maps key hashes back to the keys' bytes, for the final reads, for reports and to detect collisions. */
 export class KeyNames {
   readonly #names = new Map<number, Buffer>();
-  /** Numbers of more than one key; such keys cannot be checked. */
+  /** Hashes shared by more than one key. Those keys cannot be checked. */
   readonly mixed = new Set<number>();
 
   /** Stores a copy of the key's bytes. */

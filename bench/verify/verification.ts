@@ -34,9 +34,9 @@ export interface Violation {
 export interface Staleness {
   /** Reads that returned a value, or nothing, although a newer write had been acknowledged before they began. */
   staleReads: number;
-  /** Milliseconds between that acknowledgement and the call of the read, of each stale read. */
+  /** For each stale read, the time from that acknowledgement to the read's call. */
   agesMs: number[];
-  /** Acknowledged newer writes, of each stale read; counted up to `versionsBehindMax`. */
+  /** For each stale read, the number of newer acknowledged writes, capped at `versionsBehindMax`. */
   versionsBehind: number[];
 }
 
@@ -99,11 +99,11 @@ export function violationsOf(
   return brokenBy[expectation].filter((kind) => (counts[kind] ?? 0) > 0);
 }
 
-/** Violations kept of each kind at any time; beyond these, one per tenth of a second. */
+/** The first violations of each kind are always kept. After that, one is kept per 100 ms. */
 const firstMax = 20;
 const perTenthMax = 1000;
 
-/** Counts all violations, and keeps enough of them for charts to mark every time with violations. */
+/** Counts all violations, and keeps a sample that lets charts mark every period that had some. */
 export class ViolationList {
   readonly counts: Record<ViolationKind, number>;
   readonly #kept: Violation[] = [];
@@ -114,7 +114,7 @@ export class ViolationList {
     this.counts = Object.fromEntries(none) as Record<ViolationKind, number>;
   }
 
-  /** Only calls `detail` for a violation that is kept. */
+  /** `detail` is called only if the violation is kept. */
   add(kind: ViolationKind, key: number, atSeconds: number, detail: () => string): void {
     this.counts[kind]++;
     let tenths = this.#tenths.get(kind);
@@ -129,7 +129,7 @@ export class ViolationList {
     this.#kept.push({ kind, key, atSeconds, detail: detail() });
   }
 
-  /** The kept violations by time. */
+  /** The kept violations in time order. */
   get kept(): Violation[] {
     return [...this.#kept].sort((a, b) => a.atSeconds - b.atSeconds);
   }

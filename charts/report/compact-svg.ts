@@ -1,7 +1,7 @@
-// Makes the pictures of a report smaller, so that an hour's fits into a mail: places to a tenth of a pixel, lines as steps from
-// point to point, and the cells of a heat map together by colour. What is seen stays the same. Pure.
+// Shrinks a report's SVG charts so that an hour-long run fits in an email, without visible change. It rounds
+// coordinates to a tenth of a pixel, makes paths relative, and merges heat map cells by color.
 
-/** Of a chart as Vega draws it. */
+/** Expects SVG as Vega renders it. */
 export function compactSvg(svg: string): string {
   return svg
     .replace(/(<g class="mark-rect [^>]*>)((?:<path d="[^"]*" fill="#\w+"\/>)+)(?=<\/g>)/g, byColor)
@@ -11,7 +11,7 @@ export function compactSvg(svg: string): string {
     });
 }
 
-/** Fewer cells are not worth it, and might lie over each other. */
+/** Smaller groups are not worth merging, and their cells might overlap. */
 const cellsMin = 100;
 
 function byColor(whole: string, group: string, cells: string): string {
@@ -27,7 +27,10 @@ function byColor(whole: string, group: string, cells: string): string {
   return group + [...paths].map(([color, path]) => `<path fill="${color}" d="${path}"/>`).join('');
 }
 
-/** `M1.04,2L3,2.5` as `M1,2l2,.5`. Rounding does not add up: each step begins where the last one has ended. */
+/**
+ * Converts `M1.04,2L3,2.5` to `M1,2l2,.5`. Each step starts from the rounded position, so errors do not
+ * accumulate.
+ */
 function inSteps(path: string): string {
   let steps = '';
   let [x, y] = [0, 0];
@@ -47,7 +50,7 @@ function tenthsOf(number: string): number {
   return Math.round(Number(number) * 10);
 }
 
-/** 5 as `.5`, and -20 as `-2`. */
+/** Formats a number of tenths: 5 is `.5` and -20 is `-2`. */
 function tenths(value: number): string {
   return String(value / 10).replace(/^(-?)0\./, '$1.');
 }

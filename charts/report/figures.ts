@@ -1,19 +1,19 @@
-// Puts the pictures of a run into the report. Pure.
+// Embeds a run's charts in the report.
 import { compactSvg } from './compact-svg.js';
 import { type Html, html } from './html.js';
 
 export interface Figure {
-  /** What a screen reader says. */
+  /** The text for screen readers. */
   title: string;
   svg: string;
 }
 
-/** What the panels of the page show as well, where scripts run. */
+/** Charts that the interactive panels replace when scripts are enabled. */
 const overTime = /^(?:summary|latency|throughput|heatmap) of /;
 
 /**
- * Puts an SVG file into the page. Its identifiers get a prefix, so that no picture clips by another's shape. Descriptions of
- * every single point, and digits that no screen shows, are most of its bytes and go.
+ * Inlines an SVG. Its ids get a prefix, so that one chart cannot use another's clip path. Per-point
+ * descriptions and excess digits make up most of its size, and are removed.
  */
 export function inlineFigure({ title, svg }: Figure, index: number): Html {
   const own = compactSvg(

@@ -1,15 +1,15 @@
-// Writes HTML in which every text from outside stays a text, and the few forms that the report is made of: sections, tables and
-// lists of facts. Pure.
+// HTML building blocks for the report: sections, tables and definition lists. All interpolated text is
+// escaped.
 import { printable } from '../font.js';
 
-/** HTML that is safe to stand in a page as it is. */
+/** Markup that is already safe to insert into a page. */
 export interface Html {
   readonly html: string;
 }
 
 export const nothing: Html = { html: '' };
 
-/** A section with a heading, or nothing where it has no content. */
+/** Returns a section with a heading, or nothing if it has no content. */
 export function section(title: string, ...content: Html[]): Html {
   const shown = content.filter((one) => one.html !== '');
   return shown.length === 0
@@ -21,7 +21,7 @@ function idOf(title: string): string {
   return title.toLowerCase().replace(/[^a-z0-9]+/g, '-');
 }
 
-/** A column of which every cell begins with a digit or a dash is one of numbers, and stands to the right. */
+/** A column is right-aligned if every cell starts with a digit or a dash. */
 export function table(headings: readonly string[], rows: readonly (readonly string[])[]): Html {
   const areNumbers = headings.map((_, column) =>
     rows.every((row) => /^(?:[-+<]?\s?[\d–])/.test(row[column] ?? '')),
@@ -34,13 +34,13 @@ export function table(headings: readonly string[], rows: readonly (readonly stri
   return html`<div class="wide"><table><thead><tr>${head}</tr></thead><tbody>${body}</tbody></table></div>`;
 }
 
-/** A list of names and what they are. */
+/** Returns a definition list. */
 export function facts(pairs: readonly (readonly [name: string, value: string])[]): Html {
   if (pairs.length === 0) return nothing;
   return html`<dl>${pairs.map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>`;
 }
 
-/** A template whose values are escaped, unless they are HTML already: names and error texts come from outside. */
+/** A template tag that escapes every value that is not already `Html`. */
 export function html(
   parts: TemplateStringsArray,
   ...values: (string | number | Html | readonly Html[])[]

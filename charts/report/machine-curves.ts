@@ -1,4 +1,5 @@
-// The machine and the load generator over the run, as small curves: when the store seems slow, one looks here first. Pure.
+// Small charts of machine and generator load over time. They are the first thing to check when a store looks
+// slow.
 import type { MachineCurve } from '../../results/read-measurements.js';
 import { formatLatency } from '../axes.js';
 import { type Html, html, nothing, section } from './html.js';
@@ -7,28 +8,28 @@ interface Panel {
   readonly title: string;
   readonly source: string;
   readonly metric: string;
-  /** The top of the axis is at least this. */
+  /** The minimum value at the top of the axis. */
   readonly least: number;
   readonly format: (value: number) => string;
 }
 
 const panels: readonly Panel[] = [
   {
-    title: 'Processors of the machine in use',
+    title: 'Machine CPU usage',
     source: 'machine',
     metric: 'cpu',
     least: 1,
-    format: (share) => `${Math.round(share * 100)} %`,
+    format: (share) => `${Math.round(share * 100)}%`,
   },
   {
-    title: 'Processors that the generator used',
+    title: 'Generator CPU (cores)',
     source: 'generator',
     metric: 'cpu',
     least: 0.1,
     format: (cores) => `${Number(cores.toPrecision(2))}`,
   },
   {
-    title: 'Memory of the generator',
+    title: 'Generator memory',
     source: 'generator',
     metric: 'rss',
     least: 2 ** 20,
@@ -42,7 +43,7 @@ const panels: readonly Panel[] = [
     format: (ms) => formatLatency(ms * 1000),
   },
   {
-    title: 'Event loop of a load thread, longest delay',
+    title: 'Longest event loop delay',
     source: 'load-thread',
     metric: 'event_loop_delay_max',
     least: 1,
@@ -51,7 +52,7 @@ const panels: readonly Panel[] = [
 ];
 
 const sizePx = { width: 400, height: 90, margin: 4 } as const;
-/** A curve with more points than pixels keeps the greatest of each pixel. */
+/** A longer series is downsampled to its maximum in each pixel. */
 const pointsMax = sizePx.width;
 
 export function machineCurvesSection(curves: readonly MachineCurve[], endSeconds: number): Html {

@@ -1,6 +1,6 @@
-// report.html: a run in one file that needs no network, so that it can be mailed, kept with a ticket and opened in ten years. The
-// charts stand in it as the SVG that the PNGs are made of, so it is complete without a script; with one, the panels over
-// time can be zoomed and tables sorted. Pure.
+// Builds report.html, a self-contained file that needs no network and can be mailed or archived. Charts are
+// embedded as SVG, so the report is complete without scripts. With scripts, its panels can be zoomed and its
+// tables sorted.
 import { createHash } from 'node:crypto';
 import type { HistogramWindow } from '../../results/histogram-windows.js';
 import type { MachineCurve } from '../../results/read-measurements.js';
@@ -29,7 +29,7 @@ export interface ReportContent {
   run: RunTables;
   histograms: ReadonlyMap<string, readonly HistogramWindow[]>;
   curves: readonly MachineCurve[];
-  /** In the order in which they are to be read: of all operations together, and of each. */
+  /** The charts in reading order: first for the whole run, then for each operation. */
   figures: {
     run: readonly Figure[];
     operations: readonly { name: string; figures: readonly Figure[] }[];
@@ -37,7 +37,7 @@ export interface ReportContent {
   assets: ReportAssets;
 }
 
-/** Of the page that shows a run while it lasts. */
+/** The style sheet and script, shared with the live page. */
 export interface ReportAssets {
   style: string;
   script: string;
@@ -85,7 +85,7 @@ ${contents(sections)}
 <main>
 <header>
 <h1>${title}</h1>
-<p class="load">${start === '' ? '' : `${start} · `}${describeRun(results)?.line ?? 'without results.json: nothing is known of the run but its tables'}</p>
+<p class="load">${start === '' ? '' : `${start} · `}${describeRun(results)?.line ?? 'results.json is missing, so only the CSV tables are shown'}</p>
 ${of(verdictSection)}
 </header>
 ${sections}
@@ -99,12 +99,12 @@ ${sections}
   return page.html;
 }
 
-/** `2026-12-21 14:07 UTC`: a report is read by people elsewhere. */
+/** Uses UTC, as in `2026-12-21 14:07 UTC`, because readers may be in other time zones. */
 function startText(startedAt: string): string {
   return `${startedAt.slice(0, 10)} ${startedAt.slice(11, 16)} UTC`;
 }
 
-/** Links to all sections, beside the page where there is room. */
+/** Returns the table of contents, which is shown as a sidebar on wide screens. */
 function contents(sections: readonly Html[]): Html {
   const links = sections.flatMap(({ html: text }) => {
     const [, id, title] = /^<section id="([^"]+)"><h2>(.*?)<\/h2>/.exec(text) ?? [];
@@ -113,7 +113,7 @@ function contents(sections: readonly Html[]): Html {
   return html`<nav aria-label="Contents"><ul>${links}</ul></nav>`;
 }
 
-/** The data behind the report, which lie beside it. */
+/** Links to the data files in the report's folder. */
 function filesSection({ operations, schedule, violations, results }: RunTables): Html {
   const files = [
     ...(results === null ? [] : ['results.json']),
@@ -125,7 +125,7 @@ function filesSection({ operations, schedule, violations, results }: RunTables):
   return section('Data', html`<ul>${files.map((file) => html`<li><a href="${file}">${file}</a></li>`)}</ul>`);
 }
 
-/** Nothing in the data can end the element that they stand in. */
+/** Escapes `<` in the data, so that it cannot close its script element. */
 function scripts(
   run: RunTables,
   histograms: ReportContent['histograms'],

@@ -1,5 +1,4 @@
-// The sections of the report that have no pictures: what results.json says, as tables and lists. A run without a schedule,
-// thresholds or a verification has no section for them. Pure.
+// The report's tables and lists, built from results.json. Sections that do not apply to a run are omitted.
 
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
@@ -9,7 +8,7 @@ import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { formatLatency } from '../axes.js';
 import { facts, type Html, html, nothing, section, table } from './html.js';
 
-/** What a reader with ten seconds needs: may it be believed, how much, how fast. */
+/** The summary at the top: the conclusion, throughput, p99 and verdict. */
 export function verdictSection({ verdict, total, steadyState, conclusion }: Results): Html {
   const isValid = verdict.kind === 'VALID';
   const p99 = total.responseTimeMs;
@@ -26,7 +25,7 @@ export function verdictSection({ verdict, total, steadyState, conclusion }: Resu
 ${hasP99 ? html`<span><strong>${formatMs(p99.p99)}</strong> p99 latency</span>` : nothing}
 ${total.failed === 0 ? nothing : html`<span class="bad"><strong class="bad">${count(total.failed)}</strong> failed</span>`}
 </div>
-<div class="verdict ${isValid ? 'good' : 'bad'}"><strong>${verdict.kind}</strong>${isValid ? ': no reason was found against these numbers' : ''}
+<div class="verdict ${isValid ? 'good' : 'bad'}"><strong>${verdict.kind}</strong>${isValid ? ': no problem with the measurement was found' : ''}
 <ul>${reasons}</ul></div>
 ${typeof untested === 'string' ? html`<p>Steady state was not tested: ${untested}.</p>` : nothing}`;
 }
@@ -39,15 +38,15 @@ export function operationsSection({ total, operations, config }: Results): Html 
   const failed = failedRows(named);
   return section(
     'Operations',
-    html`<h3>${config.mode === 'rate' ? 'Response times, from when an operation was due' : 'Latencies'}</h3>`,
+    html`<h3>${config.mode === 'rate' ? 'Response times (from the scheduled start)' : 'Latencies'}</h3>`,
     table(headings, rows('responseTimeMs')),
     ...unansweredNotes({ operations }).map((note) => html`<p class="bad">${note}</p>`),
     ...(config.mode === 'rate'
-      ? [html`<h3>Service times, from the send</h3>`, table(headings, rows('serviceTimeMs'))]
+      ? [html`<h3>Service times (from sending the request)</h3>`, table(headings, rows('serviceTimeMs'))]
       : []),
     ...(failed.length > 0
       ? [
-          html`<h3>Latencies of what failed</h3>`,
+          html`<h3>Latencies of failed operations</h3>`,
           table(['operation', 'ended as', 'count', ...percentileNames], failed),
         ]
       : []),
@@ -105,7 +104,7 @@ export function scheduleSection({ schedule, generator }: Results): Html {
       ['achieved', `${count(schedule.achievedPerSecond)} ops/s`],
       ['dropped or skipped', count(schedule.dropped)],
       ['still waiting at the end', count(schedule.backlog)],
-      ['something due waited for a worker', share(schedule.limitedShare)],
+      ['time spent waiting for a worker', share(schedule.limitedShare)],
       ...(lag === null
         ? []
         : ([
@@ -124,7 +123,7 @@ export function errorsSection({ errors }: Results): Html {
     definite ? 'had no effect' : 'may have had an effect',
     example,
   ]);
-  return section('Errors', table(['operation', 'reason', 'count', 'what it means', 'an example'], rows));
+  return section('Errors', table(['operation', 'reason', 'count', 'effect', 'example'], rows));
 }
 
 export function annotationsSection({ results }: RunTables): Html {
@@ -160,7 +159,7 @@ export function faultsSection({ faults = [] }: Results): Html {
   ]);
   const headings = [
     ...['fault', 'target', 'state', 'from', 'to', 'ops/s before', 'worst second', 'errors'],
-    ...['first error after', 'longest', 'as before after'],
+    ...['first error after', 'worst latency', 'recovered after'],
   ];
   return section('Faults', table(headings, rows));
 }
@@ -192,7 +191,7 @@ export function verificationSection({ verification }: Results): Html {
   );
 }
 
-/** Violations that are listed; violations.csv has no more than some of each kind either. */
+/** The maximum number of violations listed. violations.csv is also only a sample. */
 const violationsMax = 100;
 
 export function violationsSection({ violations = [] }: RunTables): Html {
@@ -200,7 +199,7 @@ export function violationsSection({ violations = [] }: RunTables): Html {
   const rows = violations
     .slice(0, violationsMax)
     .map(({ seconds, kind, key, detail }) => [`${seconds.toFixed(3)} s`, kind, key, detail]);
-  return section('Violations, the first ones of each kind', table(['at', 'kind', 'key', 'what'], rows));
+  return section('Violations (first of each kind)', table(['at', 'kind', 'key', 'what'], rows));
 }
 
 export function configurationSection({ config }: Results): Html {
@@ -226,8 +225,8 @@ export function configurationSection({ config }: Results): Html {
       ['random', `${config.randomAlgorithm}, seed ${config.randomSeed.join(', ')}`],
       ['workload hash', config.workloadHash ?? 'none'],
     ]),
-    table(['operation', 'weight', 'asks for', 'steps'], rows),
-    html`<details><summary>all of it</summary><pre>${{ html: preformatted(config) }}</pre></details>`,
+    table(['operation', 'weight', 'driver operation', 'steps'], rows),
+    html`<details><summary>Full configuration</summary><pre>${{ html: preformatted(config) }}</pre></details>`,
   );
 }
 
@@ -241,7 +240,7 @@ export function machineSection({ machine, versions, target, generator, run }: Re
     facts([
       ['measured', target.description],
       ['endpoints', target.endpoints.join(', ') || 'none'],
-      ['processor', `${machine.cpu}, ${machine.cpus} of them`],
+      ['CPU', `${machine.cpu}, ${machine.cpus} of them`],
       ['memory', `${count(machine.memoryBytes / 2 ** 30)} GiB`],
       ['system', machine.os],
       ['versions', `rkv ${versions.rkv}, Node.js ${versions.node}`],
@@ -277,5 +276,5 @@ export function count(value: number): string {
 }
 
 function share(value: number): string {
-  return `${Number((value * 100).toPrecision(3))} %`;
+  return `${Number((value * 100).toPrecision(3))}%`;
 }
