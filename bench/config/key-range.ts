@@ -1,6 +1,6 @@
 // Computes the range of integer keys that a generator produces, for preloading them and for announcing
 // writes.
-import { findDefinition, type GeneratorSpec } from '../generators/index.js';
+import { findDefinition, type GeneratorSpec, memtierKeyRange } from '../generators/index.js';
 
 interface KeyRange {
   readonly first: number;
@@ -29,6 +29,7 @@ const ranges: Readonly<Record<string, (one: number, ...others: (number | undefin
   sequential_int: below,
   partitioned_sequential_int: shared,
   cyclic_int: shared,
+  power_law_int: (min, max = min) => startAndCount(min, max - min + 1),
 };
 
 /**
@@ -41,6 +42,7 @@ export function keyRangeOf(spec: GeneratorSpec): KeyRange | undefined {
   if (inner !== spec) return keyRangeOf(inner);
   const [written, ...parameters] = spec;
   const name = findDefinition('key', written)?.name ?? written;
+  if (name === 'memtier_int') return memtierKeyRange(spec);
   return Object.hasOwn(ranges, name)
     ? ranges[name]!(Number(parameters[0]), ...parameters.slice(1).map(Number))
     : undefined;
