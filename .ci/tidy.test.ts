@@ -49,6 +49,7 @@ const order = [
   'bench/stores',
   'bench/probes',
   'bench/live',
+  'bench/run/conclude-run.ts',
   'charts',
   'bench/agents',
   'bench/load',

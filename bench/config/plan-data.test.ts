@@ -49,7 +49,7 @@ describe('the records to load', () => {
     expect(planOf({ preload }, { operations: ['get'] }).preload?.command?.commands).toEqual([
       [['HSET'], [0], ['a'], [1]],
     ]);
-    expect(() => planOf({ preload }, { takesCommands: false })).toThrow(/preload: .*no commands of your own/);
+    expect(() => planOf({ preload }, { takesCommands: false })).toThrow(/does not support custom commands/);
   });
 });
 

@@ -22,7 +22,7 @@ export type MetricUnit = 'ops/s' | 'share' | 'ms';
 interface CountedStatistic {
   readonly unit: Exclude<MetricUnit, 'ms'>;
   readonly isHigherBetter: boolean;
-  /** undefined where the run has no sample. */
+  /** Returns undefined if the run has no samples. */
   valueOf(operation: OperationStatistics): number | undefined;
 }
 
