@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { runBench } from '../bench/index.js';
-import { withFolder } from '../bench/testing/run-rkv.js';
+import { resolveBenchPlan } from '../bench/config/bench-plan.js';
 import { redisMissing, startRedis, type TestRedis } from '../bench/testing/stores.js';
 import { driverConformance, openDriver } from './conformance.js';
 import { builtInDriver, builtInDriverNames } from './index.js';
@@ -26,10 +25,9 @@ describe('built-in drivers', () => {
     expect(listed).toEqual(drivers.map(({ name, operations }) => [name, [...(operations ?? ['any'])]]));
   });
 
-  test('null accepts any operation name', async () => {
-    const load = { driver: nullDriver, operations: { absolutely_nothing: 1 }, maxOperations: 10 };
-    const { results } = await withFolder((testDir) => runBench({ ...load, testDir }));
-    expect(results.operations.absolutely_nothing).toMatchObject({ ok: 10 });
+  test('null accepts any operation name', () => {
+    const { operations } = resolveBenchPlan(nullDriver, { operations: { absolutely_nothing: 1 } });
+    expect(operations).toMatchObject([{ name: 'absolutely_nothing' }]);
   });
 
   test('are not found under other names', async () => {

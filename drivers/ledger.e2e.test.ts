@@ -213,7 +213,11 @@ async function startDynalite(): Promise<TestStore> {
     request.removeAllListeners('error');
   });
   await once(server, 'listening');
-  return { port: (server.address() as AddressInfo).port, stop: async () => server.close().closeAllConnections() };
+  const stop = async (): Promise<void> => {
+    server.close();
+    server.closeAllConnections();
+  };
+  return { port: (server.address() as AddressInfo).port, stop };
 }
 
 async function countDynamodb(port: number): Promise<StoreCounts> {
