@@ -135,7 +135,9 @@ test.skipIf(spawnSync('wrk', ['--version']).error)(
     const requests = new Map<string, Set<unknown>>();
     const server = createHttpServer(({ method, url, headers, socket }, response) => {
       const request = JSON.stringify([method, url, headers.host, headers['x-a'], headers['x-b']]);
-      if (url!.includes('shop')) requests.set(request, (requests.get(request) ?? new Set()).add(socket));
+      // rkv probes the server before the run, with a marker in the path.
+      if (url!.includes('shop') && !url!.includes('rkv-check'))
+        requests.set(request, (requests.get(request) ?? new Set()).add(socket));
       setTimeout(() => response.writeHead(302, { location: '/', 'content-length': 0 }).end(), 20);
     });
     const url = `http://127.0.0.1:${await listen(server)}/a/../shop/{b}/__key__?q=%20'`;

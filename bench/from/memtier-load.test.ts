@@ -116,3 +116,9 @@ test('quoted words come back as they were', () => {
   fc.assert(property, seeded);
   for (const text of ['a "b', 'a "b"c', "a 'b\\'"]) expect(splitQuoted(text)).toBeUndefined();
 });
+
+test('too few workers for the key ranges of the clients are rejected', async () => {
+  await expect(requestsOf('-c4 --key-pattern=P:P', [], { workers: 3 })).rejects.toThrow(
+    'each of the 4 clients',
+  );
+});

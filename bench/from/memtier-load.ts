@@ -81,6 +81,12 @@ export class MemtierLoad {
         'commandPattern',
         'rkv cannot combine G with a first command that uses P; use one of them',
       );
+    const workers = Number(overrides.workers ?? overrides.concurrentWorkers ?? clients.clients);
+    if (workers < clients.clients && sent.some(isSequential))
+      given.refuse(
+        given.has('command') ? 'commandPattern' : 'pattern',
+        `S and P need a worker for each of the ${clients.clients} clients; lower -c and -t instead of --workers`,
+      );
     this.#count = this.#requestCount();
   }
 

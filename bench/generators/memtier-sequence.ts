@@ -4,7 +4,6 @@
 import {
   exhausted,
   formsOf,
-  GeneratorError,
   type GeneratorSpec,
   type KeyGeneratorDefinition,
   text,
@@ -21,7 +20,7 @@ export const memtierSequence: KeyGeneratorDefinition = {
       text('pattern', 'S: each client uses all keys; P: each client uses its own range', ['S', 'P']),
       whole('min', 'the first key'),
       whole('max', 'the last key'),
-      whole('clients', 'the number of clients that the workers are divided among', 1),
+      whole('clients', 'the number of clients; each needs at least one worker', 1),
     ],
     whole('requests', 'how often each client sends this command (default 0, no limit)'),
     whole('ratio', 'how often the command is sent in a row (default 1)', 1),
@@ -31,10 +30,6 @@ export const memtierSequence: KeyGeneratorDefinition = {
   check: (given) => (given.number('min') <= given.number('max') ? undefined : 'min must not be above max'),
   create: (given, { workerId, workers }) => {
     const [min, max, clients] = [given.number('min'), given.number('max'), given.number('clients')];
-    if (workers < clients)
-      throw new GeneratorError(
-        `memtier_int needs a worker for each of its ${clients} clients; found ${workers}`,
-      );
     const client = (workerId - 1) % clients;
     const turns = Math.ceil((workers - client) / clients);
     const turn = Math.floor((workerId - 1) / clients);
