@@ -99,5 +99,5 @@ describe('an order of operations', () => {
 
 test('a preload must end', () => {
   const config = { preload: { keyGenerator: 'uniform_int:5' } };
-  expect(() => resolveBenchPlan(redisDriver, config)).toThrow(/never end/);
+  expect(() => resolveBenchPlan(redisDriver, config)).toThrow(/never run out/);
 });
