@@ -87,16 +87,16 @@ function unreachable(request: never): never {
   throw new Error(`unknown chart request: ${JSON.stringify(request)}`);
 }
 
-export const defaultDirectory = 'results/current';
+const defaultDirectory = 'results/current';
 
 /** `runs` draws all charts into each folder. The other kinds draw one chart to `pngPath`. */
-export type ChartRequest =
+type ChartRequest =
   | { kind: 'runs'; directories: string[] }
   | { kind: 'latency' | 'throughput'; operation: string; csvPath: string; pngPath: string }
   | { kind: 'summary'; directory: string; pngPath: string }
   | { kind: 'compare'; runs: { directory: string; label: string }[]; pngPath: string };
 
-export interface ChartFlags {
+interface ChartFlags {
   indir?: string | undefined;
   outfile?: string | undefined;
   /** These are compare.r's flags for the first run's label, the second run, and the second run's label. */

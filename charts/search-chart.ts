@@ -26,7 +26,7 @@ const levelColors = [latencySeries.p999.color, latencySeries.p95.color, latencyS
 
 export function searchChart(search: SearchRecord): TopLevelSpec {
   const frame = {
-    title: 'Latency over offered rate',
+    title: 'Latency against offered rate',
     run: { line: describe(search), warning: conclusionWarning(search.conclusion) },
     lanesPx: search.capacity === undefined ? 0 : lanePx,
     rightPx: 150,
@@ -41,7 +41,7 @@ function describe({ slo, trials, end, capacity, confidence }: SearchRecord): str
   if (capacity !== undefined) {
     const { low, high } = capacity.interval;
     parts.push(
-      `capacity ${rateOf(capacity.rate)} (${Math.round(confidence * 100)} %: ${rateOf(low)} to ${rateOf(high)})`,
+      `capacity ${rateOf(capacity.rate)} (${Math.round(confidence * 100)}%: ${rateOf(low)} to ${rateOf(high)})`,
     );
   }
   return parts.join('  ·  ');
@@ -188,7 +188,7 @@ function boundLayers(
   const { widthPx, heightPx } = area;
   return bounds.flatMap(({ metric, us }): ChartLayer[] => {
     const yPx = latencyPlacePx(us, axis, heightPx);
-    const name = bounds.length === 1 ? 'SLO' : `SLO of ${metric}`;
+    const name = bounds.length === 1 ? 'SLO' : `${metric} SLO`;
     return [
       {
         data: { values: [{}] },

@@ -112,6 +112,10 @@ describe('parseTable', () => {
     );
   });
 
+  it('rejects a number that overflows', () => {
+    expect(() => parse(`${header}1e999, 5, 1, 1, 0\n`)).toThrow('"1e999" in column elapsed');
+  });
+
   it('names the line that has too few fields', () => {
     expect(() => parse(`${header}5, 5, 1\n10, 5, 1, 1, 0\n`)).toThrow(
       'summary.csv:2: expected 5 columns, found 3',

@@ -18,7 +18,7 @@ interface Window {
 }
 
 /** The run that wrote the file, if results.json is next to it. */
-export interface SampledRun {
+interface SampledRun {
   startMs: number;
   /** Windows without samples are filled in up to this time, so that an outage at the end stays visible. */
   durationMs: number;

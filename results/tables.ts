@@ -121,7 +121,7 @@ export const scheduleTable = {
 export const scheduleColumns = columnsOf(scheduleTable);
 
 /** Response time is measured from an operation's scheduled start, and service time from its actual start. */
-export const latencyTimes = ['response', 'service'] as const;
+const latencyTimes = ['response', 'service'] as const;
 export type LatencyTime = (typeof latencyTimes)[number];
 
 /** One percentile of one operation in the measured phase. The rows get denser towards 100. */
@@ -195,7 +195,7 @@ function number<Name extends string>(
   name: Name,
   options: { absent?: number } = {},
 ): NamedColumn<Name, number> {
-  const parse = (field: string) => (numberPattern.test(field) ? Number(field) : undefined);
+  const parse = (field: string) => (numberPattern.test(field) && Number.isFinite(Number(field)) ? Number(field) : undefined);
   return { name, parse, expected: 'a number such as 12 or 0.5', isNumeric: true, ...options };
 }
 

@@ -16,7 +16,7 @@ import {
 import { censoringFlaw, firstFlaw, matchesHistograms, sampleFlaw } from './run-evidence.js';
 import { testDifference } from './test-difference.js';
 
-export interface RatioOptions extends ComparisonRules {
+interface RatioOptions extends ComparisonRules {
   readonly metrics: readonly Metric[];
   /** Why no metric of these sides can pass or be called better. */
   readonly flaw: string | undefined;

@@ -16,7 +16,7 @@ export interface RunWindow {
   readonly counts: ArrayLike<number>;
 }
 
-export type WindowsOf = (metric: Metric) => readonly RunWindow[];
+type WindowsOf = (metric: Metric) => readonly RunWindow[];
 
 /** A histogram line has a tag, the start and duration in seconds, the maximum, and the encoded counts. */
 const line = /^Tag=([^,]*),([\d.]+),([\d.]+),[\d.]+,(\S+)$/;

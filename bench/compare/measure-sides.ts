@@ -9,7 +9,7 @@ import { runBench } from '../run/run-bench.js';
 import { formatMetric, formatMetricOf } from '../statistics/index.js';
 import type { Side } from './comparison.js';
 
-export interface PlannedSide {
+interface PlannedSide {
   /** Also the name of the side's folder, so it must be unique and must not be `noise`. */
   readonly label: string;
   readonly plan: BenchPlan;

@@ -15,7 +15,7 @@ import {
 import { normalQuantile, unbounded } from '../statistics/significance.js';
 import { historyChecks } from './history-checks.js';
 
-export interface HistoryRun {
+interface HistoryRun {
   readonly id: string;
   readonly startedAt: string;
   readonly commit: string | null;

@@ -145,7 +145,7 @@ export function mean(samples: readonly number[]): number {
   return samples.reduce((sum, sample) => sum + sample, 0) / samples.length;
 }
 
-export function standardError(samples: readonly number[]): number {
+function standardError(samples: readonly number[]): number {
   const center = mean(samples);
   const squares = samples.reduce((sum, sample) => sum + (sample - center) ** 2, 0);
   return Math.sqrt(squares / (samples.length - 1) / samples.length);
