@@ -79,7 +79,7 @@ export interface Environment {
    * Returns the fraction of the CPU time it needed that this node recently got, from 0 to 1. Undefined if the
    * node does not share a CPU.
    */
-  processorShare?(): number;
+  cpuShare?(): number;
   /** Returns the process's resource usage since it started. Undefined in simulations. */
   usage?(): ProcessUsage;
   /** Logs one event. Never call this once per request. */
@@ -149,5 +149,5 @@ export interface Access {
    * Reloads the users and calls `done` once, asynchronously. On failure it passes an error message and keeps
    * the old users. Undefined if there is no users file.
    */
-  readonly reload?: ((done: (mistake: string | undefined) => void) => void) | undefined;
+  readonly reload?: ((done: (problem: string | undefined) => void) => void) | undefined;
 }

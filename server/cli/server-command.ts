@@ -9,7 +9,7 @@ import type { CommandModule } from 'yargs';
 import { ExitCode } from '../../platform/exit-codes.js';
 import { parseJoinPlace } from '../admin/join.js';
 import type { Quorum } from '../coordinator/index.js';
-import type { JoinPlace } from '../environment.js';
+import type { JoinPlace, LogEvent } from '../environment.js';
 import { endOnErrorsOf, loadStorage, vnodeCommandsOf } from '../extensions/load-extension.js';
 import { checkedQuorum } from '../process/local-cluster.js';
 import { logLibraryOutput, logLines } from '../process/log.js';
@@ -82,11 +82,15 @@ async function runServer({ config, checkConfig, ...given }: ServerArguments): Pr
   const linkPort = merged.linkPort ?? (merged.port === 0 ? 0 : merged.port + linkPortOffset);
   const settings = { ...merged, linkPort };
   endOnErrorsOf([settings.storage, settings.vnode]);
+  const log = logLines(settings.name, { level: settings.logLevel, format: settings.logFormat });
+  const restoreConsole = logLibraryOutput(log);
   try {
     const prepared = await prepareServer(settings);
     if (checkConfig) process.stdout.write(settingsText({ ...settings, ...prepared.quorum }, process.env));
-    else await serve(settings, prepared);
+    else await serve(settings, prepared, log);
   } finally {
+    // The CLI prints its own errors through `console`.
+    restoreConsole();
     exitAfterOutput();
   }
 }
@@ -99,11 +103,13 @@ function exitAfterOutput(): void {
   setTimeout(() => process.stdout.write('', () => process.stderr.write('', () => process.exit()))).unref();
 }
 
-async function serve(settings: BoundSettings, prepared: PreparedServer): Promise<void> {
+async function serve(
+  settings: BoundSettings,
+  prepared: PreparedServer,
+  log: (event: LogEvent) => void,
+): Promise<void> {
   const { name, host, port, linkPort, metricsPort, trustedNetwork } = settings;
   const { data, limits, users, readUsers, clusterSecret, tls } = prepared;
-  const log = logLines(name, { level: settings.logLevel, format: settings.logFormat });
-  logLibraryOutput(log);
   const server = await startServer({
     log,
     name,
@@ -219,13 +225,13 @@ interface PreparedServer {
 
 /** Rejects with a ServerError or RingError that has one line per problem. */
 async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
-  const mistakes: (ServerError | RingError)[] = [];
+  const problems: (ServerError | RingError)[] = [];
   const attempt = async <Value>(read: () => Value | Promise<Value>): Promise<Value | undefined> => {
     try {
       return await read();
     } catch (error) {
       if (!(error instanceof ServerError || error instanceof RingError)) throw error;
-      mistakes.push(error);
+      problems.push(error);
       return undefined;
     }
   };
@@ -255,7 +261,7 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
   );
   const tls = await attempt(() => serverTlsOf(settings));
   // Skip this check after other errors, so that an unreadable file is not also reported as missing.
-  if (mistakes.length === 0)
+  if (problems.length === 0)
     await attempt(() =>
       checkProtection({
         host,
@@ -263,7 +269,7 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
         linksAreTrusted: trustedNetwork || clusterSecret !== undefined || tls?.cluster === true,
       }),
     );
-  throwAll(mistakes);
+  throwAll(problems);
   return {
     data: data && { ...data, acceptLoss },
     limits: limits!,
@@ -279,11 +285,11 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
   };
 }
 
-function throwAll(mistakes: readonly (ServerError | RingError)[]): void {
-  const [first, ...more] = mistakes;
+function throwAll(problems: readonly (ServerError | RingError)[]): void {
+  const [first, ...more] = problems;
   if (first === undefined) return;
   if (more.length === 0) throw first;
-  throw definiteError('bad-config', mistakes.map(({ message }) => message).join('\n'), first);
+  throw definiteError('bad-config', problems.map(({ message }) => message).join('\n'), first);
 }
 
 function membersOf({ member, name }: ServerSettings): ServerMember[] {

@@ -7,7 +7,7 @@ import { keyOfFlag, serverFlags, settingsOf } from './server-flags.js';
 const published = new URL('rkv-server.schema.json', import.meta.url);
 
 /** The lines of the error, without the first, which names the file. */
-function mistakesIn(text: string): string[] {
+function problemsIn(text: string): string[] {
   try {
     serverConfigOf(text, 'node1.yaml');
   } catch (error) {
@@ -44,7 +44,7 @@ describe('a configuration', () => {
     expect(serverConfigOf('# nothing\n', 'a')).toEqual({});
   });
 
-  it('is refused with all its mistakes: where, what was found and what is right', () => {
+  it('is refused with all its problems: where, what was found and what is right', () => {
     const text = `
 prot: 7001
 linkPort: "8001"
@@ -58,7 +58,7 @@ batchWindow: 0.5
 n: 9
 qqqqqqqqqqqqqqqq: 1
 `;
-    expect(mistakesIn(text).sort()).toEqual(
+    expect(problemsIn(text).sort()).toEqual(
       [
         'linkPort: found "8001", expected a port, 0 to 65535, for example 8001',
         'metricsPort: found 65536, expected a port, 0 to 65535, for example 9101',
@@ -78,19 +78,19 @@ qqqqqqqqqqqqqqqq: 1
   });
 
   it('that is something else is refused', () => {
-    expect(mistakesIn('7001')).toEqual([
+    expect(problemsIn('7001')).toEqual([
       'the file: found 7001, expected keys and values, for example port: 7001',
     ]);
-    expect(mistakesIn('- port')).toHaveLength(1);
-    expect(mistakesIn('port: 1\nport: 2\n')).toEqual(['line 2: Map keys must be unique']);
-    expect(mistakesIn('port: [\n')[0]).toMatch(/^line \d+: /);
+    expect(problemsIn('- port')).toHaveLength(1);
+    expect(problemsIn('port: 1\nport: 2\n')).toEqual(['line 2: Map keys must be unique']);
+    expect(problemsIn('port: [\n')[0]).toMatch(/^line \d+: /);
   });
 
   it('never shows what may be a secret', () => {
     const text = 'clusterSecretFile: { is: hunter2 }\ntlsKey: [hunter2]\npassword: hunter2\n';
-    const mistakes = mistakesIn(text);
-    expect(mistakes).toHaveLength(3);
-    expect(mistakes.join()).not.toContain('hunter2');
+    const problems = problemsIn(text);
+    expect(problems).toHaveLength(3);
+    expect(problems.join()).not.toContain('hunter2');
   });
 });
 

@@ -313,12 +313,12 @@ export function keyOfFlag(name: string): string {
 /** Throws a ServerError if a single-valued flag is repeated, which yargs would turn into an array. */
 export function checkGivenOnce(given: Readonly<Record<string, unknown>>): void {
   const single = flags.filter(([, { array }]) => array !== true).map(([name]) => name);
-  const mistakes = [...Object.keys(configFlags), ...single].flatMap((name) => {
+  const problems = [...Object.keys(configFlags), ...single].flatMap((name) => {
     const value = given[keyOfFlag(name)];
     const flag = name.length === 1 ? `-${name}` : `--${name}`;
     return Array.isArray(value) ? [`${flag} was given ${value.length} times, but is only allowed once.`] : [];
   });
-  if (mistakes.length > 0) throw definiteError('bad-config', mistakes.join('\n'));
+  if (problems.length > 0) throw definiteError('bad-config', problems.join('\n'));
 }
 
 /**

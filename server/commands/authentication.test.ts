@@ -10,7 +10,7 @@ const wrongPassword = 'WRONGPASS invalid username-password pair or user is disab
 type Rights = Record<string, readonly UserRight[]>;
 
 /**
- * Users whose password is their name, and logins that are answered when the test says so. They are read anew from
+ * Users whose password is their name, and logins that are answered when the test says so. They are read again from
  * the object that was given.
  */
 function usersWith(rights: Readonly<Rights>): Access & { answer(): void } {

@@ -25,7 +25,7 @@ import { severalMembersText } from './tracking-commands.js';
 export interface AuthenticationCommandsOptions {
   environment: Pick<Environment, 'access' | 'log' | 'nowMs'>;
   /** Reloads the users and calls `done` once, with an error message if the old ones were kept. */
-  reloadUsers(done: (mistake: string | undefined) => void): void;
+  reloadUsers(done: (problem: string | undefined) => void): void;
   reply: WriteReply;
 }
 
@@ -122,10 +122,10 @@ export class AuthenticationCommands {
   #aclLoad(client: ClientSession): void {
     const { reloadUsers, reply } = this.#options;
     const ticket = client.replies.reserve();
-    reloadUsers((mistake) =>
+    reloadUsers((problem) =>
       reply(client, ticket, (writer) => {
-        if (mistake === undefined) writer.ok();
-        else writer.error(`ERR ${mistake.replace(/\s*\n\s*/g, '; ')}`);
+        if (problem === undefined) writer.ok();
+        else writer.error(`ERR ${problem.replace(/\s*\n\s*/g, '; ')}`);
       }),
     );
   }

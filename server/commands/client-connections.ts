@@ -148,18 +148,18 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   /**
    * Reloads the users and calls `done` once, asynchronously, with an error message if the old ones were kept.
    */
-  reloadUsers(done: (mistake: string | undefined) => void): void {
+  reloadUsers(done: (problem: string | undefined) => void): void {
     const { access, log } = this.#options.environment;
     if (access?.reload === undefined) {
       done('this server has no users file: start it with --users FILE');
       return;
     }
-    access.reload((mistake) => {
-      if (mistake === undefined) {
+    access.reload((problem) => {
+      if (problem === undefined) {
         log({ level: 'info', event: 'users-reloaded', users: access.userNames().length });
         this.#applyRights(access);
-      } else log({ level: 'warn', event: 'users-not-reloaded', reason: mistake });
-      done(mistake);
+      } else log({ level: 'warn', event: 'users-not-reloaded', reason: problem });
+      done(problem);
     });
   }
 

@@ -48,7 +48,7 @@ const sections: readonly (readonly [title: string, lines: (source: InfoSource) =
   ['Persistence', persistenceLines],
   ['Stats', ({ view }) => view.counters()],
   ['Replication', replicationLines],
-  ['CPU', processorLines],
+  ['CPU', cpuLines],
   ['Commandstats', ({ statistics }) => statistics.lines()],
   ['Cluster', clusterLines],
   ['Keyspace', keyspaceLines],
@@ -114,7 +114,7 @@ function replicationLines(): Line[] {
   ];
 }
 
-function processorLines({ view }: InfoSource): Line[] {
+function cpuLines({ view }: InfoSource): Line[] {
   const { cpuUserS, cpuSystemS } = view.usage();
   return [
     ['used_cpu_sys', cpuSystemS.toFixed(6)],

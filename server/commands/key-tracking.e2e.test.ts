@@ -23,7 +23,7 @@ async function until(what: string, isSo: () => Promise<boolean>): Promise<void> 
   }
 }
 
-it('node-redis reads from its cache, and reads anew what others have written', async () => {
+it('node-redis reads from its cache, and reads again what others have written', async () => {
   const url = `redis://127.0.0.1:${cluster.members[0]!.clientPort}`;
   const cache = new BasicClientSideCache({ maxEntries: 100 });
   const reader = createClient({ url, RESP: 3, clientSideCache: cache });

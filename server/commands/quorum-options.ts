@@ -12,7 +12,7 @@ import {
   majority,
   type Quorum,
   type QuorumParameters,
-  quorumMistake,
+  quorumProblem,
 } from '../coordinator/index.js';
 import type { CommandReader } from '../protocol/index.js';
 import { argument } from './command-arguments.js';
@@ -45,13 +45,13 @@ export function readQuorumOptions(
   const count = numbers.get(counted);
   const n = numbers.get('N') ?? Math.max(quorum.n, count ?? 1);
   const needed = count ?? Math.max(Math.min(isWrite ? quorum.w : quorum.r, n), Math.min(primaries, n));
-  const mistake =
-    quorumMistake({ n, r: isWrite ? 1 : needed, w: isWrite ? needed : 1 }) ??
+  const problem =
+    quorumProblem({ n, r: isWrite ? 1 : needed, w: isWrite ? needed : 1 }) ??
     tooMany(primary.toLowerCase(), primaries, n) ??
     tooMany('node confirms', nodes, n);
-  if (mistake !== undefined) return `ERR ${mistake}`;
+  if (problem !== undefined) return `ERR ${problem}`;
   if (consistency === 'atomic') {
-    const atomic = atomicMistake(counted, n, count, quorum);
+    const atomic = atomicProblem(counted, n, count, quorum);
     if (atomic !== undefined) return `ERR ${atomic}`;
   }
   const timeoutMs = numbers.get('TIMEOUT') ?? timeoutMsDefault;
@@ -106,7 +106,7 @@ function tooMany(noun: string, count: number, n: number): string | undefined {
 }
 
 /** All atomic requests for a key must go to the same members, and need replies from a majority of them. */
-function atomicMistake(
+function atomicProblem(
   counted: string,
   n: number,
   count: number | undefined,

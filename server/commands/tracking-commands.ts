@@ -29,11 +29,11 @@ export function runTracking(
     writer.ok();
   } else if (mode !== 'on') writer.error(syntaxErrorText);
   else {
-    const mistake = mistakeIn(options, client) ?? refusalOf(options, client, keys);
-    if (mistake === undefined) {
+    const problem = problemIn(options, client) ?? refusalOf(options, client, keys);
+    if (problem === undefined) {
       keys.begin(client, trackingOf(options, client.tracking));
       writer.ok();
-    } else writer.error(mistake);
+    } else writer.error(problem);
   }
 }
 
@@ -65,7 +65,7 @@ function readOptions(reader: CommandReader, findClient: FindClient): TrackingOpt
 }
 
 /** Returns an error if the options conflict with each other or with the client's current tracking mode. */
-function mistakeIn({ words, prefixes }: TrackingOptions, { tracking }: ClientSession): string | undefined {
+function problemIn({ words, prefixes }: TrackingOptions, { tracking }: ClientSession): string | undefined {
   const [isBroadcast, isIn, isOut] = ['bcast', 'optin', 'optout'].map((word) => words.has(word));
   if (!isBroadcast && prefixes.length > 0) return 'ERR PREFIX option requires BCAST mode to be enabled';
   if (tracking !== undefined && tracking.isBroadcast !== isBroadcast)

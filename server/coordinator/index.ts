@@ -20,7 +20,7 @@ export {
   type QuorumReason,
   type QuorumResult,
   quorumDefault,
-  quorumMistake,
+  quorumProblem,
   replicasMax,
 } from './quorum.js';
 export { type ReadRepairLimits, readRepairLimitsDefault } from './read-repair.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { emptyRecordView, type RecordView } from '../storage/index.js';
 import { FullDisks } from './full-disks.js';
 import { PendingRequests } from './pending-requests.js';
-import { distinctOwners, primarySpans, quorumMistake } from './quorum.js';
+import { distinctOwners, primarySpans, quorumProblem } from './quorum.js';
 import { RequestReplies } from './request-outcome.js';
 import { RequestTable } from './request-table.js';
 
@@ -228,11 +228,11 @@ describe('a request that waits', () => {
 });
 
 describe('a quorum', () => {
-  it('is checked, and each mistake has its sentence', () => {
-    expect(quorumMistake({ n: 3, r: 2, w: 2 })).toBeUndefined();
-    expect(quorumMistake({ n: 0, r: 1, w: 1 })).toMatch(/^n is 0/);
-    expect(quorumMistake({ n: 3, r: 4, w: 2 })).toMatch(/^r is 4.*which is 3/);
-    expect(quorumMistake({ n: 3, r: 2, w: 0.5 })).toMatch(/^w is 0.5/);
+  it('is checked, and each problem has its sentence', () => {
+    expect(quorumProblem({ n: 3, r: 2, w: 2 })).toBeUndefined();
+    expect(quorumProblem({ n: 0, r: 1, w: 1 })).toMatch(/^n is 0/);
+    expect(quorumProblem({ n: 3, r: 4, w: 2 })).toMatch(/^r is 4.*which is 3/);
+    expect(quorumProblem({ n: 3, r: 2, w: 0.5 })).toMatch(/^w is 0.5/);
   });
 
   it('needs no more members than the key has primaries', () => {

@@ -22,7 +22,7 @@ export const quorumDefault: Quorum = { n: 3, r: 2, w: 2 };
 export const replicasMax = 8;
 
 /** Returns an error message if the quorum is invalid, otherwise undefined. */
-export function quorumMistake({ n, r, w }: Quorum): string | undefined {
+export function quorumProblem({ n, r, w }: Quorum): string | undefined {
   if (!Number.isInteger(n) || n < 1 || n > replicasMax)
     return `n must be an integer from 1 to ${replicasMax}, got ${n}.`;
   if (!Number.isInteger(r) || r < 1 || r > n) return `r must be an integer from 1 to n (${n}), got ${r}.`;

@@ -1,5 +1,5 @@
 /**
- * `rkv server --config FILE` on real processes: what is in the file has its effect, flags count more, and mistakes
+ * `rkv server --config FILE` on real processes: what is in the file has its effect, flags count more, and problems
  * are told before anything is started. Runs the compiled output; every wait has a deadline.
  */
 import { execFile, spawn } from 'node:child_process';
@@ -109,13 +109,13 @@ describe('rkv server --config', () => {
     expect(parse(out)).toMatchObject({ port: 7005, shutdownDelay: 5 });
   });
 
-  it('tells all mistakes of a file, and ends with 3', async () => {
+  it('tells all problems of a file, and ends with 3', async () => {
     const config = fileOf('node.yaml', 'prot: 7001\nringSize: 63\nlogLevel: warm\n');
     expect(await server(['--config', config])).toEqual({
       code: 3,
       out: '',
       err: [
-        `rkv: The configuration ${config} is wrong:`,
+        `rkv: The configuration ${config} is invalid:`,
         'rkv: ringSize: found 63, expected a power of two from 8 to 1024, for example 64',
         'rkv: logLevel: found "warm", expected one of debug, info, warn, error',
         'rkv: prot: unknown key; did you mean "port"?',
@@ -140,7 +140,7 @@ describe('rkv server --config', () => {
       'rkv: node1@127.0.0.1 is missing from the list of members: add it, or give this node the name of a member.',
       'rkv: r must be an integer from 1 to n (3), got 4.',
       expect.stringMatching(/^rkv: The users file \S+no-users cannot be read/),
-      expect.stringMatching(/^rkv: The cluster secret in \S+secret has 5 bytes/),
+      expect.stringMatching(/^rkv: The cluster secret in \S+secret must be 16 to 4096 bytes long, got 5/),
     ]);
     const flags = await server(['--port', 'abc', '--metrics-port', '-1', '-n', '9', '--check-config']);
     expect(flags.code).toBe(3);

@@ -86,7 +86,7 @@ describe('a cluster with users', () => {
     expect(await alice.send('ACL', 'USERS')).toEqual([Buffer.from('alice')]);
   });
 
-  it('without a users file has nothing to read anew, and says so', async () => {
+  it('without a users file has nothing to read again, and says so', async () => {
     const server = await started({ users: [await userWithPassword('pw')] });
     const client = await connected(server, 'default', 'pw');
     await expect(client.send('ACL', 'LOAD')).rejects.toThrow(

@@ -61,7 +61,7 @@ describe('a cluster of three servers', () => {
     await until('the ring has 32 partitions', () => sizeIs(clients, 32));
     await load.another(800);
     await load.stop();
-    expect(load.mistakes).toEqual([]);
+    expect(load.problems).toEqual([]);
     expect(load.late).toBeLessThan(load.operations / 50);
 
     const third = await connect(2);
@@ -75,7 +75,7 @@ describe('a cluster of three servers', () => {
 class VerifiedLoad {
   /** What was acknowledged last. */
   readonly latest = new Map<string, number>();
-  readonly mistakes: string[] = [];
+  readonly problems: string[] = [];
   operations = 0;
   /**
    * Reads that had to be asked again: at the moment when a new ring takes over, a get may miss what was written some
@@ -99,10 +99,10 @@ class VerifiedLoad {
         this.latest.set(key, number);
         const value = await this.#read(there, key, `${number}`);
         if (value !== `${number}`)
-          this.mistakes.push(`${key} is ${value ?? 'missing'}, and ${number} was acknowledged`);
+          this.problems.push(`${key} is ${value ?? 'missing'}, and ${number} was acknowledged`);
       } catch (error) {
         // Refused, or nobody knows: it may be there.
-        if (!/UNAVAILABLE|UNCERTAIN/.test(String(error))) this.mistakes.push(String(error));
+        if (!/UNAVAILABLE|UNCERTAIN/.test(String(error))) this.problems.push(String(error));
       }
       this.operations++;
     }

@@ -234,7 +234,7 @@ describe('a launcher', () => {
       await expect(server.startLocalCluster({ nodes: 1, ...definition })).rejects.toThrow(
         /must be the path of/,
       );
-    await expect(server.startLocalCluster({ nodes: 1, n: 2, r: 3 })).rejects.toThrow(/^r is 3/);
+    await expect(server.startLocalCluster({ nodes: 1, n: 2, r: 3 })).rejects.toThrow(/^r must be .* got 3/);
   });
 });
 

@@ -1,7 +1,7 @@
 /**
  * Runs TUTORIAL.md from its first command to its last, and compares what each prints with what the page says. A block
  * `sh` has commands; the block `text` behind it has their output, `text figures` only the first word of each line, since
- * figures differ. UPDATE=1 writes the outputs anew.
+ * figures differ. UPDATE=1 writes the outputs again.
  *
  * Servers run until one is started on a port that is taken: then all of them end first, as the page tells its reader. The
  * ports of the page are mapped to others, so that the test may run beside servers.

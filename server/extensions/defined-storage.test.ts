@@ -18,18 +18,18 @@ const options = {
 storageConformance('storage of a user', () => new DefinedStorage(mapStorage, options));
 
 test('a put that throws fails its request alone, and is reported by name', () => {
-  const mistakes: string[] = [];
+  const problems: string[] = [];
   let isBroken = false;
   const put: StorageDefinition['put'] = (...values) => {
     if (isBroken) throw new Error('no more room');
     mapStorage.put(...values);
   };
-  const onMistake = ({ message }: StorageError) => mistakes.push(message);
+  const onMistake = ({ message }: StorageError) => problems.push(message);
   const storage = new DefinedStorage({ ...mapStorage, put }, { ...options, onMistake });
   write(storage, 'k', 'v');
   isBroken = true;
   expect(() => write(storage, 'k', 'longer')).toThrow(StorageError);
-  expect(mistakes).toEqual(['The storage function put failed: no more room.']);
+  expect(problems).toEqual(['The storage function put failed: no more room.']);
   expect([storage.count, read(storage, 'k')]).toEqual([1, 'v']);
   isBroken = false;
   write(storage, 'k', 'again');

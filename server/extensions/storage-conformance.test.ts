@@ -8,7 +8,7 @@ type MapStorage = StorageDefinition<Map<string, Uint8Array>>;
 describe('the storage that rkv new writes', () => storageConformance(template, test));
 
 const shared = new Map<string, Uint8Array>();
-const mistakes: [string, Partial<MapStorage>, RegExp][] = [
+const problems: [string, Partial<MapStorage>, RegExp][] = [
   [
     'keys in small letters',
     { put: (map, key, bytes) => void map.set(key.toLowerCase(), bytes) },
@@ -33,7 +33,7 @@ const mistakes: [string, Partial<MapStorage>, RegExp][] = [
   ['an asynchronous dispose', { dispose: () => Promise.resolve() }, /at first/],
 ];
 
-test.each(mistakes)('%s is found', (_, wrong, title) => {
+test.each(problems)('%s is found', (_, wrong, title) => {
   const failed: string[] = [];
   storageConformance({ ...template, ...wrong }, (name, check) => {
     try {

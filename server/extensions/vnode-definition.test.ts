@@ -89,7 +89,7 @@ test('commands of a user are described and counted as those of a module of Redis
   expect(ask(cluster, 0, 'INFO stats')).toMatch(/total_commands_processed:[1-9]/);
 });
 
-test('all mistakes of a module are named at once', () => {
+test('all problems of a module are named at once', () => {
   const run = () => ({ reply: 1 });
   const wrong = {
     ADD: { run },

@@ -40,7 +40,7 @@ export function checkedVnode(exported: unknown, source: string): VnodeCommands {
       'bad-config',
       `${source} does not export any commands. Use export default defineVnode({ 'COUNTER.ADD': { arguments: 1, run(value, [amount]) { ... } } }).`,
     );
-  const mistakes = commands.flatMap(([name, command], place) => {
+  const problems = commands.flatMap(([name, command], place) => {
     if (!commandName.test(name))
       return [
         `${source}: "${name}" is not a valid command name; use two words joined by a dot, such as COUNTER.ADD.`,
@@ -58,7 +58,7 @@ export function checkedVnode(exported: unknown, source: string): VnodeCommands {
       ? []
       : [`${source}: "arguments" of ${name} must be a number or [min, max], got ${JSON.stringify(counts)}.`];
   });
-  if (mistakes.length > 0) throw definiteError('bad-config', mistakes.join('\n'));
+  if (problems.length > 0) throw definiteError('bad-config', problems.join('\n'));
   return new Map(commands.map(([name, command]) => [name.toLowerCase(), command as VnodeCommand]));
 }
 

@@ -76,7 +76,7 @@ export interface HandoffOptions {
   /** Whether the node is busy with requests, which take priority over transfers. */
   isBusy?(): boolean;
   /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
-  processorShare?(): number;
+  cpuShare?(): number;
   /** Whether transfers must wait because this node is still copying records between its vnodes. */
   isPaused?(): boolean;
   /** During a resize, sends a record to its owner in the future ring. The message may be lost. */
@@ -129,7 +129,7 @@ export class Handoff {
       limits: this.#limits,
       nowMs,
       isBusy: () => options.isBusy?.() === true,
-      processorShare: () => options.processorShare?.() ?? 1,
+      cpuShare: () => options.cpuShare?.() ?? 1,
       checksum,
       send,
       receiver,

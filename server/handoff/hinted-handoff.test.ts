@@ -146,13 +146,13 @@ describe('hinted handoff', () => {
   });
 
   it('is refused by another node, cluster or incarnation than it is for', () => {
-    const mistakes = [{ target: c }, { targetIncarnation: 99 }, { clusterId: 'other' }];
-    for (const mistake of mistakes) {
+    const problems = [{ target: c }, { targetIncarnation: 99 }, { clusterId: 'other' }];
+    for (const problem of problems) {
       const { net, fallback, owner } = pair();
       fallback.write(partition, 'k', 1);
       net.pass(300);
       const parcel = net.parcels[0]!;
-      const begin = { ...JSON.parse(parcel.message.content.toString()), ...mistake };
+      const begin = { ...JSON.parse(parcel.message.content.toString()), ...problem };
       net.parcels[0] = {
         ...parcel,
         message: { ...parcel.message, content: Buffer.from(JSON.stringify(begin)) },

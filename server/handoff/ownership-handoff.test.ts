@@ -205,7 +205,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('begins anew when the receiver has lost its data', () => {
+  it('starts over when the receiver has lost its data', () => {
     const { net, owner, next } = going({ limits: { chunkBytes: 200, windowBytes: 400 } });
     for (let i = 0; i < 100; i++) owner.write(partition, `k${i}`, 1);
     net.run(12);
@@ -217,7 +217,7 @@ describe('ownership handoff', () => {
     expect(next.count(partition)).toBe(100);
   });
 
-  it('begins anew when more keys have changed than it keeps', () => {
+  it('starts over when more keys have changed than it keeps', () => {
     const { net, owner, next } = going({ limits: { changedKeysMax: 100 } });
     owner.write(partition, 'k', 1);
     net.run(300);

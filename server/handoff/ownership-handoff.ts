@@ -273,7 +273,7 @@ export class OwnershipSource implements FollowingSource {
   }
 
   accepted(dataId: string): void {
-    if (this.#dataId !== undefined && this.#dataId !== dataId) this.#beginAnew();
+    if (this.#dataId !== undefined && this.#dataId !== dataId) this.#restartScan();
     this.#dataId = dataId;
     this.#hasBegun = true;
   }
@@ -378,10 +378,10 @@ export class OwnershipSource implements FollowingSource {
   #note(text: string): void {
     if (this.#changed.has(text)) return;
     if (this.#changed.size < this.#changedKeysMax) this.#changed.set(text, ++this.#serial);
-    else this.#beginAnew();
+    else this.#restartScan();
   }
 
-  #beginAnew(): void {
+  #restartScan(): void {
     this.#changed.clear();
     this.#inFlight = this.#inFlight.map(() => ({ kind: 'superseded' }));
     this.#scan.continueAfter(undefined);

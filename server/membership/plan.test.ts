@@ -143,7 +143,7 @@ describe('plan and commit', () => {
   });
 
   // Found by npm run sim -- --seed 200114 --minutes 0.5: the commit gave more away than the plan had shown.
-  it('let a member hand over what it owns, though it has joined anew', () => {
+  it('let a member hand over what it owns, though it has joined again', () => {
     const removed = withMember(grown([a, b, c], 16), c, { status: 'invalid', writer: a });
     const state = staged(joined(removed, c), c, { kind: 'leave' });
     const after = committed(state, planned(state, 1));

@@ -84,7 +84,7 @@ const verbs = [
 const node = fc.nat(nodes - 1);
 const action: fc.Arbitrary<Action> = fc.tuple(fc.constantFrom(...verbs), node, node, node, fc.nat(1500));
 
-/** What is refused, or asked at a node that stands still, is no mistake; that it is never answered would be one. */
+/** What is refused, or asked at a node that stands still, is no problem; that it is never answered would be one. */
 function act(cluster: SimulatedCluster, [verb, at, of, other, ms]: Action): void {
   const asked = cluster.machines[at]!.isFrozen ? undefined : cluster.client(at);
   switch (verb) {

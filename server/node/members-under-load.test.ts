@@ -184,7 +184,7 @@ describe('a formed cluster under load', () => {
       cluster.restart(3);
       untilStatuses(cluster, [3], '4:joining');
       expect(statuses(cluster, 0)).toBe('1:valid 2:valid 3:valid');
-      // And it may join anew.
+      // And it may join again.
       admin(cluster, 3, 'RKV.JOIN', '127.0.0.1:7001');
       commit(cluster, 3);
       settle(cluster, 4);

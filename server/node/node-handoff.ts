@@ -104,7 +104,7 @@ export function nodeHandoff(options: NodeHandoffOptions): Handoff {
     sync: (done) => (environment.store === undefined ? done() : environment.store.sync(done)),
     handedOver,
     isBusy: options.isBusy,
-    processorShare: () => environment.processorShare?.() ?? 1,
+    cpuShare: () => environment.cpuShare?.() ?? 1,
     isPaused: options.isPaused,
     hasRetiredVnodes: options.hasRetiredVnodes,
     isMovingRecords: options.isMovingRecords,

@@ -19,7 +19,7 @@ import {
   consistencyDefault,
   FullDisks,
   type Quorum,
-  quorumMistake,
+  quorumProblem,
   Requests,
 } from '../coordinator/index.js';
 import type { ClientPort, Environment, JoinPlace, OutputPort, ProcessUsage } from '../environment.js';
@@ -64,8 +64,8 @@ export class RkvNode implements NodeView {
   constructor(options: NodeOptions, environment: Environment) {
     const { state, name, quorum } = options;
     assert(state.members.has(name), `${name} is a member of its cluster`);
-    const mistake = quorumMistake(quorum);
-    assert(mistake === undefined, mistake);
+    const problem = quorumProblem(quorum);
+    assert(problem === undefined, problem);
     this.name = name;
     this.#options = options;
     this.#limits = { ...nodeLimitsDefault, ...options.limits };
@@ -406,7 +406,7 @@ export class RkvNode implements NodeView {
   }
 
   /** See ClientConnections.reloadUsers. */
-  reloadUsers(done: (mistake: string | undefined) => void): void {
+  reloadUsers(done: (problem: string | undefined) => void): void {
     this.#clients.reloadUsers(done);
   }
 

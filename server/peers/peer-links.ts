@@ -249,9 +249,9 @@ export class PeerLinks {
     reader.beginChunk(chunk, start, end);
     let found = reader.next();
     while (found === frameFound) {
-      const mistake = this.#onFrame(link, reader.buffer, reader.bodyStart, reader.bodyEnd);
-      if (mistake !== undefined) {
-        this.#refuse(link, mistake);
+      const problem = this.#onFrame(link, reader.buffer, reader.bodyStart, reader.bodyEnd);
+      if (problem !== undefined) {
+        this.#refuse(link, problem);
         return;
       }
       if (link.isClosed) return;
@@ -305,8 +305,8 @@ export class PeerLinks {
     while (at < end) {
       at = message.read(body, at, end);
       if (at === malformed) return 'malformed message';
-      const mistake = this.#onMessage(link, message);
-      if (mistake !== undefined) return mistake;
+      const problem = this.#onMessage(link, message);
+      if (problem !== undefined) return problem;
       // The message may have closed the link, for example if the member has left.
       if (link.isClosed) return undefined;
     }
@@ -505,8 +505,8 @@ function readHello(
   if (clusterId !== own.clusterId && !mayBeForeign) return otherClusterText(clusterId, own);
   if (nodeName === own.nodeName) return `it has the same name as this node, ${own.nodeName}`;
   if (!isNodeName(nodeName)) return `${JSON.stringify(nodeName)} is not a node name`;
-  const mistake = port.nameMistake?.(nodeName);
-  if (mistake !== undefined) return mistake;
+  const problem = port.nameProblem?.(nodeName);
+  if (problem !== undefined) return problem;
   return { ...hello, name: nodeName };
 }
 

@@ -73,7 +73,7 @@ export class Peer {
 /** The receiving end of a link. The node never writes to it. */
 export interface IncomingPort {
   /** Returns an error if the other end may not use this node name. Undefined if any name is allowed. */
-  readonly nameMistake?: (name: NodeName) => string | undefined;
+  readonly nameProblem?: (name: NodeName) => string | undefined;
   destroy(): void;
 }
 

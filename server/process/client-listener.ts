@@ -78,7 +78,7 @@ export class ClientListener {
         noDelay: true,
       },
       (socket) => {
-        if (clientAuth && !socket.authorized) this.#refuseHandshake(socket, certificateMistake(socket));
+        if (clientAuth && !socket.authorized) this.#refuseHandshake(socket, certificateProblem(socket));
         else this.#accept(socket);
       },
     );
@@ -138,7 +138,7 @@ export class ClientListener {
 }
 
 /** Describes why a client's certificate was rejected. */
-function certificateMistake({ authorizationError }: TLSSocket): string {
+function certificateProblem({ authorizationError }: TLSSocket): string {
   const cause = String(authorizationError);
   return cause === 'UNABLE_TO_GET_ISSUER_CERT'
     ? 'the client sent no certificate'

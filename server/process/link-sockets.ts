@@ -89,7 +89,7 @@ export class LinkSockets {
           this.#accept(socket);
           return;
         }
-        this.#logRefusal(`no trusted certificate: ${certificateMistake(socket)}`, socket);
+        this.#logRefusal(`no trusted certificate: ${certificateProblem(socket)}`, socket);
         socket.destroy();
       },
     );
@@ -261,7 +261,7 @@ export class LinkSockets {
 /**
  * Describes why the peer's certificate is not trusted, usually as an OpenSSL code such as CERT_HAS_EXPIRED.
  */
-function certificateMistake(socket: TLSSocket): string {
+function certificateProblem(socket: TLSSocket): string {
   const hasOne = Object.keys(socket.getPeerCertificate()).length > 0;
   return hasOne ? String(socket.authorizationError) : 'it did not send one';
 }
@@ -271,10 +271,10 @@ function incomingPort(socket: Socket): IncomingPort {
   if (!(socket instanceof TLSSocket)) return socket;
   return {
     destroy: () => socket.destroy(),
-    nameMistake: (name) => {
+    nameProblem: (name) => {
       const host = name.slice(name.indexOf('@') + 1);
-      const mistake = checkServerIdentity(host, socket.getPeerCertificate());
-      return mistake === undefined
+      const problem = checkServerIdentity(host, socket.getPeerCertificate());
+      return problem === undefined
         ? undefined
         : `its certificate does not cover ${host}, the host in its node name`;
     },

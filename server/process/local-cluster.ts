@@ -9,7 +9,7 @@ import {
   consistencyDefault,
   type Quorum,
   quorumDefault,
-  quorumMistake,
+  quorumProblem,
 } from '../coordinator/index.js';
 import { checkedRingSize } from '../ring/index.js';
 import { clusterSecretOf, freshSecretText } from '../security/cluster-secret.js';
@@ -315,7 +315,7 @@ export function checkedQuorum({
   r = Math.min(quorumDefault.r, n),
   w = Math.min(quorumDefault.w, n),
 }: Pick<LocalClusterOptions, 'n' | 'r' | 'w'>): Quorum {
-  const mistake = quorumMistake({ n, r, w });
-  if (mistake !== undefined) throw definiteError('bad-quorum', mistake);
+  const problem = quorumProblem({ n, r, w });
+  if (problem !== undefined) throw definiteError('bad-quorum', problem);
   return { n, r, w };
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type LogOptions, logLines } from './log.js';
+import { type LogOptions, logLibraryOutput, logLines } from './log.js';
 
 function written(options: LogOptions): string[] {
   const lines: string[] = [];
@@ -8,6 +8,23 @@ function written(options: LogOptions): string[] {
   log({ level: 'warn', event: 'client-not-reading', client: 7, why: 'reads "nothing"\nat all' });
   return lines.map((line) => line.replace(/\d{4}-\d\d-\d\dT[\d:.]{12}Z/, 'TIME'));
 }
+
+it('turns console output into single log lines until it is restored', () => {
+  const lines: string[] = [];
+  const before = console.error;
+  const restore = logLibraryOutput(logLines('node1@host', { write: (line) => lines.push(line) }));
+  try {
+    console.error(new Error('first\nsecond'));
+    console.warn('%d pages', 3);
+  } finally {
+    restore();
+  }
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+    { event: 'library-output', text: expect.stringContaining('first\nsecond') },
+    { event: 'library-output', text: '3 pages' },
+  ]);
+  expect(console.error).toBe(before);
+});
 
 it('a log event is a line of JSON', () => {
   expect(written({})).toEqual([

@@ -28,15 +28,18 @@ export function logLines(node: string, options: LogOptions = {}): (event: LogEve
 
 /**
  * Turns what libraries and user modules print with `console`, and Node.js warnings, into log events, so that every line on
- * standard error has the log's format. This changes global state: call it only in a process that rkv owns.
+ * standard error has the log's format. This changes global state, so call it only in a process that rkv owns. Returns a
+ * function that restores `console`.
  */
-export function logLibraryOutput(log: (event: LogEvent) => void): void {
+export function logLibraryOutput(log: (event: LogEvent) => void): () => void {
+  const { error, warn } = console;
   const limited = new RateLimitedLog(log);
   const write = (...parts: unknown[]) =>
     limited.log({ level: 'warn', event: 'library-output', text: formatArguments(...parts) });
   // Node.js prints its own warnings through console.error, too.
   console.error = write;
   console.warn = write;
+  return () => void Object.assign(console, { error, warn });
 }
 
 function jsonLine(time: string, node: string, event: LogEvent): string {

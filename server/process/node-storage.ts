@@ -121,7 +121,7 @@ async function openDefined({ nodeName, data, log }: OpenOptions): Promise<NodeSt
   const definition =
     typeof storage === 'string' ? await loadStorage(storage) : checkedStorage(storage, 'data.storage');
   // A broken function may fail on every request, so its errors are rate-limited.
-  const mistakes = new RateLimitedLog(log);
+  const problems = new RateLimitedLog(log);
   let reportFailure: (error: ServerError) => void = () => {};
   const failed = new Promise<ServerError>((resolve) => {
     reportFailure = resolve;
@@ -129,9 +129,9 @@ async function openDefined({ nodeName, data, log }: OpenOptions): Promise<NodeSt
   const createStorage = (partition: number) =>
     new DefinedStorage(definition, {
       uid: storageUid(nodeName, partition),
-      onMistake: ({ message }) => mistakes.log({ level: 'warn', event: 'storage-mistake', reason: message }),
+      onMistake: ({ message }) => problems.log({ level: 'warn', event: 'storage-mistake', reason: message }),
       onFailed: (error) => {
-        mistakes.log({ level: 'warn', event: 'storage-failed', reason: error.message });
+        problems.log({ level: 'warn', event: 'storage-failed', reason: error.message });
         reportFailure(serverError(error));
       },
     });

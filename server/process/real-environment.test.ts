@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { ProcessorShare } from './real-environment.js';
+import { CpuShare } from './real-environment.js';
 
 it('follows what a thread gets of the time that it wants', () => {
   const counts = { worked: 0, waited: 0 };
-  const share = new ProcessorShare(() => `${counts.worked} ${counts.waited} 7\n`);
+  const share = new CpuShare(() => `${counts.worked} ${counts.waited} 7\n`);
   let nowMs = 0;
   const after = (seconds: number, workedMs: number, waitedMs: number): number => {
     for (let i = 0; i < seconds * 4; i++) {
@@ -22,7 +22,7 @@ it('follows what a thread gets of the time that it wants', () => {
 });
 
 it('takes a processor for its own where nobody counts', () => {
-  const share = new ProcessorShare(() => {
+  const share = new CpuShare(() => {
     throw new Error('ENOENT');
   });
   expect([share.at(0), share.at(1000)]).toEqual([1, 1]);

@@ -42,7 +42,7 @@ export function realEnvironment({
   log,
 }: RealEnvironmentOptions): Environment {
   let flushIsDue = false;
-  const processorShare = new ProcessorShare();
+  const cpuShare = new CpuShare();
   return {
     nowMs: () => performance.now(),
     wallMs: () => Date.now(),
@@ -71,7 +71,7 @@ export function realEnvironment({
         flush();
       });
     },
-    processorShare: () => processorShare.at(performance.now()),
+    cpuShare: () => cpuShare.at(performance.now()),
     usage: () => {
       const { user, system } = process.cpuUsage();
       const [cpuUserS, cpuSystemS] = [user / 1e6, system / 1e6];
@@ -89,7 +89,7 @@ const activeNsMin = 5e6;
  * Measures what fraction of the CPU time it needs the main thread gets when it competes with other programs.
  * The Linux scheduler reports how long a thread has run and how long it has waited for a CPU.
  */
-export class ProcessorShare {
+export class CpuShare {
   readonly #read: () => string;
   #readAtMs = Number.NEGATIVE_INFINITY;
   #workedNs = 0;

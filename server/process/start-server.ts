@@ -3,7 +3,7 @@
  * starts the node once the members and their ports are known.
  */
 
-import { type Consistency, cappedQuorum, type Quorum, quorumMistake } from '../coordinator/index.js';
+import { type Consistency, cappedQuorum, type Quorum, quorumProblem } from '../coordinator/index.js';
 import type { Environment, JoinPlace, LogEvent, SavedCluster } from '../environment.js';
 import { vnodeCommandsOf } from '../extensions/load-extension.js';
 import type { VnodeDefinition } from '../extensions/vnode-definition.js';
@@ -295,8 +295,8 @@ interface CreatedNode {
 async function createNode(parts: NodeParts): Promise<CreatedNode> {
   const { name, options, cluster, storage, vnodeCommands, listeners, log } = parts;
   const { tls, clusterSecret, users, readUsers } = options;
-  const mistake = quorumMistake(cluster.quorum);
-  if (mistake !== undefined) throw definiteError('bad-quorum', mistake);
+  const problem = quorumProblem(cluster.quorum);
+  if (problem !== undefined) throw definiteError('bad-quorum', problem);
   checkListed(name, cluster.members);
   const fetchJoinOffer = joinOfferFetcher({
     secret: clusterSecret,

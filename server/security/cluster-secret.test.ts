@@ -45,11 +45,11 @@ async function proving(
   timeoutMs?: number,
 ): Promise<string | undefined> {
   let take = (_: Buffer) => {};
-  const mistake = new Promise<string | undefined>((done) => {
+  const problem = new Promise<string | undefined>((done) => {
     take = prove(socket, { secret, done, ...(timeoutMs && { timeoutMs }) });
   });
   socket.on('data', take);
-  return await mistake.finally(() => socket.off('data', take));
+  return await problem.finally(() => socket.off('data', take));
 }
 
 /** The bytes that come next, so many of them. */

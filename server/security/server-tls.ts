@@ -69,10 +69,10 @@ async function readPem(flag: string, path: string): Promise<Buffer> {
   }
 }
 
-function check(mistake: string, use: () => unknown): void {
+function check(problem: string, use: () => unknown): void {
   try {
     use();
   } catch (cause) {
-    throw definiteError('bad-tls', `${mistake} (${(cause as Error).message}).`);
+    throw definiteError('bad-tls', `${problem} (${(cause as Error).message}).`);
   }
 }

@@ -74,7 +74,7 @@ describe('checking passwords', () => {
     await Promise.all(guesses);
     expect(order.sort()).toEqual(['busy', 'busy', 'wrong', 'wrong', 'wrong', 'wrong']);
   });
-  it('takes users anew: who has the same password stays who it is, and nobody else', async () => {
+  it('takes users again: who has the same password stays who it is, and nobody else', async () => {
     const [one, two] = [await userWithPassword('one'), await userWithPassword('two')];
     let next: readonly User[] | Error = [];
     const read = async () => {

@@ -1,17 +1,17 @@
-/** Certificates for a test, made by openssl for it alone: an authority, and what it has signed. */
+/** Generates a throwaway certificate authority and certificates for a test, using openssl. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Why tests that need certificates are skipped here; undefined when they are not. */
+/** The reason to skip tests that need certificates, or undefined if they can run. */
 export const opensslMissing: string | undefined =
   spawnSync('openssl', ['version']).status === 0 ? undefined : 'openssl is not installed';
 
 export interface Authority {
-  /** Its own certificate. */
+  /** The CA's own certificate. */
   readonly ca: string;
-  /** Files of a certificate for some subject alternative names, for example `IP:127.0.0.1`. */
+  /** Issues a certificate for subject alternative names such as `IP:127.0.0.1`, and returns its files. */
   sign(name: string, alternativeNames: string): { cert: string; key: string };
   remove(): void;
 }

@@ -1,11 +1,11 @@
 /**
- * Reads the deployment files (Compose and Kubernetes) as data, with the servers that they start, for the tests of them.
+ * Parses the Compose and Kubernetes deployment files for their tests, including the servers that they start.
  */
 import { readFileSync } from 'node:fs';
 import { parse, parseAllDocuments } from 'yaml';
 import * as z from 'zod';
 
-/** One server that a file starts: the host at which others find it, and what follows `rkv`. */
+/** One server in a deployment file: the host name that others use for it, and the arguments to `rkv`. */
 export interface DeployedServer {
   readonly host: string;
   readonly args: readonly string[];
@@ -15,7 +15,7 @@ export function deploymentFile(name: string): string {
   return readFileSync(new URL(`../deploy/${name}`, import.meta.url), 'utf8');
 }
 
-/** Throws a ZodError on what the Compose file must not say. */
+/** Throws a ZodError if the Compose file is invalid. */
 export function composeFile(): z.infer<typeof composeSchema> {
   return composeSchema.parse(parse(deploymentFile('docker-compose.yml'), { merge: true }));
 }
@@ -33,7 +33,7 @@ interface Manifest {
   readonly disruptionBudget: z.infer<typeof disruptionBudgetSchema>;
 }
 
-/** Throws a ZodError on what the manifest must not say. */
+/** Throws a ZodError if the manifest is invalid. */
 export function kubernetesManifest(): Manifest {
   const documents = parseAllDocuments(deploymentFile('kubernetes.yaml'));
   const objects = manifestSchema.parse(
@@ -48,7 +48,7 @@ export function kubernetesManifest(): Manifest {
   };
 }
 
-/** With the name of each pod in place of $(POD_NAME), as Kubernetes does it. */
+/** Substitutes each pod's name for $(POD_NAME), as Kubernetes does. */
 export function kubernetesServers(): DeployedServer[] {
   const { metadata, spec } = kubernetesManifest().statefulSet;
   const [container] = spec.template.spec.containers;
@@ -61,7 +61,7 @@ export function kubernetesServers(): DeployedServer[] {
   });
 }
 
-/** The value of `--flag=value`, or what each of several has. */
+/** Returns the value of each `--flag=value` argument. */
 export function valuesOf(args: readonly string[], flag: string): string[] {
   return args.filter((arg) => arg.startsWith(`--${flag}=`)).map((arg) => arg.slice(flag.length + 3));
 }
@@ -82,8 +82,8 @@ const service = z.strictObject({
 });
 
 /**
- * The keys of the Compose specification that docker-compose.yml uses, and no others. This check replaces `docker
- * compose config` where there is no Docker.
+ * Allows only the Compose keys that docker-compose.yml uses. This stands in for `docker compose config` where
+ * Docker is unavailable.
  */
 const composeSchema = z.strictObject({
   name: z.string(),
@@ -97,7 +97,7 @@ const labels = z.record(z.string(), z.string());
 const metadata = z.strictObject({ name: z.string().regex(/^[a-z0-9-]+$/), labels: labels.optional() });
 const selector = z.strictObject({ matchLabels: labels });
 const port = z.int().min(1).max(65_535);
-/** As Kubernetes writes amounts of memory and storage. */
+/** A Kubernetes memory or storage quantity. */
 const bytes = z.string().regex(/^[1-9][0-9]*(Ki|Mi|Gi|Ti)$/);
 const seconds = z.int().min(1);
 
@@ -193,7 +193,7 @@ const statefulSetSchema = z.strictObject({
         volumes: z.array(
           z.strictObject({
             name: z.string(),
-            // A mode is a decimal number: 0440 is 440 to one reader of YAML, and 288 to another.
+            // The mode must be decimal, because YAML parsers disagree on whether 0440 is 440 or 288.
             secret: z.strictObject({ secretName: z.string(), defaultMode: z.int().max(0o777) }),
           }),
         ),
@@ -212,9 +212,8 @@ const statefulSetSchema = z.strictObject({
 });
 
 /**
- * The fields of Kubernetes' objects (API of 1.25 and later: v1, apps/v1, policy/v1) that kubernetes.yaml uses, with
- * their types, and no others: a misplaced or misspelt field is an error. It does not replace the validation by a real
- * API server.
+ * Allows only the Kubernetes fields that kubernetes.yaml uses (API 1.25 and later: v1, apps/v1, policy/v1),
+ * so a misplaced or misspelled field is an error. This does not replace validation by a real API server.
  */
 const manifestSchema = z.array(
   z.discriminatedUnion('kind', [serviceSchema, disruptionBudgetSchema, statefulSetSchema]),

@@ -1,6 +1,7 @@
 /**
- * Nodes that do nothing but handoff, on disks that lose what was not synced and a network that a test controls:
- * messages are delivered, lost, doubled or overtaken one by one. Time moves only when the test moves it.
+ * A test harness of nodes that only run handoff. Their disks lose unsynced data, and the test controls the
+ * network: it can deliver, drop, duplicate or reorder each message. Time only advances when the test advances
+ * it.
  */
 import { crc32 } from 'node:zlib';
 import { Handoff } from '../handoff/index.js';
@@ -11,7 +12,7 @@ import type { HandoffLimits } from '../transfer/transfer-throttle.js';
 import { VnodeTable } from '../vnode/index.js';
 import { SimulatedDisk } from './simulated-disk.js';
 
-/** Storages of a future ring have numbers of their own on a disk. */
+/** The offset that keeps a future ring's storages apart from the current ring's on a disk. */
 const futureNumbers = 10_000;
 
 interface Parcel {
@@ -23,18 +24,18 @@ interface Parcel {
 
 export interface HandoffNetOptions {
   readonly names: readonly string[];
-  /** By position. */
+  /** The owner of each position. */
   readonly owners: readonly string[];
-  /** Copies of each key, and of how many members a write is acknowledged; default 1. */
+  /** Replicas per key, and acknowledgements per write. Both default to 1. */
   readonly n?: number;
   readonly w?: number;
   readonly limits?: Partial<HandoffLimits>;
-  /** How long a sync takes; default 1 ms. */
+  /** How long a sync takes. Defaults to 1 ms. */
   readonly syncMs?: () => number;
   readonly random?: () => number;
-  /** Whether nodes have requests to serve; default never. */
+  /** Whether nodes are busy with requests. Defaults to never. */
   readonly isBusy?: () => boolean;
-  /** Time that a chunk takes its sender; default none. */
+  /** The time that sending a chunk takes. Defaults to 0. */
   readonly chunkMs?: number;
 }
 
@@ -45,7 +46,7 @@ interface Later {
 
 export class HandoffNet {
   nowMs = 1000;
-  /** Messages in transit, in the order in which they were sent. */
+  /** Messages in transit, in the order they were sent. */
   parcels: Parcel[] = [];
   readonly nodes: readonly HandoffNode[];
   readonly options: HandoffNetOptions;
@@ -55,9 +56,9 @@ export class HandoffNet {
   transitions = new Map<number, { nextOwner: NodeName; since: number }>();
   /** The ring that will replace this one. */
   resize: RingResize | undefined;
-  /** All members know of the ring as it is. */
+  /** Whether all members know the current ring. */
   isSettled = true;
-  /** Partitions that nodes reported as complete at the next owner. */
+  /** Partitions that nodes have reported as fully transferred. */
   readonly handedOver: { position: number; by: NodeName }[] = [];
   readonly #cuts = new Set<string>();
   #later: Later[] = [];
@@ -70,7 +71,7 @@ export class HandoffNet {
     this.nodes = options.names.map((name) => new HandoffNode(this, nodeName(name)));
     for (const node of this.nodes) node.begin();
     for (const node of this.nodes) this.openLinks(node);
-    // Until all nodes know that none has anything to hand over.
+    // Run until every node knows that there is nothing to hand off.
     this.run(2);
     for (const node of this.nodes) node.logs.length = 0;
   }
@@ -83,12 +84,15 @@ export class HandoffNet {
     this.#later.push({ atMs: this.nowMs + ms, run });
   }
 
-  /** Both run, and nothing is between them. */
+  /** Whether both nodes are running and connected. */
   isOpen(a: HandoffNode, b: HandoffNode): boolean {
     return a.isRunning && b.isRunning && !this.#cuts.has(a.name) && !this.#cuts.has(b.name);
   }
 
-  /** Cuts a node off: what is on its way to and from it is lost, and both sides hear that the link is down. */
+  /**
+   * Partitions a node from the network. Messages to and from it are lost, and both sides see the link go
+   * down.
+   */
   cut(node: HandoffNode): void {
     this.#cuts.add(node.name);
     this.breakLinks(node);
@@ -116,7 +120,7 @@ export class HandoffNet {
     }
   }
 
-  /** Delivers the message at a place of the queue; with `keep`, it stays there and comes again. */
+  /** Delivers the message at an index in the queue. With `keep`, it stays queued and is delivered again. */
   deliver(at = 0, keep = false): void {
     const parcel = this.parcels[at];
     if (parcel === undefined) return;
@@ -127,7 +131,7 @@ export class HandoffNet {
     this.#flush();
   }
 
-  /** Lets time pass, a millisecond at a time, and delivers everything that is sent meanwhile. */
+  /** Advances time one millisecond at a time, delivering every message. */
   run(ms: number): void {
     for (let i = 0; i < ms; i++) {
       this.pass(1);
@@ -135,7 +139,7 @@ export class HandoffNet {
     }
   }
 
-  /** Lets time pass without delivering anything. */
+  /** Advances time without delivering anything. */
   pass(ms: number): void {
     this.nowMs += ms;
     const due = this.#later.filter(({ atMs }) => atMs <= this.nowMs);
@@ -145,18 +149,18 @@ export class HandoffNet {
     this.#flush();
   }
 
-  /** Schedules a transition. Nodes learn of it, as of each change, when they are taught. */
+  /** Schedules a transition. As with any ring change, nodes only see it after `teach`. */
   schedule(position: number, nextOwner: string, since: number): void {
     this.transitions.set(position, { nextOwner: nodeName(nextOwner), since });
   }
 
-  /** Makes a transition final. */
+  /** Finalizes a transition. */
   commit(position: number): void {
     this.owners[position] = this.transitions.get(position)!.nextOwner;
     this.transitions.delete(position);
   }
 
-  /** Nodes learn of the ring as it is now; all of them if none are named. */
+  /** Gives the current ring to these nodes, or to all nodes if none are given. */
   teach(...nodes: readonly HandoffNode[]): void {
     for (const node of nodes.length > 0 ? nodes : this.nodes) node.learn();
   }
@@ -234,7 +238,7 @@ export class HandoffNode {
         return net.isOpen(this, other) ? other.incarnation : undefined;
       },
       send: (to, message) => {
-        // As on the wire: what is in the queue is a copy.
+        // Queue a copy, as a real network would.
         const copy = { ...message, content: Buffer.from(message.content) };
         if (net.isOpen(this, net.node(to)))
           net.parcels.push({ from: this, fromIncarnation: incarnation, to, message: copy });
@@ -281,7 +285,7 @@ export class HandoffNode {
     };
   }
 
-  /** Takes the ring that the net has now. */
+  /** Adopts the harness's current ring. */
   learn(): void {
     this.#owners = [...this.#net.owners];
     this.#transitions = new Map(this.#net.transitions);
@@ -289,14 +293,14 @@ export class HandoffNode {
     if (this.isRunning) this.handoff.ringChanged();
   }
 
-  /** Ends without warning; of what was not synced the disk keeps the oldest. */
+  /** Crashes the node. The disk keeps only the `kept` oldest unsynced operations. */
   crash(kept = 0): void {
     this.isRunning = false;
     this.disk.crash(kept);
     this.#net.breakLinks(this);
   }
 
-  /** Loses everything, while it does not run. */
+  /** Erases the disk of a stopped node. */
   wipe(): void {
     this.disk = this.#newDisk();
   }
@@ -319,7 +323,7 @@ export class HandoffNode {
     this.#apply(position, key, record(version, value, tombstone));
   }
 
-  /** As `write`, a value that ends at this time. */
+  /** Like `write`, for a value that expires at this time. */
   writeEnding(position: number, key: string, version: number, expiresMs: number): void {
     this.#apply(position, key, { ...record(version, `v${version}`, false), expiresMs });
   }
@@ -329,7 +333,7 @@ export class HandoffNode {
     this.vnodes.at(position).apply(bytes, 0, bytes.length, written);
   }
 
-  /** The version of a key, or undefined. */
+  /** Returns a key's version, or undefined. */
   versionOf(position: number, key: string): number | undefined {
     const bytes = Buffer.from(key);
     const view = emptyRecordView();

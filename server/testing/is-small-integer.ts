@@ -1,7 +1,7 @@
 /**
- * Whether V8 keeps a number as a small integer, and not as a fraction that happens to be whole. A field that has held
- * one of these makes fractions of all that is read from it later, and these go wherever places in buffers go: so one
- * of them, in a path that is taken rarely, makes a whole server slower from then on.
+ * Checks whether V8 stores a number as a small integer (Smi) and not as a whole-valued double. Once a field
+ * has held a double, every value read from it is one, and those spread to all buffer offsets. A single double
+ * on a rare path can therefore slow down the whole server permanently.
  */
 import { setFlagsFromString } from 'node:v8';
 

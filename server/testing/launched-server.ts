@@ -1,4 +1,4 @@
-/** A real `rkv server` as a process of its own, which a test rig launches, stops and kills. */
+/** A real `rkv server` process that a test harness can launch, stop and kill. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -10,25 +10,25 @@ const pollMs = 50;
 const outputCharactersMax = 4000;
 
 export interface LaunchOptions {
-  /** Where clients reach it. */
+  /** The client port. */
   readonly port: number;
-  /** The program to run; default: that of this build. */
+  /** The program to run. Defaults to this build's. */
   readonly main?: string;
-  /** Further flags of `rkv server`. */
+  /** Additional flags for `rkv server`. */
   readonly flags: readonly string[];
-  /** A file descriptor for what it prints; without it, the end of that is kept in `output`. */
+  /** A file descriptor for its output. Without one, the tail of the output is kept in `output`. */
   readonly log?: number | undefined;
-  /** The group that it runs in, by which a firewall identifies its packets; default: that of this process. */
+  /** The group ID to run as, which lets a firewall identify its packets. Defaults to this process's. */
   readonly group?: number | undefined;
-  /** The terminal's Ctrl-C does not reach it. It is killed when this process exits. */
+  /** Shields it from the terminal's Ctrl-C. It is still killed when this process exits. */
   readonly isDetached?: boolean;
-  /** Called when it has ended, for whatever reason. */
+  /** Called when it exits for any reason. */
   onExit?(how: string): void;
 }
 
 export class LaunchedServer {
   readonly port: number;
-  /** The end of what it printed. */
+  /** The tail of its output. */
   output = '';
   readonly #process: ChildProcess;
 
@@ -50,7 +50,7 @@ export class LaunchedServer {
     return this.#process.exitCode === null && this.#process.signalCode === null;
   }
 
-  /** Resolves when it serves clients, or has ended. */
+  /** Resolves when it is serving clients or has exited. */
   async untilServing(timeoutMs: number): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
     while (this.isRunning) {
@@ -74,7 +74,10 @@ export class LaunchedServer {
     this.#process.kill(name);
   }
 
-  /** Ends a stopped process, too. Resolves, when nothing of it is left, with the signal that ended it. */
+  /**
+   * Terminates the process, even if it is paused. Resolves after it has exited, with the signal that ended
+   * it.
+   */
   async end(signal: NodeJS.Signals): Promise<NodeJS.Signals | null> {
     if (!this.isRunning) return null;
     const ended = once(this.#process, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
@@ -98,11 +101,11 @@ function killAtExit(child: ChildProcess): void {
 }
 
 /**
- * A loopback port that nothing listens on. The ports lie below those that the system gives to connections: otherwise
- * one might be taken while its server is down.
+ * Returns an unused loopback port below the ephemeral range, so that no connection can take it while its
+ * server is down.
  */
 export async function freePort(): Promise<number> {
-  // Each number is given out once, also to callers at the same time.
+  // Each port is handed out only once, even to concurrent callers.
   for (;;) {
     const range = Number(process.env.VITEST_POOL_ID ?? 0) % 8;
     const port = 20_000 + range * portsPerRange + (portsTried++ % portsPerRange);
@@ -110,7 +113,7 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Each worker of the test runner has its own range. Processes that share one start at different places. */
+/** Each test worker has its own range. Processes that share a range start at different offsets. */
 const portsPerRange = 1500;
 let portsTried = (process.pid % 100) * 10;
 

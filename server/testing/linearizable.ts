@@ -1,23 +1,26 @@
 export interface RegisterOperation {
   readonly kind: 'read' | 'write';
-  /** What was written or seen; undefined is what the register holds at first. */
+  /** The value written or read. Undefined is the register's initial value. */
   readonly value: string | undefined;
-  /** When it began and ended, on one clock. Equal times count as at once. */
+  /** When the operation started and ended, on one clock. Equal times count as concurrent. */
   readonly call: number;
-  /** Infinity for a write of which nobody knows whether it took effect; it may yet. */
+  /** Infinity for a write with an unknown outcome, which may still take effect. */
   readonly return: number;
 }
 
 interface Zone {
   readonly value: string | undefined;
   write: RegisterOperation | undefined;
-  /** When the first operation of the value returned, and when the last was called. */
+  /** When the value's first operation returned, and when its last one was called. */
   first: number;
   last: number;
   reads: number;
 }
 
-/** What is wrong with a history, as a sentence; undefined if it is linearizable. Reads must all have ended. */
+/**
+ * Describes a linearizability violation, or returns undefined if there is none. All reads must have
+ * completed.
+ */
 export function linearizableMistake(history: readonly RegisterOperation[]): string | undefined {
   const zones = new Map<string | undefined, Zone>();
   zones.set(undefined, zoneOf(initialWrite));
@@ -44,7 +47,7 @@ function zonesMistake(zones: readonly Zone[]): string | undefined {
   const forward = zones.filter(({ first, last }) => first < last).sort((a, b) => a.first - b.first);
   for (let i = 1; i < forward.length; i++) {
     const [before, zone] = [forward[i - 1]!, forward[i]!];
-    // Sorted, and none before overlaps: the last one ends last.
+    // The zones are sorted and the earlier ones do not overlap, so the previous one ends last.
     if (zone.first < before.last)
       return `${nameOf(before.value)} and ${nameOf(zone.value)} take turns twice.`;
   }
@@ -57,7 +60,7 @@ function zonesMistake(zones: readonly Zone[]): string | undefined {
   return undefined;
 }
 
-/** The last forward zone that begins before a time. */
+/** Returns the last forward zone that starts before a time. */
 function lastBefore(forward: readonly Zone[], time: number): Zone | undefined {
   let [low, high] = [0, forward.length];
   while (low < high) {
@@ -72,7 +75,7 @@ function zoneOf(write: RegisterOperation): Zone {
   return { value: write.value, write, first: write.return, last: write.call, reads: 0 };
 }
 
-/** A write that may never have taken effect, and that nobody saw, says nothing. */
+/** A write with an unknown outcome that nobody read imposes no constraint. */
 function isRelevant({ write, reads }: Zone): boolean {
   return reads > 0 || write?.return !== Number.POSITIVE_INFINITY;
 }
@@ -89,9 +92,9 @@ const initialWrite: RegisterOperation = {
 };
 
 /**
- * Whether the history of one register is linearizable, found by a search of the orders that its times allow (Wing and
- * Gong, 1993, with the memory of Lowe, 2017). It takes any history, deletes included, and is the oracle of the check
- * without a search. Its time can grow exponentially with concurrent operations, so it has a budget.
+ * Checks a single register's history for linearizability by searching the possible orders (Wing and Gong,
+ * 1993, with Lowe's memoization, 2017). It handles any history, including deletes, and is the oracle for the
+ * faster check above. It can take exponential time with concurrent operations, so it has a budget.
  */
 export function searchLinearizable(
   history: readonly RegisterOperation[],
@@ -110,9 +113,9 @@ export function searchLinearizable(
 
 interface Search {
   readonly operations: readonly RegisterOperation[];
-  /** 1 for those that have their place already. */
+  /** 1 for each operation that has already been placed. */
   readonly done: Uint8Array;
-  /** What was tried before, and led nowhere: which operations were done, and the value then. */
+  /** Dead ends that have been explored, keyed by the placed operations and the register's value. */
   readonly seen: Set<string>;
   steps: number;
 }
@@ -124,7 +127,7 @@ function goOn(search: Search, value: string | undefined): boolean {
     (earliest, operation, i) => (done[i] === 1 ? earliest : Math.min(earliest, operation.return)),
     Number.POSITIVE_INFINITY,
   );
-  // Those that are left may never have taken effect.
+  // The remaining operations may never have taken effect.
   if (earliestReturn === Number.POSITIVE_INFINITY) return true;
   const state = `${done.join('')} ${value ?? 'nothing'}`;
   if (seen.has(state)) return false;

@@ -1,6 +1,6 @@
 /**
- * A real Redis to compare with, on a free loopback port, and Redis' own test suite. The test that starts the server
- * stops it. RKV_REDIS_SUITE is the folder of the suite.
+ * Starts a real Redis on a free loopback port to compare against, and runs Redis's own test suite. The test
+ * that starts the server must stop it. RKV_REDIS_SUITE is the suite's directory.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from './launched-server.js';
 
-/** Why tests that need Redis are skipped here; undefined when they are not. */
+/** The reason to skip tests that need Redis, or undefined if they can run. */
 export const redisMissing: string | undefined =
   spawnSync('redis-server', ['--version']).status === 0 ? undefined : 'redis-server is not installed';
 
@@ -36,7 +36,7 @@ export async function startRedis(): Promise<{ port: number; stop: () => Promise<
 
 const folder = process.env.RKV_REDIS_SUITE;
 
-/** Why tests that need the suite are skipped here; undefined when they are not. */
+/** The reason to skip tests that need the suite, or undefined if they can run. */
 export const suiteMissing: string | undefined = missing();
 
 function missing(): string | undefined {
@@ -48,9 +48,9 @@ function missing(): string | undefined {
 type NamesByUnit = Readonly<Record<string, readonly string[]>>;
 
 interface SuiteTests {
-  /** Those that pass. */
+  /** Tests that must pass. */
   readonly passing: NamesByUnit;
-  /** Those that leave keys for the ones behind them; whether they pass does not count. */
+  /** Tests that only set up keys for later ones. Their result is ignored. */
   readonly before: NamesByUnit;
 }
 
@@ -61,8 +61,9 @@ const tests = JSON.parse(
 export const passingTests = namesIn(tests.passing);
 
 /**
- * Runs the tests that redis-suite-tests.json names against a running server. They are Redis' own (Tcl, from Debian's
- * source package; .ci/fetch-redis-suite fetches them). Returns the names of those that passed, and the output.
+ * Runs the tests listed in redis-suite-tests.json against a running server. These are Redis's own Tcl tests,
+ * which .ci/fetch-redis-suite gets from Debian's source package. Returns the names of those that passed, and
+ * the output.
  */
 export async function runSuite(port: number): Promise<{ passed: Set<string>; output: string }> {
   const names = [...passingTests, ...namesIn(tests.before)];

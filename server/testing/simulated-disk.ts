@@ -1,9 +1,9 @@
 /**
- * A disk for simulations. A record can be read as soon as it is put, and is lost in a crash unless a sync has
- * completed. Syncs take time on the caller's clock, one at a time; later puts wait for the next sync, as in the log of
- * the durable engine. A crash may keep the oldest of the unsynced operations, since a log is a sequence.
+ * A simulated disk. A record is readable as soon as it is put, but is lost in a crash unless a sync has
+ * completed. Syncs run one at a time and take simulated time, and later puts wait for the next sync, as in
+ * the durable engine's log. Because a log is sequential, a crash may keep the oldest unsynced operations.
  *
- * A disk outlives its node. After `crash` the old storages are dead, and the next node creates its own.
+ * A disk outlives its node. After `crash`, the old storages are unusable and the next node creates its own.
  */
 import assert from 'node:assert/strict';
 import { clockReservation } from '../node/index.js';
@@ -19,35 +19,35 @@ import {
 } from '../storage/index.js';
 
 interface SimulatedDiskOptions {
-  /** Runs something after so many simulated milliseconds. */
+  /** Schedules a callback after this many simulated milliseconds. */
   later(ms: number, run: () => void): void;
   /** How long the next sync takes. */
   syncMs(): number;
 }
 
-/** A put, or without a record a physical delete. */
+/** A put, or a physical delete if there is no record. */
 interface Operation {
   readonly position: number;
   readonly key: Buffer;
-  /** The same as latin1. */
+  /** The key as a Latin-1 string. */
   readonly text: string;
   readonly record: RecordView | undefined;
 }
 
 export class SimulatedDisk implements NodeStore {
-  /** Syncs that have completed without an error. */
+  /** Counts successful syncs. */
   syncs = 0;
   clockFloorMs = 0;
   clockCeilingMs = 0;
   ringEpoch = 0;
-  /** While true, no put is taken. */
+  /** While true, every put is rejected. */
   isFull = false;
   readonly #options: SimulatedDiskOptions;
   readonly #durable = new Map<number, MemoryStorage>();
   #storages = new Map<number, UnsyncedStorage>();
-  /** The oldest first. */
+  /** Ordered oldest first. */
   #unsynced: Operation[] = [];
-  /** Places of records that are damaged. */
+  /** The locations of corrupt records. */
   readonly #rotten = new Map<string, { position: number; key: Buffer }>();
   #waiting: StoreDone[] = [];
   #isSyncing = false;
@@ -58,22 +58,25 @@ export class SimulatedDisk implements NodeStore {
     this.#options = options;
   }
 
-  /** The incarnation of the node that uses the disk: 1, and one more after each crash. */
+  /** The incarnation of the node that uses the disk. It starts at 1 and increases with each crash. */
   get incarnation(): number {
     return this.#incarnation;
   }
 
-  /** Operations that a crash now may lose. */
+  /** The number of operations that a crash could lose right now. */
   get unsyncedCount(): number {
     return this.#unsynced.length;
   }
 
-  /** The storage of a partition for this incarnation, with its durable records; the same object each time. */
+  /**
+   * Returns a partition's storage for this incarnation, loaded with its durable records. Repeated calls
+   * return the same object.
+   */
   readonly createStorage = (position: number): Storage => {
     let storage = this.#storages.get(position);
     if (storage === undefined) {
       const seen = copyOf(this.#durable.get(position));
-      // Damaged records are there, and cannot be read.
+      // Corrupt records exist but cannot be read.
       for (const { position: at, key } of this.#rotten.values())
         if (at === position) seen.put(key, 0, key.length, emptyRecordView());
       storage = new UnsyncedStorage(seen, {
@@ -87,7 +90,7 @@ export class SimulatedDisk implements NodeStore {
     return storage;
   };
 
-  /** Prepares the disk for a node that starts now: reserves clock time, as the opening of a real store does. */
+  /** Prepares the disk for a starting node by reserving clock time, as opening a real store does. */
   begin(wallMs: number): void {
     this.clockFloorMs = this.clockCeilingMs;
     this.clockCeilingMs = clockReservation(wallMs, this.clockFloorMs);
@@ -127,12 +130,12 @@ export class SimulatedDisk implements NodeStore {
     });
   }
 
-  /** What is on the disk, synced, by position. */
+  /** The synced contents of the disk, by position. */
   get durable(): ReadonlyMap<number, Storage> {
     return this.#durable;
   }
 
-  /** The disk is replaced by an empty one. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.crash();
     this.#durable.clear();
@@ -141,20 +144,20 @@ export class SimulatedDisk implements NodeStore {
     this.clockCeilingMs = 0;
   }
 
-  /** Damages a durable record, the `index`th of all; false if there is none. */
+  /** Corrupts the `index`th durable record. Returns false if there is none. */
   rot(index: number): boolean {
     const records: [number, Buffer][] = [];
     for (const [position, storage] of this.#durable)
       storage.reduce((count, key) => records.push([position, Buffer.from(key)]) + count, 0);
     if (records.length === 0) return false;
     const [position, key] = records[index % records.length]!;
-    // The record is gone, but `#rotten` keeps that there was one.
+    // The record is deleted, but `#rotten` remembers that it existed.
     this.#durable.get(position)!.delete(key, 0, key.length);
     this.#rotten.set(placeOf(position, key), { position, key });
     return true;
   }
 
-  /** Keys (as latin1) with a damaged record here. */
+  /** The keys of corrupt records, as Latin-1 strings. */
   get damagedKeys(): string[] {
     return [...this.#rotten.values()].map(({ key }) => key.toString('latin1'));
   }
@@ -169,7 +172,7 @@ export class SimulatedDisk implements NodeStore {
     for (const done of this.#waiting.splice(0)) done(this.#failure);
   }
 
-  /** Loses the power. Of the unsynced operations, the `kept` oldest are on the disk all the same. */
+  /** Simulates a power loss. Only the `kept` oldest unsynced operations survive. */
   crash(kept = 0): void {
     this.#harden(Math.min(kept, this.#unsynced.length));
     this.#unsynced = [];
@@ -230,7 +233,7 @@ interface DiskOfStorage {
 class UnsyncedStorage implements Storage {
   readonly #seen: MemoryStorage;
   readonly #disk: DiskOfStorage;
-  /** Keys as text, with how many operations on them are not synced. */
+  /** The number of unsynced operations for each key. */
   readonly #unsynced = new Map<string, number>();
 
   constructor(seen: MemoryStorage, disk: DiskOfStorage) {
@@ -286,7 +289,7 @@ class UnsyncedStorage implements Storage {
   ): boolean {
     let visited = 0;
     let isCut = false;
-    // As in the durable engine, damaged records do not count.
+    // As in the durable engine, corrupt records do not count towards the limit.
     const hasMore = this.#seen.scan(after, limit + this.#disk.rottenCount(), (key, record) => {
       if (visited === limit) isCut = true;
       else if (this.#disk.isRotten(key)) onUnreadable?.(key);
@@ -314,7 +317,7 @@ class UnsyncedStorage implements Storage {
     this.#seen.dispose();
   }
 
-  /** For the disk: the oldest operation on the key (as latin1) that was not synced is now. */
+  /** The disk calls this when the oldest unsynced operation on a key has been synced. */
   hardened(text: string): void {
     const left = this.#unsynced.get(text);
     assert(left !== undefined, 'an operation of this incarnation');

@@ -1,4 +1,4 @@
-/** Durable stores for tests, in temporary folders, and disks with faults. */
+/** Test helpers: durable stores in temporary directories, and disks with injectable faults. */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,10 +6,10 @@ import { emptyRecordView, type Storage, StorageError } from '../storage/index.js
 import { type DurableStore, type DurableStoreOptions, openDurableStore } from '../storage/lmdb/index.js';
 import { type DiskDone, type LogDisk, openLogDisk } from '../storage/lmdb/log-disk.js';
 
-/** Functions that clean up after a test; the last one runs first. */
+/** Cleanup functions, which run in reverse order after each test. */
 export const endings: (() => Promise<unknown> | unknown)[] = [];
 
-/** Call it after each test. */
+/** Call this after each test. */
 export async function endTrial(): Promise<void> {
   for (const end of endings.splice(0).reverse()) await end();
 }
@@ -28,7 +28,7 @@ export async function open(
   return store;
 }
 
-/** The code and text of the error that opening the store throws. */
+/** Returns the code and message of the error from opening the store. */
 export async function refusal(
   options: Partial<DurableStoreOptions> & { directory: string },
 ): Promise<string> {
@@ -61,14 +61,14 @@ export const synced = (store: DurableStore) =>
 export const reserved = (store: DurableStore, ceilingMs: number) =>
   new Promise((resolve) => store.reserveClock(ceilingMs, resolve));
 
-/** What a directory would be if the machine stopped now, since the log of a synced write is on the disk. */
+/** Copies a directory as it would be after a crash right now, since synced writes are already in the log. */
 export function crashCopy(directory: string): string {
   const copy = folder();
   cpSync(directory, copy, { recursive: true });
   return copy;
 }
 
-/** Opens the disk of the log with some of its methods replaced. */
+/** Opens the log's disk with some of its methods replaced. */
 export function diskWith(changes: (disk: LogDisk) => Partial<LogDisk>): typeof openLogDisk {
   return (directory, options) => {
     const disk = openLogDisk(directory, options);
@@ -76,7 +76,7 @@ export function diskWith(changes: (disk: LogDisk) => Partial<LogDisk>): typeof o
   };
 }
 
-/** A disk whose writes can be made to fail, and are counted. */
+/** A disk that counts its writes and can be made to fail. */
 export function faultyDisk() {
   const faults = { code: undefined as string | undefined, roomBytes: Number.POSITIVE_INFINITY, writes: 0 };
   const openDisk = diskWith((disk) => ({

@@ -1,4 +1,7 @@
-/** A server in the test's own process, on real sockets and free ports, alone in its cluster; the test stops it. */
+/**
+ * Starts a single-node server in the test's own process, on real sockets and free ports. The test must stop
+ * it.
+ */
 import type { LogEvent } from '../environment.js';
 import {
   type ClusterOptions,
@@ -16,7 +19,7 @@ export interface TestServer extends RunningServer {
 
 export interface TestServerOptions extends Partial<ServerOptions> {
   readonly cluster?: Partial<ClusterOptions>;
-  /** All members, this server included; by default it alone. */
+  /** Returns all members, including this server. Defaults to only this server. */
   readonly members?: (own: ServerMember) => readonly ServerMember[];
 }
 
@@ -48,7 +51,7 @@ export async function startTestServer({
   return { ...server, name, clusterId, log };
 }
 
-/** Waits for a condition; throws with what was waited for when the deadline passes. */
+/** Waits for a condition, and throws an error that names it if the deadline passes. */
 export async function until(
   what: string,
   isSo: () => boolean | Promise<boolean>,

@@ -58,7 +58,7 @@ interface TransferManagerOptions {
   /** Whether the node is busy with requests. */
   isBusy(): boolean;
   /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
-  processorShare(): number;
+  cpuShare(): number;
   checksum(bytes: Buffer): number;
   /** Sends a message to a member. It is dropped if the member is unreachable. */
   send(to: NodeName, message: TransferMessage): void;
@@ -90,12 +90,12 @@ export class TransferManager {
 
   constructor(options: TransferManagerOptions) {
     this.#options = options;
-    const { nowMs, isBusy, processorShare } = options;
+    const { nowMs, isBusy, cpuShare } = options;
     const limits = () => options.limits;
     this.throttle = new TransferThrottle({
       nowMs,
       isBusy,
-      processorShare,
+      cpuShare,
       limits,
       isUrgent: () => this.#isUrgent,
     });

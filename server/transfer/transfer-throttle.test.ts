@@ -18,10 +18,10 @@ describe('the throttle of transfers', () => {
     const { busyShare } = handoffLimitsDefault;
     expect(shareTaken({ isBusy: true }) / busyShare).toBeCloseTo(1, 0.7);
     // Where processors are scarce, what has time waits.
-    const processorShare = 0.5;
-    expect((shareTaken({ isBusy: true, processorShare }) / busyShare) * 4).toBeCloseTo(1, 0.7);
-    expect((shareTaken({ isBusy: true, processorShare: 0.1 }) / busyShare) * 4).toBeCloseTo(1, 0.7);
-    expect(shareTaken({ isBusy: true, processorShare, isUrgent: true }) / busyShare).toBeCloseTo(1, 0.7);
+    const cpuShare = 0.5;
+    expect((shareTaken({ isBusy: true, cpuShare }) / busyShare) * 4).toBeCloseTo(1, 0.7);
+    expect((shareTaken({ isBusy: true, cpuShare: 0.1 }) / busyShare) * 4).toBeCloseTo(1, 0.7);
+    expect(shareTaken({ isBusy: true, cpuShare, isUrgent: true }) / busyShare).toBeCloseTo(1, 0.7);
   });
 
   it('begins slowly, unless a transfer is urgent', () => {
@@ -121,12 +121,12 @@ function shareTaken(options: ThrottleSetting, laterMs = 20_000, forMs = 60_000):
 
 interface ThrottleSetting {
   isBusy: boolean;
-  processorShare?: number;
+  cpuShare?: number;
   isUrgent?: boolean;
 }
 
 /** A throttle on a clock that only work and the test move. */
-function throttleOf({ isBusy, processorShare = 1, isUrgent = false }: ThrottleSetting) {
+function throttleOf({ isBusy, cpuShare = 1, isUrgent = false }: ThrottleSetting) {
   const at = {
     nowMs: 1000,
     throttle: undefined as unknown as TransferThrottle,
@@ -135,7 +135,7 @@ function throttleOf({ isBusy, processorShare = 1, isUrgent = false }: ThrottleSe
   at.throttle = new TransferThrottle({
     nowMs: () => at.nowMs,
     isBusy: () => isBusy,
-    processorShare: () => processorShare,
+    cpuShare: () => cpuShare,
     isUrgent: () => isUrgent,
     limits: () => handoffLimitsDefault,
   });

@@ -109,7 +109,7 @@ interface TransferThrottleOptions {
   /** Whether the node has recently been busy with requests. */
   isBusy(): boolean;
   /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
-  processorShare(): number;
+  cpuShare(): number;
   /** Whether the records being transferred are missing from their owner. */
   isUrgent(): boolean;
   limits(): HandoffLimits;
@@ -204,10 +204,10 @@ export class TransferThrottle {
    * (Sharif, Rubbing control theory on the Go scheduler, 2022).
    */
   get #scale(): number {
-    const { isUrgent, processorShare } = this.#options;
+    const { isUrgent, cpuShare } = this.#options;
     if (isUrgent()) return 1;
     const rampUp = Math.min(1, Math.max(0.1, (this.#atMs - this.#beganMs) / rampUpMs));
-    return rampUp * Math.max(scaleMin, processorShare() ** 2);
+    return rampUp * Math.max(scaleMin, cpuShare() ** 2);
   }
 
   #refill(): void {

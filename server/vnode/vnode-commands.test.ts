@@ -66,7 +66,7 @@ describe('a command of a user', () => {
   });
 
   it('writes nothing when it throws, or returns what it must not', () => {
-    const mistakes: [Partial<VnodeCommand>, RegExp][] = [
+    const problems: [Partial<VnodeCommand>, RegExp][] = [
       [
         {
           run: () => {
@@ -92,7 +92,7 @@ describe('a command of a user', () => {
       ],
       [{ isReadOnly: true, run: () => ({ value: 'v', reply: 1 }) }, /^ERR a read-only command/],
     ];
-    for (const [command, message] of mistakes) expect(call(command, 'a')).toMatch(message);
+    for (const [command, message] of problems) expect(call(command, 'a')).toMatch(message);
   });
 
   it('is refused by a member that does not have it', () => {

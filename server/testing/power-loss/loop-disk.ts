@@ -1,11 +1,10 @@
 /**
- * A disk that can lose its power: an ext4 file system in an image file, mounted through a loop device. Flushed
- * data are in the image, and data that the file system still holds in memory are not: so a copy of the image is what a
- * machine would find after a power loss. (Killing the process alone reveals no missing flush: its writes stay in the
- * operating system's memory.)
+ * A disk that can lose power: an ext4 image mounted through a loop device. Flushed data is in the image and
+ * cached data is not, so a copy of the image is what a machine would find after a power loss. Killing the
+ * process alone would not reveal a missing flush, because its writes stay in the page cache.
  *
- * The file system commits by itself only every five minutes, so that nothing but the server's own flushes gets
- * anything into the image, and nothing changes the image while it is copied, when the server is dead.
+ * The file system only commits on its own every five minutes. So only the server's flushes reach the image,
+ * and it does not change while it is copied after the server is killed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -14,7 +13,7 @@ import { join } from 'node:path';
 
 const imageBytes = 256 * 2 ** 20;
 
-/** Why such a disk is not possible here; undefined if it is. */
+/** The reason why a loop disk is unavailable, or undefined if it is available. */
 export function loopDiskMissing(): string | undefined {
   if (process.getuid?.() !== 0) return 'only root may mount a loop device';
   try {
@@ -34,7 +33,7 @@ export function loopDiskMissing(): string | undefined {
 }
 
 export class LoopDisk {
-  /** Where the file system is, while it is mounted. */
+  /** The mount point. */
   readonly path: string;
   readonly #folder: string;
   readonly #image: string;
@@ -47,7 +46,7 @@ export class LoopDisk {
     mkdirSync(this.path);
     writeFileSync(this.#image, '');
     truncateSync(this.#image, bytes);
-    // No background work after mounting: it would write to the image, too.
+    // Disable lazy initialization, which would write to the image in the background.
     run('mkfs.ext4', ['-q', '-F', '-E', 'lazy_itable_init=0,lazy_journal_init=0', this.#image]);
   }
 
@@ -56,9 +55,7 @@ export class LoopDisk {
     this.#isMounted = true;
   }
 
-  /**
-   * Loses all data that are not in the image. No process may be writing. The disk is not mounted afterwards.
-   */
+  /** Discards all data that is not in the image, and leaves the disk unmounted. No process may be writing. */
   losePower(): void {
     const copy = join(this.#folder, 'copy');
     run('cp', ['--sparse=always', this.#image, copy]);
@@ -73,7 +70,7 @@ export class LoopDisk {
   }
 
   remove(): void {
-    // Lazily, in case a process still uses it: an error here would hide the original one.
+    // Unmount lazily in case a process is still using it, because an error here would hide the original one.
     if (this.#isMounted) spawnSync('umount', ['-l', this.path]);
     rmSync(this.#folder, { recursive: true, force: true });
   }

@@ -1,7 +1,7 @@
 /**
- * `npm run power-loss`: loses power repeatedly under load, with every write synced, and as a control without syncs.
- * Exit codes: 0 if synced writes were never lost and unsynced ones in every round, 1 otherwise, 2 where no loop device
- * can be mounted.
+ * `npm run power-loss` repeatedly cuts the power under load, once with every write synced and once without
+ * syncs as a control. It exits with 0 if no synced write was lost and the control lost writes in every round,
+ * 2 if no loop device can be mounted, and otherwise 1.
  */
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';

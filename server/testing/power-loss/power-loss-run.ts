@@ -1,6 +1,6 @@
 /**
- * Loses the power of a server under load, in rounds. Each round kills the server, drops the unflushed data of its disk,
- * starts it again, and looks for every value that was acknowledged or read.
+ * Cuts the power of a server under load, in rounds. Each round kills the server, drops its unflushed data,
+ * restarts it, and checks every value that was acknowledged or read.
  */
 
 import { join } from 'node:path';
@@ -11,9 +11,9 @@ import { LoopDisk } from './loop-disk.js';
 export interface PowerLossReport {
   durability: string;
   rounds: number;
-  /** Writes that were acknowledged, in all rounds. */
+  /** Acknowledged writes across all rounds. */
   acknowledged: number;
-  /** Of these, keys that had fallen behind when the power came back. */
+  /** Keys that had lost an acknowledged write after the restart. */
   lostWrites: number;
   lostReads: number;
   /** Rounds in which something was lost. */
@@ -61,7 +61,7 @@ export async function losePower(
   }
 }
 
-/** Kills the server so long after it has acknowledged enough for the round to count. */
+/** Kills the server `moreMs` after it has acknowledged enough writes for the round to count. */
 async function loadAndKill(server: LaunchedServer, load: RegisterLoad, moreMs: number): Promise<void> {
   const enough = load.acknowledged + acknowledgedMin;
   const deadlineMs = performance.now() + loadTimeoutMs;
@@ -84,30 +84,30 @@ async function loadAndKill(server: LaunchedServer, load: RegisterLoad, moreMs: n
 const writers = 64;
 const readers = 4;
 const keysOfWriter = 20;
-/** One writer in so many has large values: together they are more than the log has room for ahead of its writes. */
+/** Every nth writer uses large values, which together exceed the log's preallocated space. */
 const largeEvery = 8;
 const largeBytes = 150_000;
 
 interface Loss {
-  /** Keys whose last acknowledged number is not there, nor a higher one. */
+  /** Keys whose value is lower than the last acknowledged number. */
   lostWrites: number;
-  /** Keys of which a number was read that is not there, nor a higher one. */
+  /** Keys whose value is lower than a number that was read. */
   lostReads: number;
 }
 
 /**
- * A load that knows what to expect afterwards: each key has one writer, who writes ascending numbers, and some readers.
- * Each number that was acknowledged or read must be there when the power comes back, or a higher one.
+ * A verifiable load. Each key has one writer that writes increasing numbers, and several readers. After a
+ * power loss, each key must hold at least the highest number that was acknowledged or read.
  */
 class RegisterLoad {
-  /** Writes that were acknowledged. */
+  /** Counts acknowledged writes. */
   acknowledged = 0;
-  /** By key: the highest numbers that were issued, acknowledged and read. */
+  /** The highest number issued, acknowledged and read for each key. */
   readonly #issued = new Map<string, number>();
   readonly #acked = new Map<string, number>();
   readonly #read = new Map<string, number>();
 
-  /** Runs until the connections break or `isOver`. Resolves when every client has ended. */
+  /** Runs until the connections break or `isOver` returns true. Resolves when every client has stopped. */
   async run(port: number, isOver: () => boolean): Promise<void> {
     const clients = await Promise.all(
       Array.from({ length: writers + readers }, () => RkvClient.connect({ host: '127.0.0.1', port })),
@@ -122,7 +122,7 @@ class RegisterLoad {
             } else await this.#readKey(client, `${(step * 7 + index) % writers}:${step % keysOfWriter}`);
           }
         } catch {
-          // The server has gone: what was on the way may have happened or not.
+          // The server is gone, so in-flight requests may or may not have taken effect.
         } finally {
           client.close();
         }
@@ -130,7 +130,7 @@ class RegisterLoad {
     );
   }
 
-  /** Compares with what a server has after the power was lost, and goes on from there. */
+  /** Compares expectations with the server's data after a power loss, and continues from that data. */
   async verify(port: number): Promise<Loss> {
     const client = await RkvClient.connect({ host: '127.0.0.1', port });
     const loss = { lostWrites: 0, lostReads: 0 };
@@ -162,7 +162,7 @@ class RegisterLoad {
   }
 }
 
-/** 0 when there is no value. */
+/** Returns 0 for a missing value. */
 function numberOf(value: Buffer | null): number {
   return value === null ? 0 : Number.parseInt(value.toString(), 10);
 }
