@@ -21,6 +21,12 @@ const starvedUs = 100_000;
 /** A run with an operation limit waits this long for a stuck worker, or five timeouts if that is longer. */
 const stuckUsMin = 10_000_000;
 
+/**
+ * After an interruption, operations in flight are cancelled this late. That leaves time to cancel them at the store
+ * before the thread is terminated (end-in-time.ts).
+ */
+const interruptedUsMax = 5_000_000;
+
 export interface LoadLoopOptions {
   /** Counts the operations that an open loop offers. */
   meter?: { count(nowUs: number): void } | undefined;
@@ -66,6 +72,7 @@ export class LoadLoop {
   #drainUntilUs: number;
   #tickedUs = 0;
   #timedOutUs = 0;
+  #cancelAllUs = Number.POSITIVE_INFINITY;
   #hasStartedAll = false;
   #timer: NodeJS.Timeout | undefined;
   #rampTimer: NodeJS.Timeout | undefined;
@@ -134,6 +141,12 @@ export class LoadLoop {
     this.#timedOutUs = this.nowUs;
   }
 
+  /** Stops on request from outside, and does not wait out a long timeout for the operations in flight. */
+  interrupt(): void {
+    this.#cancelAllUs = Math.min(this.#cancelAllUs, this.#options.clock.nowUs() + interruptedUsMax);
+    this.stop('completed');
+  }
+
   /** Starts no further operations. */
   stop(end: LoopEnd, reason?: string): void {
     if (this.isEnding) return;
@@ -177,7 +190,12 @@ export class LoadLoop {
     this.readClock();
     this.#tickedUs = this.nowUs;
     this.#options.meter?.count(this.nowUs);
-    const startedBeforeUs = this.nowUs - this.#options.plan.timeoutMs * 1000;
+    let startedBeforeUs = this.nowUs - this.#options.plan.timeoutMs * 1000;
+    if (this.nowUs >= this.#cancelAllUs) {
+      startedBeforeUs = Number.POSITIVE_INFINITY;
+      const example = `no reply within ${interruptedUsMax / 1e6} s after the run was stopped`;
+      this.#options.recorder.failure('timeout', false, example);
+    }
     for (let worker = 0; worker < this.startedUs.length; worker++) {
       if (this.startedUs[worker]! < startedBeforeUs) this.#hooks.expire(worker);
     }

@@ -5,6 +5,7 @@ import { type Outcome, type TicketedContext, ticketMissing, ticketOk } from '../
 import { basePlan, completeAll, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
 import { LoadClock } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
+import type { TicketedLoop } from './ticketed-loop.js';
 
 /** `hang` replies only when the request is cancelled, and `never` not even then. */
 type Reply = 'ok' | 'missing' | 'definite' | 'unknown' | 'hang' | 'never';
@@ -12,6 +13,8 @@ type Reply = 'ok' | 'missing' | 'definite' | 'unknown' | 'hang' | 'never';
 class Store {
   readonly requests: { worker: number; name: string; key: string }[] = [];
   cancelled = 0;
+  /** Interrupts the run, as Ctrl-C does. */
+  stopRun: () => void = () => {};
   readonly #script: (name: string, count: number) => Reply;
   readonly #hanging = new Map<number, () => void>();
 
@@ -46,14 +49,21 @@ function resultOf(context: TicketedContext, outcome: Outcome): number {
 
 const loops = {
   promise: (plan: Partial<LoadPlan>, store: Store) =>
-    runPromises(plan, (worker) => ({
-      run: (name, drawKey) => store.serve(worker, name, String(drawKey())),
-      cancel: () => store.cancel(worker),
-    })),
+    runPromises(
+      plan,
+      (worker) => ({
+        run: (name, drawKey) => store.serve(worker, name, String(drawKey())),
+        cancel: () => store.cancel(worker),
+      }),
+      (loop) => {
+        store.stopRun = () => loop.stop();
+      },
+    ),
   ticketed: (plan: Partial<LoadPlan>, store: Store) =>
     runTickets(
       plan,
       (context, tickets, operationOf) => {
+        store.stopRun = () => (context as TicketedLoop).stop();
         for (const ticket of tickets)
           void store
             .serve(ticket, context.operations[operationOf(ticket)]!.name, String(context.keyIntegers[ticket]))
@@ -156,6 +166,16 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     );
     expect(counts).toMatchObject({ ok: 0, codes: { timeout: 2 }, definite: [false] });
     expect([store.cancelled, store.count('put')]).toEqual([2, 0]);
+  });
+
+  test('cancels the requests in flight soon after an interruption, however long the timeout is', async () => {
+    const store = new Store(() => 'hang');
+    skipTime(1000, () => {
+      if (store.requests.length === 3) store.stopRun();
+      return store.requests.length === 3;
+    });
+    expect(await run({ timeoutMs: 3_600_000 }, store)).toMatchObject({ ok: 0, codes: { timeout: 3 } });
+    expect(store.cancelled).toBe(3);
   });
 
   test('does not send the next step after a timeout during a wait', async () => {

@@ -127,7 +127,7 @@ export class PromiseLoop {
   }
 
   stop(): void {
-    this.#loop.stop('completed');
+    this.#loop.interrupt();
   }
 
   /** Runs a worker's operations back to back. */

@@ -89,6 +89,8 @@ export class TicketedLoop implements TicketedContext {
   /** The number of operations that this thread may still start. */
   #toStart: number;
   readonly #expiry: Uint8Array;
+  /** When the session was last asked to cancel each ticket's request. */
+  readonly #cancelledUs: number[] = [];
   /** Tickets submitted since the last flush; they get their start time when they are sent. */
   readonly #unsent: Int32Array;
   #unsentCount = 0;
@@ -215,7 +217,7 @@ export class TicketedLoop implements TicketedContext {
   }
 
   stop(): void {
-    this.#loop.stop('completed');
+    this.#loop.interrupt();
   }
 
   failure(code: string, definite: boolean, example: string): number {
@@ -483,12 +485,13 @@ export class TicketedLoop implements TicketedContext {
   }
 
   #expire(ticket: number): void {
-    const { nowUs, startedUs } = this.#loop;
+    const { nowUs } = this.#loop;
     if (this.#expiry[ticket] === cancelling) {
-      if (nowUs - startedUs[ticket]! > this.options.timeoutMs * 1000 + cancelUsMax) this.#giveUp(ticket);
+      if (nowUs - this.#cancelledUs[ticket]! > cancelUsMax) this.#giveUp(ticket);
       return;
     }
     this.#expiry[ticket] = cancelling;
+    this.#cancelledUs[ticket] = nowUs;
     const wait = this.#waits.get(ticket);
     if (wait === undefined) {
       this.#session!.expire(ticket);
