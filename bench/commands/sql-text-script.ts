@@ -4,7 +4,9 @@ import { changesSession, type SqlDialect, sqlKeywords, transactionBoundary } fro
 /** The keywords of each statement. Text that cannot be lexed has none here, because parsing the command reports it. */
 function statementsIn(command: unknown, dialect: SqlDialect): string[] {
   try {
-    return [command].flat(2).flatMap((text) => sqlKeywords(String(text), dialect).split(/ ?; ?/));
+    if (typeof command === 'string') return sqlKeywords(command, dialect).split(/ ?; ?/);
+    // Each item of a list is one statement, such as a procedure with its body.
+    return [command].flat(2).map((text) => sqlKeywords(String(text), dialect));
   } catch {
     return [];
   }

@@ -112,6 +112,9 @@ test('joins a transaction that a setup spreads over several commands', () => {
 
 test('warns about session settings in a setup', () => {
   expect(setupSessionWarning(['VACUUM'], 'sql')).toBeUndefined();
+  expect(
+    setupSessionWarning([['CREATE PROCEDURE p() BEGIN DO 1; SET @a = 1; END']], 'mysql'),
+  ).toBeUndefined();
   expect(setupSessionWarning(['SET a = 1'], 'sql')?.isUseless).toBe(true);
   expect(setupSessionWarning(['SET a = 1; CREATE INDEX i ON t (n)'], 'mysql')).toEqual({
     message: expect.stringContaining('?sessionVariables='),

@@ -135,8 +135,9 @@ export function isSqlQuery(statement: string, dialect: SqlDialect = 'sql'): bool
 
 /** Whether a statement, given as its `sqlKeywords`, begins or ends a transaction. */
 export function transactionBoundary(keywords: string): 'begin' | 'end' | undefined {
-  // MariaDB's BEGIN NOT ATOMIC ... END is a block of statements, not a transaction.
-  if (/^(?:BEGIN\b(?! NOT ATOMIC)|START TRANSACTION\b|XA (?:START|BEGIN)\b)/.test(keywords)) return 'begin';
+  // In MariaDB, BEGIN [NOT ATOMIC] ...; END is a block of statements, not a transaction.
+  if (/^(?:BEGIN\b(?! NOT ATOMIC|.*;)|START TRANSACTION\b|XA (?:START|BEGIN)\b)/.test(keywords))
+    return 'begin';
   const ends = /^(?:(?:XA )?(?:COMMIT|ROLLBACK)|END|ABORT|PREPARE TRANSACTION)\b(?! (?:\w+ )?TO\b)/;
   return ends.test(keywords) ? 'end' : undefined;
 }

@@ -58,7 +58,7 @@ export interface SqlWorkerOptions {
 
 /**
  * - `running`: a statement of the operation is in flight.
- * - `committing`: the COMMIT that rkv adds with autocommit off is in flight.
+ * - `committing`: a COMMIT that rkv added, usually because autocommit is off, is in flight.
  * - `failing`: a ROLLBACK is in flight, after which the operation fails.
  * - `resetting`: a ROLLBACK for an abandoned operation is in flight. The next operation waits for it.
  * - `cancelling`: the operation has timed out, and fails when the connection is closed after the cancellation.
@@ -226,8 +226,14 @@ export class SqlWorker implements SqlReplies {
       this.connection.expect(this.#ticket);
       this.connection.flush();
     } else if (this.#transaction === 'idle' || !isLastStep) this.#complete(this.#result);
-    else if (this.#transaction === 'implicit') this.#endTransaction('committing', this.#ticket);
+    else if (this.#transaction === 'implicit' || this.#isChained())
+      this.#endTransaction('committing', this.#ticket);
     else this.#fail(uncommitted);
+  }
+
+  /** The last statement ended its transaction and began an empty one, as AND CHAIN and MySQL's completion_type make it do. */
+  #isChained(): boolean {
+    return this.#statements[this.#statement]!.kind === 'end';
   }
 
   /** Handles the reply to a request that is not one of the operation's statements, or that is no longer wanted. */

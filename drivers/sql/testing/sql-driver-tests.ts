@@ -122,6 +122,13 @@ function commandTests(server: SessionTests): void {
     expect(await run('find', 5)).toBe('ok');
   });
 
+  test('counts a commit that chains a new transaction as ok', async () => {
+    const table = await createTable(server);
+    const { run } = await open({ chain: `BEGIN; INSERT INTO ${table} VALUES ({key}); COMMIT AND CHAIN` });
+    expect([await run('chain', 1), await run('chain', 2)]).toEqual(['ok', 'ok']);
+    expect(await server.ask(`SELECT count(*) FROM ${table}`)).toBe(2);
+  });
+
   test('does not call a failure definite after an earlier commit', async () => {
     const insert = `INSERT INTO ${await createTable(server)} VALUES ({key})`;
     const { run } = await open({ twice: `BEGIN; ${insert}; COMMIT; BEGIN; ${insert}; COMMIT` });
