@@ -130,6 +130,6 @@ test('an unknown placeholder and a driver without commands are rejected before a
     expect(wrong.stderr).toContain('{ky} is not a placeholder; did you mean {key}?');
     expect(wrong.stderr).not.toContain('has no operation');
     const other = await runRkv(['bench', 'run', '--driver', 'etcd', '--command', 'x=GET {key}'], folder);
-    expect(other.stderr).toContain('driver "etcd" sends no commands of your own');
+    expect(other.stderr).toContain('driver "etcd" does not support custom commands');
   });
 });

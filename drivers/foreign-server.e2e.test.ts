@@ -170,7 +170,7 @@ describe('a server that requires authentication', () => {
   test('is recognized by memcached', async () => {
     await withServer(
       answering(() => 'CLIENT_ERROR unauthenticated\r\n'),
-      (endpoints) => expect(openDriver(memcachedDriver, endpoints)).rejects.toThrow(/wants a login/),
+      (endpoints) => expect(openDriver(memcachedDriver, endpoints)).rejects.toThrow(/requires credentials/),
     );
   });
 

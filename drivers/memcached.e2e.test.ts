@@ -68,9 +68,9 @@ describe.skipIf(missing !== undefined)('a server with an auth file (-Y)', () => 
       /requires credentials; set --user/,
     );
     const wrong = { user: 'app', passwordFile: file('wrong') };
-    await expect(openDriver(memcachedDriver, endpoints(), wrong)).rejects.toThrow(/another password/);
+    await expect(openDriver(memcachedDriver, endpoints(), wrong)).rejects.toThrow(/Check --user/);
     const spaced = { user: 'app', password: 'open sesame' };
-    await expect(openDriver(memcachedDriver, endpoints(), spaced)).rejects.toThrow(/no spaces/);
+    await expect(openDriver(memcachedDriver, endpoints(), spaced)).rejects.toThrow(/cannot contain spaces/);
     await expect(openDriver(memcachedDriver, endpoints(), { user: 'app' })).rejects.toThrow(
       /needs a password/,
     );

@@ -153,6 +153,32 @@ test.skipIf(redisMissing !== undefined)(
     expect((await run('WATCH {key}', 'MULTI', 'SET {key} a', 'EXEC')).total).toMatchObject({ ok: 100 });
     expect((await sizes()).reduce((a, b) => a + b)).toBe(100);
     await expect(run('MULTI', 'SET a{key} 1', 'SET b{key} 1', 'EXEC')).rejects.toThrow('different slots');
+
+    // Connections are killed throughout the next run. Its transactions must stay whole, and be counted correctly.
+    const sumOf = async (name: string): Promise<number> => {
+      const script = `local sum = 0 for _, key in ipairs(redis.call('KEYS', '*${name}')) do sum = sum + redis.call('GET', key) end return sum`;
+      const sums = await Promise.all(ports.map((port) => redisCli(port, 'EVAL', script, '0')));
+      return sums.reduce((total, sum) => total + Number(sum), 0);
+    };
+    const kill = ['CLIENT', 'KILL', 'TYPE', 'normal'];
+    const steps = stepsOf('MULTI', 'wait', 'INCR {{{key}}debit', 'wait', 'INCR {{{key}}credit', 'EXEC');
+    const { operations } = await runLoad(redisDriver, ports, {
+      ...steps,
+      operations: [
+        ...(steps.operations as { name: string }[]).map((one) =>
+          one.name === 'steps' ? { ...one, weight: 9 } : one,
+        ),
+        { name: 'kill', weight: 1, command: kill },
+      ],
+      maxOperations: 300,
+      randomSeed: [1, 2, 3],
+    } as BenchConfigInput);
+    const { ok, failed } = operations.steps!;
+    const applied = await sumOf('debit');
+    expect(await sumOf('credit')).toBe(applied);
+    expect(Math.min(ok, failed)).toBeGreaterThan(0);
+    expect(applied).toBeGreaterThanOrEqual(ok);
+    expect(applied).toBeLessThanOrEqual(ok + failed);
   },
 );
 

@@ -112,11 +112,11 @@ describe('a command in the binary protocol', () => {
   test.each([
     [['mg', 'k', 'v'], /speaks only the binary protocol \(SASL, -S\), which has no command mg; use get, /],
     [['incr', 'k', 'one'], /"one" in the command incr is not a valid memcached number; write incr \{key\} 1/],
-    [['incr', 'k', '18446744073709551616'], /is no number/],
-    [['cas', 'k', '0', '0', '0', 'v'], /"0" in the command cas is no number/],
+    [['incr', 'k', '18446744073709551616'], /is not a valid memcached number/],
+    [['cas', 'k', '0', '0', '0', 'v'], /"0" in the command cas is not a valid memcached number/],
     [['touch', 'k'], /wrong arguments .*; write touch \{key\} 60/],
     [['delete', 'k', '0'], /wrong arguments .*; write delete \{key\}/],
-    [['gat', '60'], /as gat 60 \{key\}/],
+    [['gat', '60'], /write gat 60 \{key\}/],
   ])('%j is rejected', (words, message) => {
     expect(() => binaryCommand(words.map((word) => [word]))).toThrow(message);
   });
