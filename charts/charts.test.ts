@@ -220,7 +220,7 @@ describe('percentileChart', () => {
     const percentiles = sampleSpectrum('get', 'response', { fromUs: 100, samples: 1_000 });
     const service = sampleSpectrum('get', 'service', { fromUs: 90, samples: 1_000 });
     const alone = textsOf(await toSvg(percentileChart({ operation: 'get', percentiles, results: null })));
-    expect(alone).toEqual(expect.arrayContaining(['latency', '90 %', '99.9 %']));
+    expect(alone).toEqual(expect.arrayContaining(['latency', '90%', '99.9%']));
     const all = [...percentiles, ...service];
     const both = textsOf(await toSvg(percentileChart({ operation: 'get', percentiles: all, results: null })));
     expect(both).toEqual(expect.arrayContaining(['response', 'service']));

@@ -82,7 +82,7 @@ function percentileEncoding(most: number): PositionEncoding {
   for (let digits = 1; 10 ** digits <= most; digits++)
     ticks.push({
       value: 10 ** digits,
-      label: `${(100 * (1 - 10 ** -digits)).toFixed(Math.max(0, digits - 2))} %`,
+      label: `${(100 * (1 - 10 ** -digits)).toFixed(Math.max(0, digits - 2))}%`,
     });
   return {
     field: 'oneIn',

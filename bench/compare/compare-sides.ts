@@ -171,5 +171,5 @@ function sideFlaw({ label, runs, unreadable = [] }: Side): string | undefined {
 function generatorLimit(runs: readonly Results[]): string | undefined {
   const limited = runs.filter(({ verdict }) => verdict.kind === 'GENERATOR-BOUND').length;
   if (2 * limited <= runs.length) return undefined;
-  return `${limited} of ${counted(runs.length, 'run')} were GENERATOR-BOUND, which can hide a slower store`;
+  return `the verdict is GENERATOR-BOUND in ${limited} of ${counted(runs.length, 'run')}, which can hide a slower store`;
 }
