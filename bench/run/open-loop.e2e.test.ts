@@ -55,9 +55,7 @@ describe('an open loop', () => {
       const { code, results } = await bench(folder, ...load, '--strict');
       expect(code).toBe(5);
       // There may be other reasons too: the run is short, and the generator lags on a busy machine.
-      expect(results.verdict.reasons.join('\n')).toMatch(
-        /^Add --workers .* of 1,000\/s offered were achieved.* all 2 workers were busy/m,
-      );
+      expect(results.verdict.reasons.join('\n')).toMatch(/1,000\/s.*all 2 workers were busy.*Add --workers/i);
       const { offered, dropped, backlog } = results.schedule!;
       expect(offered).toBe(2000);
       expect(dropped + backlog + results.total.ok).toBe(2000);

@@ -2,7 +2,7 @@
 // generator, storage engines and commands for the server.
 import { pathToFileURL } from 'node:url';
 import { reasonOf } from '../rkv-error.js';
-import { enableTypeScript } from './enable-typescript.js';
+import { importTypeScript } from './import-typescript.js';
 
 export const moduleExtensions: readonly string[] = ['.ts', '.mts', '.js', '.mjs', '.cjs'];
 
@@ -13,8 +13,7 @@ export const moduleExtensions: readonly string[] = ['.ts', '.mts', '.js', '.mjs'
 export async function loadUserModule(path: string, name = 'default'): Promise<unknown> {
   let loaded: Record<string, unknown>;
   try {
-    if (/\.[cm]?ts$/.test(path)) await enableTypeScript(path);
-    loaded = await import(pathToFileURL(path).href);
+    loaded = /\.[cm]?ts$/.test(path) ? await importTypeScript(path) : await import(pathToFileURL(path).href);
   } catch (error) {
     throw new Error(`${path} cannot be loaded: ${describeFailure(error)}`, { cause: error });
   }

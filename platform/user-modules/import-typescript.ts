@@ -1,11 +1,13 @@
-// Registers tsx, so that Node.js can import and require TypeScript. The hooks stay installed, because a user's module
-// may import other files later, for example in open().
+// Imports TypeScript with tsx. Its hooks stay installed, because a user's module may import other files later, for
+// example in open().
 //
 // The hooks are global. `tsImport` would give each module a private copy of everything it imports, including rkv, and
 // rkv would no longer recognise its own error classes.
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { decodeText } from '../decode-text.js';
 
 const require = createRequire(import.meta.url);
 
@@ -17,12 +19,27 @@ const rkvPaths = join(
 
 const registered = new Set<string>();
 
-/** Makes the TypeScript module at `path` importable, with the settings of the nearest tsconfig.json. */
-export async function enableTypeScript(path: string): Promise<void> {
+/** Imports the TypeScript module at `path`, with the settings of the nearest tsconfig.json. */
+export async function importTypeScript(path: string): Promise<Record<string, unknown>> {
+  await registerHooks(path);
+  if (isEsModule(path)) return import(pathToFileURL(path).href);
+  // On Node.js 24, import() would let every registration compile the file, including those with another tsconfig.
+  const exported = createRequire(path)(path);
+  return { ...exported, default: exported };
+}
+
+function isEsModule(path: string): boolean {
+  if (!path.endsWith('.ts')) return path.endsWith('.mts');
+  const manifest = nearestFile('package.json', dirname(path));
+  // npm accepts a package.json that starts with a byte-order mark.
+  return manifest !== undefined && JSON.parse(decodeText(readFileSync(manifest))).type === 'module';
+}
+
+async function registerHooks(path: string): Promise<void> {
   // The cache would leave copies of configurations, which may hold passwords, in the shared temporary directory.
   process.env.TSX_DISABLE_CACHE ??= '1';
   const [esm, commonJs] = await Promise.all([import('tsx/esm/api'), import('tsx/cjs/api')]);
-  const own = nearestTsconfig(dirname(path)) ?? nearestTsconfig(process.cwd());
+  const own = nearestFile('tsconfig.json', dirname(path)) ?? nearestFile('tsconfig.json', process.cwd());
   const wanted = canResolveRkv(path) ? [own] : [own, rkvPaths];
   const tsconfigs = wanted.filter((tsconfig) => tsconfig !== undefined);
   const key = tsconfigs.join('\n');
@@ -65,10 +82,10 @@ function registerCommonJs(register: () => unknown, tsconfig: string): boolean {
   return true;
 }
 
-function nearestTsconfig(folder: string): string | undefined {
-  const path = join(folder, 'tsconfig.json');
+function nearestFile(name: string, folder: string): string | undefined {
+  const path = join(folder, name);
   if (existsSync(path)) return path;
-  return folder === dirname(folder) ? undefined : nearestTsconfig(dirname(folder));
+  return folder === dirname(folder) ? undefined : nearestFile(name, dirname(folder));
 }
 
 function canResolveRkv(path: string): boolean {
