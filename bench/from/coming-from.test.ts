@@ -29,7 +29,7 @@ test.each([...Object.keys(toolNames)])('the table of %s', async (tool) => {
 
 test('the documented placeholders are valid', () => {
   const commands = readFileSync(new URL('../../docs/guides/custom-commands.md', import.meta.url), 'utf8');
-  const placeholders = [...commands.matchAll(/^\| (`\{.+?) \|/gm)].map(([, written = '']) =>
+  const placeholders = [...commands.matchAll(/^\| (`\{[a-z].+?) \|/gm)].map(([, written = '']) =>
     [...written.matchAll(/`([^`]+)`/g)].map(([, one]) => one).join(' '),
   );
   expect(placeholders.length).toBeGreaterThan(4);

@@ -1,23 +1,19 @@
 export {
   findDefinition,
   type GeneratorRole,
-  generatorNames,
   keyGeneratorDefinitions,
   valueGeneratorDefinitions,
 } from './definitions.js';
 export {
   type AnyDefinition,
-  type ByteKeys,
   describeSpec,
   exhausted,
   expectationOf,
   type GeneratorContext,
   GeneratorError,
   type GeneratorFunction,
-  type GeneratorProblem,
   type GeneratorSpec,
   generatorFileBytesLimit,
-  type IntegerKeys,
   type KeyGenerator,
   type ValueGenerator,
 } from './generator.js';

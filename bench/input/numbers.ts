@@ -1,1 +1,0 @@
-export { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
