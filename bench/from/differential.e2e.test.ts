@@ -47,7 +47,7 @@ function respRecorder(commands: string[][]): Server {
       for (let found = firstCommand(text); found !== undefined; found = firstCommand(text)) {
         text = text.slice(found.end);
         const name = found.words[0]!.toUpperCase();
-        const isProbe = /^(?:CONFIG|INFO|DBSIZE|CLUSTER|COMMAND|HELLO|CLIENT|ROLE)$/.test(name);
+        const isProbe = /^(?:CONFIG|INFO|DBSIZE|SCAN|CLUSTER|COMMAND|HELLO|CLIENT|ROLE)$/.test(name);
         if (!isProbe && name !== 'PING') commands.push(found.words);
         const replies: Record<string, string> = { PING: '+PONG', GET: '$1\r\nx' };
         socket.write(`${isProbe ? '-ERR unknown command' : (replies[name] ?? '+OK')}\r\n`);
