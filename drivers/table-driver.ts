@@ -10,7 +10,7 @@ import type { SqlWorkerOptions } from './sql/worker.js';
 import { ensureTable, type TableQueries, tableMaintenance } from './table-maintenance.js';
 
 /** One kind of server, configured for a run. */
-export interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
+interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
   /** The built-in operations. `scan` takes its row count from the slot `lengthSlot`. */
   statements(lengthSlot: number): Readonly<Record<string, SqlTemplate>>;
   readonly queries: TableQueries;

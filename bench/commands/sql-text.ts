@@ -19,7 +19,7 @@ export interface SqlPiece {
 /** MySQL runs the content of a comment that starts like this. */
 const executableComment = /^\/\*M?!\d*/;
 
-export function isComment({ isCode, text }: SqlPiece, dialect: SqlDialect): boolean {
+function isComment({ isCode, text }: SqlPiece, dialect: SqlDialect): boolean {
   return !isCode && /^(--|#|\/\*)/.test(text) && !(dialect === 'mysql' && executableComment.test(text));
 }
 
