@@ -42,13 +42,13 @@ test('a new storage, new commands and a new app pass their tests, and a server r
       folder,
     );
     expect(swapped.code).toBe(3);
-    expect(swapped.stderr).toMatch(/^rkv: counter\.ts is a storage without init, get/);
-    expect(swapped.stderr).toMatch(/\nrkv: --vnode none\.ts: there is no such file/);
+    expect(swapped.stderr).toMatch(/^rkv: counter\.ts is missing init, get/);
+    expect(swapped.stderr).toMatch(/\nrkv: --vnode none\.ts: file not found/);
     await appendFile(join(folder, 'kv.ts'), "setTimeout(() => { throw new Error('late'); });\n");
     expect(await runRkv(['server', '--port', '0', '--storage', 'kv.ts'], folder)).toMatchObject({
       code: 3,
       stderr: expect.stringMatching(
-        /^rkv: \S+kv\.ts:\d+ threw in a timer, .*: late\. Catch the error there\.\n$/,
+        /^rkv: uncaught error in a timer, .* at \S+kv\.ts:\d+: late\. Catch it in your module\.\n$/,
       ),
     });
     expect((await runRkv(['new', 'app', 'shop'], folder)).stderr).toContain('"shop" already exists');

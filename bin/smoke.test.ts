@@ -30,6 +30,7 @@ test('rkv bench run measures the bundled cluster and writes tables, charts and a
         'summary.png',
         ...labels.flatMap((label) => [
           `${label}_latencies.csv`,
+          `${label}_single.csv`,
           `heatmap_${label}.png`,
           `latency_${label}.png`,
           `percentiles_${label}.png`,

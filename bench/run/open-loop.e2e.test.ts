@@ -55,7 +55,9 @@ describe('an open loop', () => {
       const { code, results } = await bench(folder, ...load, '--strict');
       expect(code).toBe(5);
       // There may be other reasons too: the run is short, and the generator lags on a busy machine.
-      expect(results.verdict.reasons.join('\n')).toMatch(/1,000\/s.*all 2 workers were busy.*Add --workers/i);
+      const reason = results.verdict.reasons.find((text) => /all 2 workers were busy/i.test(text));
+      expect(reason).toContain('1,000/s');
+      expect(reason).toContain('--workers');
       const { offered, dropped, backlog } = results.schedule!;
       expect(offered).toBe(2000);
       expect(dropped + backlog + results.total.ok).toBe(2000);
