@@ -12,7 +12,7 @@ const root = dirname(fileURLToPath(import.meta.url));
 
 describe('the docs of the server', () => {
   it('name every command that is served, and no other', () => {
-    const reference = readFileSync(join(root, 'COMMANDS.md'), 'utf8');
+    const reference = readFileSync(join(root, '../docs/reference/server-commands.md'), 'utf8');
     const table = reference.slice(
       reference.indexOf('| command | differences'),
       reference.indexOf('If one of several'),
@@ -28,7 +28,7 @@ describe('the docs of the server', () => {
   });
 
   it('explain every error that a request can end with', () => {
-    const reference = readFileSync(join(root, 'COMMANDS.md'), 'utf8');
+    const reference = readFileSync(join(root, '../docs/reference/server-commands.md'), 'utf8');
     const codes = [
       'busy',
       'unavailable',

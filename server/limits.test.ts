@@ -6,7 +6,7 @@ import { nodeLimitsDefault } from './node-options.js';
 import { readServiceLimits, serviceLimits } from './process/service-limits.js';
 import { SimulatedCluster } from './testing/simulation/cluster/simulated-cluster.js';
 
-const readme = new URL('README.md', import.meta.url);
+const readme = new URL('../docs/guides/operate-the-cluster.md', import.meta.url);
 
 describe('the table of limits', () => {
   it('is in the docs as it is in the code (UPDATE=1 writes it)', () => {

@@ -27,10 +27,10 @@ test('there is a key for each flag, and no other', () => {
   expect(Object.keys(serverConfigSchema.shape).sort()).toEqual(['$schema', ...keys]);
 });
 
-test('the README’s example is right', () => {
-  const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
+test('the example in the guide is valid', () => {
+  const readme = readFileSync(new URL('../../docs/guides/operate-the-cluster.md', import.meta.url), 'utf8');
   const [, example = ''] = /```yaml\n([\s\S]*?)```/.exec(readme) ?? [];
-  expect(serverConfigOf(example, 'README.md')).toMatchObject({ port: 7001, limit: ['clients=1000'] });
+  expect(serverConfigOf(example, 'guide.yaml')).toMatchObject({ port: 7001, limit: ['clients=1000'] });
 });
 
 describe('a configuration', () => {

@@ -79,7 +79,7 @@ class VerifiedLoad {
   operations = 0;
   /**
    * Reads that had to be asked again: at the moment when a new ring takes over, a get may miss what was written some
-   * milliseconds before (ARCHITECTURE.md, Known limits).
+   * milliseconds before (architecture.md, Known limits).
    */
   late = 0;
   #isOver = false;

@@ -1,4 +1,4 @@
-/** Runs the commands of RESTARTS.md, in their order, on a cluster of real processes that keeps its keys. */
+/** Runs the commands of restart-and-upgrade.md, in their order, on a cluster of real processes that keeps its keys. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -62,7 +62,7 @@ it.skipIf(opensslMissing)(
   'the commands of the page do what it says, and no key is lost',
   { timeout: timeoutMs },
   async () => {
-    const page = readFileSync(join(root, 'server', 'RESTARTS.md'), 'utf8');
+    const page = readFileSync(join(root, 'docs', 'guides', 'restart-and-upgrade.md'), 'utf8');
     const blocks = [...page.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, commands]) => commands!);
     expect(blocks).toHaveLength(5);
     const ports: number[] = [];

@@ -1,5 +1,5 @@
 /**
- * Runs TUTORIAL.md from its first command to its last, and compares what each prints with what the page says. A block
+ * Runs docs/tutorial.md from its first command to its last, and compares what each prints with what the page says. A block
  * `sh` has commands; the block `text` behind it has their output, `text figures` only the first word of each line, since
  * figures differ. UPDATE=1 writes the outputs again.
  *
@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 
-const page = fileURLToPath(new URL('../TUTORIAL.md', import.meta.url));
+const page = fileURLToPath(new URL('../../docs/tutorial.md', import.meta.url));
 const main = join(dirname(dirname(page)), 'dist', 'bin', 'main.js');
 const block = /```sh\n([\s\S]*?)```(?:\n\n```text( figures)?\n([\s\S]*?)```)?/g;
 const limitMs = 60_000;

@@ -12,25 +12,25 @@ const problems: [string, Partial<MapStorage>, RegExp][] = [
   [
     'keys in small letters',
     { put: (map, key, bytes) => void map.set(key.toLowerCase(), bytes) },
-    /by every byte/,
+    /differ in any byte/,
   ],
-  ['one Map for all partitions', { init: () => shared }, /apart|at first/],
+  ['one Map for all partitions', { init: () => shared }, /independent|is empty/],
   [
     'a value that is kept',
     { put: (map, key, bytes) => void (map.has(key) || map.set(key, bytes)) },
-    /put last/,
+    /last value put/,
   ],
   ['a delete without effect', { delete: () => {} }, /delete removes/],
   [
     'a reduce that stops early',
     { reduce: (map, visit, initial) => visit([...map][0] ?? ['', Buffer.alloc(0)], initial) },
-    /reduce|at first/,
+    /reduce|is empty/,
   ],
-  ['a storage that never looks empty', { isEmpty: () => false }, /empty at first/],
-  ['a text in place of bytes', { get: (map, key) => map.get(key)?.toString() as never }, /put last/],
-  ['an asynchronous put', { put: () => Promise.resolve() }, /put last/],
+  ['a storage that never looks empty', { isEmpty: () => false }, /new storage is empty/],
+  ['a text in place of bytes', { get: (map, key) => map.get(key)?.toString() as never }, /last value put/],
+  ['an asynchronous put', { put: () => Promise.resolve() }, /last value put/],
   ['an asynchronous delete', { delete: (map, key) => Promise.resolve(map.delete(key)) }, /delete removes/],
-  ['an asynchronous dispose', { dispose: () => Promise.resolve() }, /at first/],
+  ['an asynchronous dispose', { dispose: () => Promise.resolve() }, /is empty/],
 ];
 
 test.each(problems)('%s is found', (_, wrong, title) => {

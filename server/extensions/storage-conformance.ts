@@ -99,14 +99,14 @@ class Opened {
 type Open = (uid?: string) => Opened;
 
 const checks: Readonly<Record<string, (open: Open) => void>> = {
-  'a storage is empty at first': (open) => {
+  'a new storage is empty': (open) => {
     const storage = open();
     assert.equal(storage.isEmpty(), true, 'isEmpty() right after init');
     assert.equal(storage.get('k1'), undefined, 'get() of a key that was never put');
     assert.deepEqual(storage.entries(), [], 'reduce() must return its initial value');
   },
 
-  'get returns what was put last, byte for byte': (open) => {
+  'get returns the last value put, byte for byte': (open) => {
     const storage = open();
     const everyByte = String.fromCharCode(...Array.from({ length: 256 }, (_, byte) => byte));
     for (const text of ['v1', 'v2', '', everyByte, 'x'.repeat(1_000_000), 'short again']) {
@@ -116,7 +116,7 @@ const checks: Readonly<Record<string, (open: Open) => void>> = {
     assert.equal(storage.isEmpty(), false, 'isEmpty() of a storage with a key');
   },
 
-  'keys differ by every byte and by length': (open) => {
+  'keys that differ in any byte or in length are distinct': (open) => {
     const storage = open();
     const keys = [
       '',
@@ -136,7 +136,7 @@ const checks: Readonly<Record<string, (open: Open) => void>> = {
     assert.deepEqual(storage.entries(), keys.map((key) => [key, `value of ${key}`]).sort());
   },
 
-  'delete removes one key, and a key that is not there is no error': (open) => {
+  'delete removes one key, and ignores a missing key': (open) => {
     const storage = open();
     storage.put('k1', 'v1');
     storage.put('k2', 'v2');
@@ -156,7 +156,7 @@ const checks: Readonly<Record<string, (open: Open) => void>> = {
     assert.deepEqual(storage.entries(), expected.sort());
   },
 
-  'partitions are apart': (open) => {
+  'partitions are independent': (open) => {
     const [one, other] = [open('test-1'), open('test-2')];
     one.put('k', 'v');
     assert.equal(other.get('k'), undefined);
@@ -165,7 +165,7 @@ const checks: Readonly<Record<string, (open: Open) => void>> = {
     assert.equal(one.get('k'), 'v', 'get() after another partition was disposed');
   },
 
-  'a storage behaves like a Map, whatever the order of calls': (open) => {
+  'a storage behaves like a Map for random sequences of calls': (open) => {
     // Short sequences run first, so that a failure reports a short example.
     for (let seed = 1; seed <= 300; seed++) {
       const storage = open(`test-${seed}`);

@@ -35,7 +35,7 @@ test('an object of a class is a storage, too', () => {
 });
 
 test('the manual lists the functions that are needed', () => {
-  const manual = readFileSync(new URL('../EXTENDING.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../docs/guides/extend-the-cluster.md', import.meta.url), 'utf8');
   const listed = [...manual.matchAll(/^\| `(\w+)\(/gm)].map(([, name]) => name);
   expect(listed).toEqual(Object.keys(checkedStorage(template, 'kv.ts')));
 });
