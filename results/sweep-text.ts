@@ -1,0 +1,164 @@
+// The names, numbers and table of a sweep, as the terminal, Markdown, charts and pages all show them.
+import { counted, formatRate, percent } from './format.js';
+import {
+  type Estimate,
+  type MeasuredSweep,
+  type Ranking,
+  type Sweep,
+  type SweepCell,
+  type SweepMetric,
+  sweepMetricNames,
+} from './sweep.js';
+
+interface MetricText {
+  readonly title: string;
+  /** The heading of its column. */
+  readonly heading: string;
+  /** The name of its chart, without the extension. */
+  readonly file: string;
+  format(value: number): string;
+}
+
+export const metricTexts: Readonly<Record<SweepMetric, MetricText>> = {
+  ops_per_second: {
+    title: 'Throughput',
+    heading: 'throughput',
+    file: 'throughput',
+    format: (value) => `${formatRate(Number(value.toPrecision(3)))} ops/s`,
+  },
+  p50_ms: { title: 'Median latency', heading: 'p50', file: 'p50', format: (ms) => timeText(ms * 1000) },
+  p99_ms: { title: 'p99 latency', heading: 'p99', file: 'p99', format: (ms) => timeText(ms * 1000) },
+  miss_ratio: {
+    title: 'Miss ratio',
+    heading: 'misses',
+    file: 'miss_ratio',
+    format: (share) => `${digits(share * 100)}%`,
+  },
+  store_cpu_us_per_op: {
+    title: 'Store CPU time per operation',
+    heading: 'CPU/op',
+    file: 'store_cpu',
+    format: timeText,
+  },
+  store_bytes_per_key: {
+    title: 'Memory per key',
+    heading: 'memory/key',
+    file: 'memory_per_key',
+    format: (bytes) => scaled(bytes, ['B', 'kB', 'MB']),
+  },
+};
+
+function timeText(us: number): string {
+  return scaled(us, ['µs', 'ms', 's']);
+}
+
+/** Each unit is 1000 times the one before it. */
+function scaled(value: number, [unit, ...larger]: readonly string[]): string {
+  return value >= 999.5 && larger.length > 0 ? scaled(value / 1000, larger) : `${digits(value)} ${unit}`;
+}
+
+function digits(value: number): string {
+  return String(Number(value.toPrecision(3)));
+}
+
+/** Returns the metrics that have values, with the main one first. The miss ratio is left out if no read missed. */
+export function shownMetrics({ cells, mainMetric }: Pick<Sweep, 'cells' | 'mainMetric'>): SweepMetric[] {
+  const shown = sweepMetricNames.filter((metric) =>
+    cells.some(({ estimates }) => (estimates[metric]?.value ?? 0) > 0),
+  );
+  return [mainMetric, ...shown.filter((metric) => metric !== mainMetric)];
+}
+
+/** Returns the sweep's name, or a title such as `redis vs. valkey by workers`. */
+export function sweepTitle({ name, stores, parameters }: MeasuredSweep): string {
+  const labels = stores.length > 4 ? counted(stores.length, 'store') : stores.map(({ label }) => label).join(' vs. ');
+  const varied = listed(parameters.map((one) => one.name));
+  return name ?? (varied === '' ? labels : `${labels} by ${varied}`);
+}
+
+/** Returns text such as `redis at workers=4, mem=1gb`. */
+export function cellName(
+  { parameters, points }: Pick<Sweep, 'parameters' | 'points'>,
+  { store, point }: { store: string; point: number },
+): string {
+  return parameters.length === 0 ? store : `${store} at ${pointName({ parameters, points }, point)}`;
+}
+
+export function pointName({ parameters, points }: Pick<Sweep, 'parameters' | 'points'>, point: number): string {
+  return parameters.map(({ name }, i) => `${name}=${points[point]?.[i]}`).join(', ');
+}
+
+/** Joins words as in `a, b and c`. */
+export function listed(words: readonly string[], conjunction = 'and'): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
+}
+
+/** A store leads if it is significantly better than every other store of the sweep. */
+export function isLead({ gaps }: Ranking, storeCount: number): boolean {
+  return gaps.length === storeCount - 1 && gaps.every(({ finding }) => finding === 'behind');
+}
+
+export const leadMark = '★';
+export const tableLegend = `${leadMark} significantly better than every other store at this point. ± is the larger side of the confidence interval.`;
+
+/** Returns the header and one row per cell. The first columns, up to and including the store, name the cell. */
+export function sweepTable(sweep: Sweep): string[][] {
+  const { parameters, points, cells, rankings, stores, mainMetric } = sweep;
+  const metrics = shownMetrics(sweep);
+  const leaders = new Map(
+    rankings.filter((one) => isLead(one, stores.length)).map((one) => [`${one.point} ${one.metric}`, one.best]),
+  );
+  const valueText = ({ point, store, estimates }: SweepCell, metric: SweepMetric): string => {
+    const estimate = estimates[metric];
+    if (estimate === undefined) return '–';
+    const mark = leaders.get(`${point} ${metric}`) === store ? `${leadMark} ` : '';
+    return `${mark}${metricTexts[metric].format(estimate.value)}`;
+  };
+  const withMargin = (texts: string[], margin: string): string[] => texts.toSpliced(1, 0, margin);
+  const headings = withMargin(
+    metrics.map((metric) => metricTexts[metric].heading),
+    '±',
+  );
+  return [
+    [...parameters.map(({ name }) => name), 'store', ...headings, 'errors', 'verdict'],
+    ...cells.map((cell) => [
+      ...(points[cell.point] ?? []),
+      cell.store,
+      ...withMargin(
+        metrics.map((metric) => valueText(cell, metric)),
+        marginText(cell.estimates[mainMetric]),
+      ),
+      cell.errors.toLocaleString('en-US'),
+      cell.runs < sweep.repeats ? `${cell.verdict}, ${cell.runs} of ${sweep.repeats} runs` : cell.verdict,
+    ]),
+  ];
+}
+
+function marginText(estimate: Estimate | undefined): string {
+  if (estimate?.high == null || estimate.value === 0) return '–';
+  const margin = Math.max(estimate.high - estimate.value, estimate.value - (estimate.low ?? 0)) / estimate.value;
+  return margin > 1 ? '>100%' : percent(Number(margin.toFixed(3)));
+}
+
+/** Returns the header and one row per fact, with a column for each store. */
+export function storesTable({ stores }: MeasuredSweep): string[][] {
+  const names = [...new Set(stores.flatMap(({ facts }) => Object.keys(facts)))];
+  return [
+    ['', ...stores.map(({ label }) => label)],
+    ['given as', ...stores.map(({ spec }) => spec)],
+    ...names.map((name) => [name, ...stores.map(({ facts }) => facts[name]?.join(' / ') ?? 'unknown')]),
+  ];
+}
+
+/** Explains how the sweep was measured and analyzed, one paragraph per entry. */
+export function methodText(sweep: MeasuredSweep): string[] {
+  const { stores, points, repeats, confidence } = sweep;
+  const level = percent(confidence);
+  const design = `${counted(stores.length, 'store')} × ${counted(points.length, 'point')} × ${counted(repeats, 'repeat')}`;
+  const ranking = `A store is called better only if a t-test on the logarithms of its runs says so after a Bonferroni correction for all points, pairs of stores and metrics. If the stores are equal, at most about ${percent(1 - confidence)} of sweeps name a winner anywhere. "Within noise" does not mean equal: more repeats can show smaller differences.`;
+  return [
+    `${design}. Each repeat visits every point and store once, in alternating order, so that drift affects all stores alike.`,
+    `Values are geometric means over the repeats (arithmetic for the miss ratio), with ${level} confidence intervals. Latencies are response times of all operations together.`,
+    ...(stores.length > 1 ? [ranking] : []),
+  ];
+}

@@ -1,0 +1,147 @@
+// The schema of sweep.json, from which every table, chart and report of a sweep is rendered. A point is one combination of
+// the varied values, a cell is one store at one point, and a cell has one run per repeat.
+import * as z from 'zod';
+import { checkSchema, conclusionSchema } from './checks.js';
+
+export const sweepFileName = 'sweep.json';
+
+/** The metrics that a sweep estimates, ranks and draws. */
+export const sweepMetricNames = [
+  'ops_per_second',
+  'p50_ms',
+  'p99_ms',
+  'miss_ratio',
+  'store_cpu_us_per_op',
+  'store_bytes_per_key',
+] as const;
+const metricSchema = z.enum(sweepMetricNames);
+export type SweepMetric = z.infer<typeof metricSchema>;
+
+/** A run's verdict, or FAILED if it did not complete. The order is from best to worst. */
+export const sweepVerdicts = ['VALID', 'UNSTABLE', 'GENERATOR-BOUND', 'INVALID', 'FAILED'] as const;
+const verdictSchema = z.enum(sweepVerdicts);
+export type SweepVerdict = z.infer<typeof verdictSchema>;
+
+const index = z.number().int().nonnegative();
+
+const runSchema = z.object({
+  /** An index into `points`. */
+  point: index,
+  store: z.string(),
+  /** Counts from 1. */
+  repeat: index,
+  /** The run's folder, relative to the sweep's. Null if the run left no results. */
+  folder: z.string().nullable(),
+  verdict: verdictSchema,
+  /** Why the verdict is not VALID. */
+  reason: z.string().optional(),
+  /** A metric is absent if the run has no evidence for it. */
+  values: z.partialRecord(metricSchema, z.number()),
+  /** The metrics that have too few samples or are only a lower bound. They are shown but not ranked. */
+  unreliable: z.array(metricSchema),
+  /** The number of failed operations. */
+  errors: index.nullable(),
+  /** The run's thresholds, guarantees and other requested checks. */
+  checks: z.array(checkSchema),
+});
+export type SweepRun = z.infer<typeof runSchema>;
+
+/** The mean over the repeats, with its confidence interval. One repeat has no interval. */
+const estimateSchema = z.object({ value: z.number(), low: z.number().nullable(), high: z.number().nullable() });
+export type Estimate = z.infer<typeof estimateSchema>;
+
+const cellSchema = z.object({
+  point: index,
+  store: z.string(),
+  /** The number of runs so far, including failed ones. */
+  runs: index,
+  /** The worst verdict of the runs, and its reason. */
+  verdict: verdictSchema,
+  reason: z.string().optional(),
+  errors: index,
+  /** Failed and invalid runs are left out. */
+  estimates: z.partialRecord(metricSchema, estimateSchema),
+});
+export type SweepCell = z.infer<typeof cellSchema>;
+
+/** How one store compares with the store that has the best mean. */
+const gapSchema = z.object({
+  store: z.string(),
+  /** The best store's value divided by this store's. `low` and `high` hold for all gaps of the sweep at once. */
+  ratio: z.number(),
+  low: z.number(),
+  high: z.number(),
+  /** `generator-bound` means that the load generator may have caused or hidden the difference. */
+  finding: z.enum(['behind', 'within noise', 'generator-bound']),
+});
+export type Gap = z.infer<typeof gapSchema>;
+
+/** Exists where at least two stores have two or more runs, all of them usable. */
+const rankingSchema = z.object({
+  point: index,
+  metric: metricSchema,
+  /** The store with the best mean. It leads only if every other store is `behind`. */
+  best: z.string(),
+  /** The runner-up comes first. */
+  gaps: z.array(gapSchema),
+});
+export type Ranking = z.infer<typeof rankingSchema>;
+
+const storeSchema = z.object({
+  label: z.string(),
+  /** The store as the user wrote it, with credentials redacted. */
+  spec: z.string(),
+  /** The version and settings, each with the distinct values that the runs reported. */
+  facts: z.record(z.string(), z.array(z.string())),
+});
+export type SweepStore = z.infer<typeof storeSchema>;
+
+export const sweepSchema = z.object({
+  schemaVersion: z.literal(1),
+  /** The name of the sweep's folder, such as `sweep-20261221-140833-7y7f`. */
+  id: z.string(),
+  name: z.string().optional(),
+  /** In ISO 8601 and UTC. */
+  startedAt: z.string(),
+  /** The command line, with credentials redacted. */
+  command: z.string(),
+  /** Identifies the plan, so that `--resume` never mixes the runs of different sweeps. */
+  planHash: z.string(),
+  stores: z.array(storeSchema).min(1),
+  parameters: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
+  /** Each point has one value per parameter. Without parameters, there is one empty point. */
+  points: z.array(z.array(z.string())).min(1),
+  repeats: index,
+  confidence: z.number(),
+  /** The metric that the report opens with. */
+  mainMetric: metricSchema,
+  /** The load that all points share, as one line. */
+  load: z.string(),
+  /** The machine and the versions of rkv and Node.js, by name. */
+  environment: z.record(z.string(), z.string()),
+  /** The number of failed runs that `--resume` discarded and ran again. */
+  retriedRuns: index,
+  /** In the order in which they ran. The sweep is complete at stores × points × repeats. */
+  runs: z.array(runSchema),
+  /** Sorted by point, then by store. A cell without runs is absent. */
+  cells: z.array(cellSchema),
+  rankings: z.array(rankingSchema),
+  /** Who leads where, one paragraph per metric. The first is about `mainMetric`. */
+  answer: z.array(z.string()),
+  /** What limits the answer: missing, failed, generator-bound and unstable runs. */
+  cautions: z.array(z.string()),
+  /** The settings in which the stores differ. */
+  differences: z.array(z.string()),
+  conclusion: conclusionSchema,
+});
+export type Sweep = z.infer<typeof sweepSchema>;
+
+/** The part of a sweep that was planned and measured. Everything else is derived from it. */
+export type MeasuredSweep = Omit<
+  Sweep,
+  'cells' | 'rankings' | 'answer' | 'cautions' | 'differences' | 'conclusion'
+>;
+
+export function plannedRuns({ stores, points, repeats }: MeasuredSweep): number {
+  return stores.length * points.length * repeats;
+}
