@@ -1,4 +1,7 @@
-/** The nodes of a chaos run with their disks and links: starts them, and makes them join, leave and resize the ring. */
+/**
+ * Manages the nodes, disks and links of a chaos run: starts nodes, adds and removes members, and resizes the
+ * ring.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { RkvClient } from '../../client/index.js';
@@ -12,14 +15,15 @@ interface ChaosClusterOptions {
   readonly ringSize: number;
   readonly durability: string;
   readonly consistency: Promised;
-  /** Disks that can lose their power and be filled up; links that can be cut. */
+  /** Loop disks can simulate power loss and a full disk. */
   readonly hasLoopDisks: boolean;
+  /** Links between nodes can be cut or throttled. */
   readonly hasLinks: boolean;
   readonly logFolder: string;
   readonly onUnwantedEnd: (node: ChaosNode, how: string) => void;
 }
 
-/** Group ids that no system gives away by itself. */
+/** Group ids start here, above the range that systems assign automatically. */
 const groupBase = 60_000;
 const requestTimeoutMs = 20_000;
 const changeTimeoutMs = 180_000;
@@ -30,12 +34,14 @@ export class ChaosCluster {
   readonly links = new ChaosLinks();
   /** The nodes that clients use: members that are neither joining nor leaving. */
   readonly offered = new Set<ChaosNode>();
-  /** Changes may take as long as the faults let them: only the time without faults counts towards their limits. */
+  /** While faults are active, time does not count towards the timeout of a membership change. */
   isUnderFaults = false;
-  /** What clients may count on; that a change is over for everybody is certain only when all is settled. */
+  /**
+   * Determines which guarantees clients can rely on. It returns to `calm` only once the cluster has settled.
+   */
   circumstance: Circumstance = 'faults';
   readonly options: ChaosClusterOptions;
-  /** Partitions of the ring. */
+  /** The number of partitions. */
   #ringSize: number;
   #lastNumber = 0;
 
@@ -48,11 +54,11 @@ export class ChaosCluster {
     return this.#ringSize;
   }
 
-  /** Starts the first nodes and makes them one cluster. */
+  /** Starts the initial nodes and forms a cluster from them. */
   async begin(): Promise<void> {
     if (this.options.hasLinks) this.links.open();
     for (let i = 0; i < this.options.nodes; i++) await this.#make();
-    // All at once: each waits for a while in case that another cluster knows it.
+    // Start them concurrently, because each one first waits to see whether an existing cluster knows it.
     await Promise.all(this.nodes.map((node) => node.start()));
     const [first, ...others] = this.nodes;
     for (const node of others) await this.#request(node, 'join', `127.0.0.1:${first!.options.clientPort}`);
@@ -62,7 +68,7 @@ export class ChaosCluster {
     for (const node of this.nodes) this.offered.add(node);
   }
 
-  /** One more member, on a disk of its own. */
+  /** Adds a member with its own disk. */
   async join(): Promise<void> {
     this.circumstance = 'changes';
     const node = await this.#make();
@@ -75,7 +81,7 @@ export class ChaosCluster {
     this.offered.add(node);
   }
 
-  /** A member hands over what it has, and goes for good, with its disk. */
+  /** Makes a member hand off its data and leave, then removes its disk. */
   async leave(node: ChaosNode): Promise<void> {
     this.circumstance = 'changes';
     this.offered.delete(node);
@@ -90,8 +96,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Gives the ring another number of partitions; with `givenUpAfterMs` that is given up so long after the commit,
-   * unless it is done by then. Resolves when nothing of it is under way.
+   * Resizes the ring. With `givenUpAfterMs`, aborts the resize that long after the commit if it is still
+   * running. Resolves when no resize is in progress.
    */
   async resize(partitions: number, givenUpAfterMs?: number): Promise<void> {
     this.circumstance = 'changes';
@@ -115,14 +121,17 @@ export class ChaosCluster {
     if (await isDone()) this.#ringSize = partitions;
   }
 
-  /** Some member knows of a ring that is being filled. */
+  /** Whether any member reports a resize in progress. */
   async #isResizing(): Promise<boolean> {
     const isQuiet = (data: Readonly<Record<string, unknown>>) =>
       (data.members as { pending: number | null }[]).every(({ pending }) => pending === null);
     return !(await this.#everyone('member-status', isQuiet));
   }
 
-  /** Resolves when the cluster is whole and equal; rejects with what it was waiting for. */
+  /**
+   * Resolves when membership is stable and all replicas are equal. On timeout, the error names the unmet
+   * condition.
+   */
   async untilSettled(timeoutMs: number): Promise<void> {
     await this.#untilNothingChanges(timeoutMs);
     await this.#until('all replicas are equal', () => this.#isVerified(), timeoutMs);
@@ -134,10 +143,10 @@ export class ChaosCluster {
     await this.#until('the rings are equal', isEqual, timeoutMs);
     const isQuiet = (data: unknown) =>
       (data as { nodes: { transfers: unknown[] }[] }).nodes.every(({ transfers }) => transfers.length === 0);
-    await this.#until('nothing is on its way', () => this.#everyone('transfers', isQuiet), timeoutMs);
+    await this.#until('no transfer is in progress', () => this.#everyone('transfers', isQuiet), timeoutMs);
   }
 
-  /** Sends an operator's command to a node; rejects with its reply if it refuses. */
+  /** Sends an admin command to a node. Rejects with the reply if the node refuses it. */
   async #request(
     node: ChaosNode,
     verb: string,
@@ -153,7 +162,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Plans and commits, as often as it takes: the claimant may be gone, or the plan be out of date. */
+  /** Plans and commits, with retries: the claimant may be down or the plan may be stale. */
   async #change(at: ChaosNode, isDone?: () => Promise<boolean>): Promise<void> {
     await this.#until('a plan was committed', async () => {
       if ((await isDone?.()) === true) return true;
@@ -171,7 +180,10 @@ export class ChaosCluster {
     return nodes.every(({ name }) => valid.some((member) => member.name === name));
   }
 
-  /** As `#request`, but succeeds if the change was staged before: that reply may have been lost with a killed node. */
+  /**
+   * Like `#request`, but succeeds if the change is already staged, since a killed node may have lost the
+   * first reply.
+   */
   async #stage(at: ChaosNode, verb: 'join' | 'leave', word: string): Promise<void> {
     try {
       await this.#request(at, verb, word);
@@ -180,7 +192,7 @@ export class ChaosCluster {
     }
   }
 
-  /** No other node lists it as a member. */
+  /** Whether all other nodes have dropped it from their member lists. */
   async #isGone({ name }: ChaosNode): Promise<boolean> {
     return this.#everyone(
       'member-status',
@@ -210,14 +222,14 @@ export class ChaosCluster {
     return true;
   }
 
-  /** A node that is not one of these, running if there is one. */
+  /** Picks a node other than the given ones, preferring one that is running. */
   #other(...but: ChaosNode[]): ChaosNode {
     const known = this.offered.size === 0 ? this.nodes : [...this.offered];
     const others = known.filter((node) => !but.includes(node));
     return others.find((node) => node.isRunning && !node.isPaused) ?? others[0]!;
   }
 
-  /** One more node, on a disk and ports of its own, which does not run yet. */
+  /** Creates a node with its own disk and ports, without starting it. */
   async #make(): Promise<ChaosNode> {
     const { durability, consistency, hasLoopDisks, hasLinks, logFolder, onUnwantedEnd } = this.options;
     const number = ++this.#lastNumber;
@@ -235,11 +247,11 @@ export class ChaosCluster {
   /** Resolves when a condition holds. Errors are retried, and the last one is reported if the time runs out. */
   async #until(what: string, isSo: () => Promise<boolean>, timeoutMs = changeTimeoutMs): Promise<void> {
     let [leftMs, lastMs] = [timeoutMs, performance.now()];
-    let why = 'it is not so';
+    let why = 'the condition is false';
     for (;;) {
       try {
         if (await isSo()) return;
-        why = 'it is not so';
+        why = 'the condition is false';
       } catch (error) {
         if (!(error instanceof ServerError)) throw error;
         why = error.message;
@@ -252,7 +264,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Ends everything, whatever state it is in. */
+  /** Kills all nodes and removes their disks, whatever state they are in. */
   async end(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
     for (const { options } of this.nodes) options.disk.remove();
@@ -267,31 +279,31 @@ interface Sweep {
   unanswered: unknown[];
 }
 
-/** A rule on what one node sends to another. */
+/** A firewall rule for the traffic from one node to another. */
 export interface LinkRule {
   readonly fromGroup: number;
   readonly toLinkPort: number;
-  /** Bytes per second that get through; 0 for none. */
+  /** The rate limit. 0 drops all packets. */
   readonly bytesPerSecond: number;
 }
 
 const table = 'inet rkv_chaos';
 
 /**
- * Cuts and slows traffic from one node to another, inside the run's own network namespace. Every node has a group id of
- * its own, which identifies its packets, together with the link port that they go to. A node sends all its messages on
- * connections that it opened itself, so a rule for one direction cuts just that one.
+ * Cuts and throttles traffic between nodes inside the run's network namespace. Packets are matched by the
+ * sender's group id, which is unique to each node, and the destination link port. A node sends messages only
+ * on connections that it opened, so each rule affects exactly one direction.
  */
 class ChaosLinks {
   readonly #rules = new Map<string, readonly LinkRule[]>();
 
-  /** Makes the loopback of the namespace usable, and the table for the rules. */
+  /** Brings up the namespace's loopback interface and creates the nftables table. */
   open(): void {
     execFileSync('ip', ['link', 'set', 'lo', 'up']);
     nft(`add table ${table}\nadd chain ${table} out { type filter hook output priority 0; }`);
   }
 
-  /** Puts rules in force under a name; they add to those under other names. */
+  /** Installs a named set of rules, in addition to the sets with other names. */
   set(name: string, rules: readonly LinkRule[]): void {
     this.#rules.set(name, rules);
     this.#apply();

@@ -1,9 +1,9 @@
 /**
- * The clients of a chaos run. They put, delete and get many keys with plain requests, some keys far more often than
- * others, so that requests conflict; and they put and get a few keys with atomic requests. All requests and replies go
- * into the history, which is judged afterwards (`judge-history.ts`).
+ * The clients of a chaos run. They put, delete and get many keys with plain requests, using a skewed key
+ * distribution so that requests conflict. They also put and get a few keys with atomic requests. Every
+ * request and reply is recorded in the history, which `judge-history.ts` checks afterwards.
  *
- * A client stays with a node until a request fails there, or for a while, and then goes to another one.
+ * A client switches to another node after a failed request, and occasionally at random.
  */
 import { createHash } from 'node:crypto';
 import type { QuorumVnodeAnswer, RkvClient } from '../../client/index.js';
@@ -12,20 +12,20 @@ import type { ChaosNode } from './chaos-node.js';
 import type { Circumstance, HistoryOperation, HistoryWriter, Promised } from './history.js';
 
 interface AuditReport {
-  /** Keys that were read, each from all of its replicas. */
+  /** The number of keys that were read from all of their replicas. */
   keys: number;
-  /** Each of them a sentence, with the invariant that it breaks. */
+  /** One message per violation, naming the broken invariant. */
   readonly violations: string[];
 }
 
 const copies = 3;
 const replyTimeoutMs = 30_000;
-/** A node without time for it may miss a deadline of the cluster; not again and again. */
+/** A busy node may miss a request deadline occasionally, but not this many times in a row. */
 const attemptsMax = 20;
 
 /**
- * Reads every key once more at the end, and from each of its replicas, which must all have the same value. The reads go
- * into the history of the load, and the judge decides whether they are right.
+ * Reads every key at the end of the run and checks that all of its replicas have the same value. The reads
+ * are added to the history, so the history checker validates the values.
  */
 export async function audit(load: ChaosLoad, nodes: readonly ChaosNode[]): Promise<AuditReport> {
   const report: AuditReport = { keys: 0, violations: [] };
@@ -53,11 +53,11 @@ async function readAtLast(load: ChaosLoad, client: RkvClient, key: string): Prom
   return `${key} cannot be read`;
 }
 
-/** Undefined if all replicas reply with the same value. */
+/** Returns undefined if all replicas have the same value. */
 async function replicaMistake(client: RkvClient, key: string): Promise<string | undefined> {
   let results: readonly QuorumVnodeAnswer[] = [];
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
-    // Primaries alone: beside one that is slow, a fallback is asked, which has no copy.
+    // Ask only primaries. Otherwise a slow primary would be replaced by a fallback, which has no copy.
     ({ results } = await client.getQuorum(key, { n: copies, needed: copies, primaries: copies }));
     if (results.length === copies && results.every(hasAnswered)) break;
   }
@@ -73,9 +73,9 @@ function hasAnswered({ result }: QuorumVnodeAnswer): boolean {
 
 interface LoadOptions {
   readonly clients: number;
-  /** What plain requests are promised by the cluster. */
+  /** The consistency level of plain requests. */
   readonly consistency: Promised;
-  /** The nodes that serve now, as a discovery service would list them. */
+  /** Returns the nodes that currently serve clients, as service discovery would. */
   readonly nodes: () => readonly ChaosNode[];
   readonly circumstance: () => Circumstance;
   readonly random: () => number;
@@ -83,17 +83,17 @@ interface LoadOptions {
 }
 
 export interface LoadCounts {
-  /** Writes that were acknowledged; of these, deletes. */
+  /** Acknowledged writes, including deletes. */
   acknowledged: number;
   deletes: number;
   reads: number;
-  /** Requests that certainly had no effect, and those that may have had one. */
+  /** Requests that definitely had no effect. `unknown` counts those that may have had one. */
   definiteErrors: number;
   unknown: number;
 }
 
 type Kind = HistoryOperation['kind'];
-/** What a write stored or a get returned, as far as it is known. */
+/** The value and version that a write stored or a get returned, where known. */
 interface ValueAndVersion {
   readonly value?: string | null;
   readonly version?: string | null;
@@ -101,13 +101,13 @@ interface ValueAndVersion {
 
 const keysPerClient = 40;
 const atomicKeys = 100;
-/** Requests to a node before a client goes to another, on average. */
+/** The mean number of requests that a client sends to a node before switching. */
 const stayRequests = 50;
 const retryMs = 20;
 
 export class ChaosLoad {
   readonly counts: LoadCounts = { acknowledged: 0, deletes: 0, reads: 0, definiteErrors: 0, unknown: 0 };
-  /** Requests without a reply. */
+  /** One message for each request that got no reply. */
   readonly violations: string[] = [];
   readonly plainKeys: readonly string[];
   readonly atomicKeys = Array.from({ length: atomicKeys }, (_, i) => `atomic${i}`);
@@ -125,15 +125,15 @@ export class ChaosLoad {
     this.#running = Promise.all(clients);
   }
 
-  /** Resolves when every client has its last reply. */
+  /** Stops the clients and waits for their last replies. */
   async end(): Promise<void> {
     this.#isOver = true;
     await this.#running;
   }
 
-  /** Reads a key once more, as its clients did, when all is quiet; for the history as well. */
+  /** Performs the final read of a key after the cluster has settled, and records it in the history. */
   async readAtLast(connection: RkvClient, key: string): Promise<boolean> {
-    // None of those that wrote: their sessions have ended.
+    // Use a new client id, because the sessions of the writers have ended.
     const client = this.#options.clients;
     return this.atomicKeys.includes(key)
       ? this.#readAtomically(connection, client, key)
@@ -158,23 +158,24 @@ export class ChaosLoad {
     at?.connection.close();
   }
 
-  /** With one of the nodes, whichever; undefined, after a moment, if it cannot be reached. */
+  /** Connects to a random node. If that fails, waits briefly and returns undefined. */
   async #connected(nodes: readonly ChaosNode[]) {
     const node = nodes[Math.floor(this.#options.random() * nodes.length)];
     try {
       if (node !== undefined) return { node, connection: await node.connect(replyTimeoutMs) };
     } catch {
-      // Nothing was sent, so nothing is unknown.
+      // No request was sent, so there is no unknown outcome to record.
     }
     await new Promise((resolve) => setTimeout(resolve, retryMs));
     return undefined;
   }
 
-  /** One request; false if the client had better go elsewhere. */
+  /** Sends one request. Returns false if the client should switch nodes. */
   async #step(connection: RkvClient, client: number, step: number): Promise<boolean> {
     const { random } = this.#options;
     const draw = random();
-    // Squared: of 640 keys the first is drawn 25 times as often as one on average.
+    // Squaring skews the distribution: with 640 keys, the first is picked 25 times as often as the average
+    // key.
     const plain = this.plainKeys[Math.floor(random() ** 2 * this.plainKeys.length)]!;
     if (draw < 0.6) return this.#put(connection, client, plain, writtenValue(client, step));
     if (draw < 0.68) return this.#delete(connection, client, plain);
@@ -204,7 +205,7 @@ export class ChaosLoad {
     });
   }
 
-  /** Replies to quorum commands have no versions, and atomic requests need none. */
+  /** Replies to quorum commands carry no version, and atomic requests do not need one. */
   #putAtomically(connection: RkvClient, client: number, key: string, value: Buffer): Promise<boolean> {
     const sent = { client, kind: 'put', key, value: nameOfValue(value), consistency: 'atomic' } as const;
     return this.#record(sent, async () => {
@@ -240,7 +241,7 @@ export class ChaosLoad {
     const isUnanswered = error?.code === 'timeout';
     history.add({
       consistency,
-      // Faults may turn into changes meanwhile; nothing else happens while a request is under way.
+      // The only possible transition during a request is from `faults` to `changes`.
       during: before === 'changes' ? before : circumstance(),
       ...sent,
       callUs,
@@ -248,7 +249,7 @@ export class ChaosLoad {
       outcome: error === undefined ? 'done' : error.definite ? 'refused' : 'unknown',
       ...received,
     } as HistoryOperation);
-    // A request on a broken connection has ended without a reply.
+    // A broken connection ends a request without a reply, which is not a violation.
     if (isUnanswered) this.violations.push(`I36 a request had no reply within ${replyTimeoutMs} ms`);
     this.#count(sent.kind, error);
     return error === undefined;
@@ -274,7 +275,8 @@ function writtenValue(client: number, step: number): Buffer {
 }
 
 /**
- * The name of a value in the history. It depends on all bytes, so a damaged value has a name that was never written.
+ * Returns the name of a value in the history. It depends on every byte, so a corrupted value gets a name that
+ * was never written.
  */
 function nameOfValue(value: Buffer): string {
   if (value.length <= shortMax) return value.toString('latin1');

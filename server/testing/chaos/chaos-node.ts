@@ -18,18 +18,18 @@ interface ChaosNodeOptions {
   readonly ringSize: number;
   readonly durability: string;
   readonly consistency: string;
-  /** The group id by which the firewall identifies its packets; undefined for that of this process. */
+  /** The group id that the firewall uses to match the node's packets. Defaults to this process's group. */
   readonly group: number | undefined;
-  /** Where its log goes; later starts append to it. */
+  /** The log file. Restarts append to it. */
   readonly logFile: string;
 }
 
 export class ChaosNode {
   readonly name: string;
   readonly options: ChaosNodeOptions;
-  /** It has been stopped with SIGSTOP. */
+  /** Whether the process is suspended with SIGSTOP. */
   isPaused = false;
-  /** It should run: if it ends now, that is a failure. */
+  /** Whether the process is expected to be running. An exit while this is true fails the run. */
   isWanted = false;
   #server: LaunchedServer | undefined;
   readonly #onUnwantedEnd: (node: ChaosNode, how: string) => void;
@@ -44,7 +44,7 @@ export class ChaosNode {
     return this.#server?.isRunning === true;
   }
 
-  /** Resolves when it serves clients, or has ended again; it may be killed meanwhile. */
+  /** Resolves when the node serves clients or has exited. It may be killed while it starts. */
   async start(): Promise<void> {
     const { clientPort, linkPort, disk, ringSize, durability, consistency, group, logFile } = this.options;
     const flags = ['--name', this.name, '--link-port', `${linkPort}`]
@@ -57,7 +57,7 @@ export class ChaosNode {
         flags,
         log,
         group,
-        // An interrupted run still reads every key from it.
+        // Detach it from Ctrl-C, because an interrupted run still audits every key.
         isDetached: true,
         onExit: (how) => {
           if (this.#server === server && this.isWanted) this.#onUnwantedEnd(this, how);
@@ -71,7 +71,7 @@ export class ChaosNode {
     await this.#server.untilServing(startTimeoutMs);
   }
 
-  /** Connects; the replies of a paused node come when it goes on. */
+  /** Connects to the node. A paused node replies once it is resumed. */
   connect(timeoutMs: number): Promise<RkvClient> {
     return RkvClient.connect({ host: '127.0.0.1', port: this.options.clientPort, timeoutMs });
   }
@@ -86,12 +86,12 @@ export class ChaosNode {
     this.#server?.signal('SIGCONT');
   }
 
-  /** Resolves when nothing of the process is left. */
+  /** Kills the process and waits for it to exit. */
   async kill(): Promise<void> {
     await this.#end('SIGKILL');
   }
 
-  /** As an operator stops it; resolves with false if it had to be killed. */
+  /** Stops the node with SIGTERM. Resolves with false if it had to be killed. */
   async terminate(): Promise<boolean> {
     const timer = setTimeout(() => this.#server?.signal('SIGKILL'), stopTimeoutMs);
     const signal = await this.#end('SIGTERM');
@@ -106,12 +106,12 @@ export class ChaosNode {
   }
 }
 
-/** Where a node keeps its data: a disk that can lose its power and be filled up, or a plain folder that cannot. */
+/** A node's data directory: either a loop disk, which can lose power and fill up, or a plain folder. */
 export interface ChaosDisk {
   readonly dataDirectory: string;
-  /** What was not flushed is lost; its server must have ended. */
+  /** Discards unflushed writes. The server must have exited. */
   losePower(): void;
-  /** Takes all the space that is left, or gives it back. */
+  /** Fills or frees the remaining space. */
   setFull(isFull: boolean): void;
   remove(): void;
 }
@@ -125,7 +125,7 @@ export function loopChaosDisk(): ChaosDisk {
     losePower: () => {
       disk.losePower();
       disk.mount();
-      // The removal of the file may be lost with the power.
+      // The power loss may have undone the removal of the filler file.
       rmSync(filler, { force: true });
     },
     setFull: (isFull) => {
@@ -134,7 +134,7 @@ export function loopChaosDisk(): ChaosDisk {
         return;
       }
       const { bavail, bsize } = statfsSync(disk.path);
-      // A few blocks are left over for the file system's own bookkeeping, and gone with the next write.
+      // Leave a few blocks for file system metadata. The next write uses them up.
       const bytes = Math.max(1, bavail - 8) * bsize;
       execFileSync('fallocate', ['-l', `${bytes}`, filler], { stdio: 'ignore' });
     },
@@ -145,7 +145,7 @@ export function loopChaosDisk(): ChaosDisk {
 export function folderChaosDisk(): ChaosDisk {
   const folder = mkdtempSync(join(tmpdir(), 'rkv-chaos-data-'));
   const cannot = (): never => {
-    throw new Error('a plain folder loses no power and cannot be filled up');
+    throw new Error('a plain folder cannot simulate power loss or a full disk');
   };
   return {
     dataDirectory: join(folder, 'data'),

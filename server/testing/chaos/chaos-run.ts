@@ -1,4 +1,4 @@
-/** A chaos run, from the start of the servers to the last check, and its report as text. */
+/** Runs a chaos test from server start-up to the final check, and formats its report. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,22 +13,22 @@ import { Nemesis, type NemesisCounts } from './nemesis.js';
 interface ChaosOptions {
   readonly seed: number;
   readonly durationMs: number;
-  /** The load goes on behind the last fault until so many writes are acknowledged. */
+  /** The load continues after the last fault until this many writes are acknowledged. */
   readonly writesMin: number;
   readonly nodes: number;
   readonly clients: number;
   readonly paceMs: number;
   readonly ringSize: number;
   readonly durability: 'sync' | 'batch' | 'os';
-  /** Of plain requests. */
+  /** The consistency level of plain requests. */
   readonly consistency: Promised;
-  /** The file for the history of requests and replies; by default beside the logs. */
+  /** The file for the history of requests and replies. By default it is written next to the logs. */
   readonly history: string | undefined;
   readonly kinds: readonly ChaosKind[];
   readonly hasLoopDisks: boolean;
   readonly hasLinks: boolean;
   readonly note: (text: string) => void;
-  /** The run is to end early, in order. */
+  /** Returns true when the run should stop early and gracefully. */
   readonly isOver: () => boolean;
 }
 
@@ -39,10 +39,10 @@ export interface ChaosReport extends LoadCounts, NemesisCounts {
   loadSeconds: number;
   settleSeconds: number;
   keys: number;
-  /** Operations of the history, by what they were promised. */
+  /** The number of checked operations per consistency level. */
   judged: Record<Promised, number>;
   violations: string[];
-  /** Where the servers' logs are, and the history unless it was to be elsewhere, if anything was wrong. */
+  /** The folder with the server logs and, by default, the history. It is kept only if the run failed. */
   logs?: string;
 }
 
@@ -57,8 +57,8 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     ...options,
     logFolder,
     onUnwantedEnd: (node, how) => {
-      note(`${node.name} has ended by itself (${how})`);
-      violations.push(`${node.name} has ended by itself (${how})`);
+      note(`${node.name} exited unexpectedly (${how})`);
+      violations.push(`${node.name} exited unexpectedly (${how})`);
     },
   });
   const draws = random.fork('load');
@@ -80,13 +80,13 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     const schedule = drawSchedule({ ...options, random: random.fork('schedule') });
     violations.push(...(await runFaults(schedule, load, nemesis, now, options)));
     const loadedMs = performance.now();
-    note('all is put right; waiting until the replicas are equal');
+    note('all faults have ended; waiting until the replicas are equal');
     await cluster.untilSettled(settleTimeoutMs);
     const settledMs = performance.now();
     note(`settled; reading every key from every replica`);
     const { keys, violations: unequal } = await audit(load, cluster.nodes);
     await history.end();
-    note('judging the history of requests and replies');
+    note('checking the history of requests and replies');
     const { operations: judged, violations: found } = await judgeHistory(history.path);
     const report: ChaosReport = {
       seed,
@@ -111,7 +111,10 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   }
 }
 
-/** Runs the faults under load. Returns why one could not be ended; acknowledged writes are checked all the same. */
+/**
+ * Injects the faults under load. Returns an error message if a fault could not be reverted; acknowledged
+ * writes are still checked in that case.
+ */
 async function runFaults(
   schedule: readonly ChaosFault[],
   load: ChaosLoad,
@@ -150,21 +153,21 @@ export function reportText(report: ChaosReport): string {
   const { up, down, givenUp } = report.resizes;
   return [
     `seed ${report.seed}, durability ${report.durability}, ${report.consistency} requests, ${report.loadSeconds.toFixed(0)} s of load`,
-    `faults: ${faults.join(', ')} (${report.kills} kill -9, ${report.powerLosses} lost powers; ${report.skipped} not possible at the time)`,
-    `rings that got more partitions: ${up}, fewer: ${down}; given up: ${givenUp}`,
-    `writes acknowledged: ${report.acknowledged}, of these ${report.deletes} deletes; reads: ${report.reads}`,
-    `requests refused: ${report.definiteErrors}; of unknown effect: ${report.unknown}`,
-    `ends on request that had to be forced: ${report.forcedEnds}`,
-    `whole and equal again after ${report.settleSeconds.toFixed(1)} s`,
-    `read from every replica: ${report.keys} keys; operations judged: ${judgedText(report.judged)}`,
+    `faults: ${faults.join(', ')} (${report.kills} kill -9, ${report.powerLosses} power losses; ${report.skipped} not possible at the time)`,
+    `ring resizes: ${up} grown, ${down} shrunk; aborted: ${givenUp}`,
+    `writes acknowledged: ${report.acknowledged}, including ${report.deletes} deletes; reads: ${report.reads}`,
+    `requests refused: ${report.definiteErrors}; unknown outcome: ${report.unknown}`,
+    `graceful stops that needed SIGKILL: ${report.forcedEnds}`,
+    `cluster settled after ${report.settleSeconds.toFixed(1)} s`,
+    `read from every replica: ${report.keys} keys; operations checked: ${judgedText(report.judged)}`,
     ...violationLines(report.violations),
     ...(report.logs === undefined ? [] : [`logs of the servers: ${report.logs}`]),
   ].join('\n');
 }
 
-/** The result of judging a history alone. */
+/** Formats the result of checking a history file. */
 export function verdictText({ keys, operations, violations }: Verdict): string {
-  return [`${keys} keys; operations judged: ${judgedText(operations)}`, ...violationLines(violations)].join(
+  return [`${keys} keys; operations checked: ${judgedText(operations)}`, ...violationLines(violations)].join(
     '\n',
   );
 }

@@ -6,12 +6,12 @@ const schedule = (seed: number, durationMs = 120_000) =>
   drawSchedule({ durationMs, kinds: chaosKinds, paceMs: 1500, random: new RandomStream(seed, 'schedule') });
 
 describe('a chaos schedule', () => {
-  it('is the same for a seed, and another for another', () => {
+  it('is determined by its seed', () => {
     expect(schedule(1)).toEqual(schedule(1));
     expect(schedule(1)).not.toEqual(schedule(2));
   });
 
-  it('has every kind, in the order of time, at about its pace', () => {
+  it('includes every kind, in time order, at about the given pace', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const faults = schedule(seed);
       expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(chaosKinds));
@@ -23,7 +23,7 @@ describe('a chaos schedule', () => {
     }
   });
 
-  it('draws of the kinds that it may, and no other', () => {
+  it('uses only the allowed kinds', () => {
     const faults = drawSchedule({
       durationMs: 1e6,
       kinds: ['kill', 'pause'],

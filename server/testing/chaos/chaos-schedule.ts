@@ -1,6 +1,6 @@
 /**
- * Draws the faults of a chaos run and their times from a seed. The same seed gives the same faults at the same times,
- * though the processes may react differently. Pure.
+ * Generates the faults of a chaos run from a seed. The same seed gives the same faults at the same times,
+ * although the processes may react differently.
  */
 
 import type { RandomStream } from '../simulation/cluster/random-stream.js';
@@ -25,17 +25,17 @@ export type ChaosKind = (typeof chaosKinds)[number];
 
 export interface ChaosFault {
   readonly kind: ChaosKind;
-  /** Milliseconds from the beginning of the load. */
+  /** Time since the start of the load. */
   readonly atMs: number;
   /** Time until the fault is ended, or a resize is cancelled; 0 for joins and leaves. */
   readonly lastsMs: number;
-  /** Chooses the first node that it affects, 0 to 1. */
+  /** A number from 0 to 1 that selects the first affected node. */
   readonly target: number;
-  /** Chooses how many nodes it affects, or the variant of the fault, 0 to 1. */
+  /** A number from 0 to 1 that selects the number of affected nodes or the variant of the fault. */
   readonly extent: number;
 }
 
-/** Relative frequency, and shortest and longest duration. */
+/** The relative frequency and the duration range of each kind of fault. */
 const draws: Record<ChaosKind, readonly [weight: number, leastMs: number, mostMs: number]> = {
   kill: [8, 100, 3000],
   'kill-many': [1, 100, 2000],
@@ -61,14 +61,17 @@ interface ScheduleOptions {
   readonly random: RandomStream;
 }
 
-/** Faults in the order of their times; they may overlap. Every kind comes at least once if there is time for it. */
+/**
+ * Returns faults sorted by start time; they may overlap. Every kind occurs at least once if the run is long
+ * enough.
+ */
 export function drawSchedule({ durationMs, kinds, paceMs, random }: ScheduleOptions): ChaosFault[] {
   const faults: ChaosFault[] = [];
   const due = random.shuffled(kinds);
   for (let atMs = paceMs; atMs < durationMs; atMs += paceMs * (0.5 + random.fraction())) {
     const kind = due.pop() ?? drawKind(kinds, random);
     const [, leastMs, mostMs] = draws[kind];
-    // Short ones are as likely as long ones: many bugs need a moment that long outages miss.
+    // Durations are log-uniform, because many bugs appear only with short outages.
     const lastsMs = leastMs === 0 ? 0 : Math.round(leastMs * (mostMs / leastMs) ** random.fraction());
     faults.push({
       kind,

@@ -1,24 +1,24 @@
 /**
- * The file format of a history, with its reader and writer. A line is one request of a client and its outcome;
- * README.md explains it. Those who write a history and those who judge it share nothing else. The reader returns the
- * operations key by key, in as many passes as the size of the file needs.
+ * The history file format, with its reader and writer. Each line holds one client request and its outcome.
+ * This format is the only thing that the load and the checker share. The reader returns operations grouped by
+ * key, and makes several passes over a large file to bound its memory.
  */
 import { createReadStream, createWriteStream, statSync, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { finished } from 'node:stream/promises';
 import * as z from 'zod';
 
-/** Of the file, for one pass: some 700,000 operations, which take five times as much memory. */
+/** The number of file bytes kept per pass: about 700,000 operations, which take five times as much memory. */
 const passBytesMax = 100_000_000;
 const keyAtStart = /^\{"key":"((?:[^"\\]|\\.)*)"/;
 const lastLine = /^\{"operations":(\d+)\}$/;
 
-/** A file that is no history, or not a whole one. */
+/** The file is not a history, or is truncated. */
 export class BadHistory extends Error {
   override readonly name = 'BadHistory';
 }
 
-/** The operations of each key, in the order of the file; rejects with BadHistory. */
+/** Yields the operations of each key in file order. Throws BadHistory for an invalid file. */
 export async function* readHistory(
   path: string,
   bytesMax = passBytesMax,
@@ -49,7 +49,7 @@ async function readKeys(path: string, isWanted: (key: string) => boolean) {
     else before.push(operation);
   }
   if (stated !== operations)
-    throw new BadHistory(`${path} is not whole: it was cut off, and what was under way then is unknown.`);
+    throw new BadHistory(`${path} is incomplete: it was cut off, so the in-flight requests are unknown.`);
   return keys;
 }
 
@@ -58,7 +58,7 @@ function parsed(line: string, where: string): HistoryOperation {
   try {
     json = JSON.parse(line);
   } catch {
-    throw new BadHistory(`${where} is no JSON.`);
+    throw new BadHistory(`${where} is not valid JSON.`);
   }
   const { data, error } = historyOperation.safeParse(json);
   if (data !== undefined) return data;
@@ -81,15 +81,15 @@ function hashOf(key: string): number {
   return hash >>> 0;
 }
 
-/** From the least to the most that a request may rely on. */
+/** Consistency levels, from weakest to strongest. */
 export const promises = ['sloppy', 'strict', 'atomic'] as const;
 
 /**
- * What happened to the cluster at any time of the request.
+ * The worst state that the cluster was in during a request.
  *
- * calm     nothing: all was put right, and the replicas had been found equal, before it was made
- * faults   members failed, or may have
- * changes  members came or went as well, or the ring was resized, and that may not be over yet
+ * - `calm`: all faults had been reverted and the replicas verified as equal before the request began.
+ * - `faults`: members failed or may have failed.
+ * - `changes`: in addition, a join, leave or resize may have been in progress.
  */
 const circumstances = ['calm', 'faults', 'changes'] as const;
 
@@ -99,11 +99,11 @@ const common = {
   client: z.int(),
   consistency: z.enum(promises),
   during: z.enum(circumstances),
-  /** Microseconds, on one clock for all. */
+  /** All clients use the same clock. */
   callUs: z.int(),
-  /** Time of the reply, or of the end of the connection; null if the client gave up before. */
+  /** When the reply arrived or the connection closed. Null if the client timed out first. */
   returnUs: z.int().nullable(),
-  /** Refused: the reply says that nothing was done. Unknown: it was done once, or not at all. */
+  /** `refused` means the request had no effect. `unknown` means it took effect once or not at all. */
   outcome: z.enum(['done', 'refused', 'unknown']),
 };
 const version = z
@@ -111,10 +111,13 @@ const version = z
   .regex(/^\d+\.\d+@[0-9a-f]{8}#\d+$/, 'a version such as 1764000000000.0@0000002a#1');
 
 const historyOperation = z.discriminatedUnion('kind', [
-  /** `value` names the bytes that were written: no two writes of a key have the same. */
+  /** `value` identifies the written bytes, and is unique among the writes to a key. */
   z.strictObject({ kind: z.literal('put'), ...common, value: z.string(), version: version.optional() }),
   z.strictObject({ kind: z.literal('delete'), ...common, version: version.optional() }),
-  /** `value` is null if there was none, `version` if the key was unknown. Both are left out if the reply had none. */
+  /**
+   * `value` is null if the key had no value, and `version` is null if the key was unknown. Either is omitted
+   * if the reply did not include it.
+   */
   z.strictObject({
     kind: z.literal('get'),
     ...common,
@@ -130,8 +133,8 @@ export type Promised = (typeof promises)[number];
 export type Circumstance = (typeof circumstances)[number];
 
 /**
- * Writes a history during a run: a line for each operation that has ended, and a last line with their number, without
- * which the file is incomplete. Nothing stays in memory.
+ * Streams a history to a file: one line per completed operation, then a final line with the count. A file
+ * without that line is incomplete.
  */
 export class HistoryWriter {
   readonly path: string;
@@ -149,12 +152,12 @@ export class HistoryWriter {
 
   add(operation: HistoryOperation): void {
     this.#operations++;
-    // First the key, by which a reader knows what it may leave out.
+    // The key comes first so that the reader can skip lines without parsing them.
     const { key, ...rest } = operation;
     this.#stream.write(`${JSON.stringify({ key, ...rest })}\n`);
   }
 
-  /** Resolves when all of it is in the file; rejects if it could not be written. */
+  /** Resolves when the file is complete, or rejects if it could not be written. */
   async end(): Promise<void> {
     if (!this.#stream.writableEnded)
       this.#stream.end(`${JSON.stringify({ operations: this.#operations })}\n`);

@@ -1,25 +1,25 @@
 /**
- * Runs a chaos run inside namespaces of its own for network, mounts and processes, made by `unshare`. Packets are
- * dropped only there. However the run ends, `kill -9` included, its servers, mounts and rules end with it.
+ * Uses `unshare` to give a chaos run its own network, mount and PID namespaces. Packets are dropped only
+ * inside them. However the run ends, even by `kill -9`, its servers, mounts and firewall rules go with it.
  */
 import { spawn, spawnSync } from 'node:child_process';
 
-/** Set for the run inside, so that it does not start another one. */
+/** Marks the process inside the namespaces, so that it does not re-execute itself again. */
 const insideVariable = 'RKV_CHAOS_INSIDE';
 const flags = ['--net', '--mount', '--pid', '--fork', '--kill-child'];
 
 export const isInside = process.env[insideVariable] === '1';
 
-/** Why namespaces are not possible here; undefined if they are. */
+/** Returns the reason why namespaces are unavailable, or undefined if they are available. */
 export function isolationMissing(): string | undefined {
-  if (process.getuid?.() !== 0) return 'only root may make namespaces';
+  if (process.getuid?.() !== 0) return 'only root can create namespaces';
   const probe = spawnSync('unshare', [...flags, 'nft', 'list', 'ruleset'], { encoding: 'utf8' });
   if (probe.error !== undefined) return `unshare cannot be run (${probe.error.message})`;
-  if (probe.status !== 0) return `no rules for packets can be made (${probe.stderr.trim().split('\n')[0]})`;
+  if (probe.status !== 0) return `nftables rules cannot be created (${probe.stderr.trim().split('\n')[0]})`;
   return undefined;
 }
 
-/** Runs this very command again, inside; resolves with its exit code. */
+/** Re-executes the current command inside new namespaces, and resolves with its exit code. */
 export async function runInside(): Promise<number> {
   const child = spawn(
     'unshare',
@@ -29,7 +29,7 @@ export async function runInside(): Promise<number> {
       env: { ...process.env, [insideVariable]: '1' },
     },
   );
-  // The terminal's Ctrl-C reaches the run inside as well: it cleans up, and this process waits for it.
+  // Ctrl-C also reaches the child process. It cleans up while this process waits.
   const ignore = () => {};
   process.on('SIGINT', ignore);
   const pass = () => child.kill('SIGTERM');

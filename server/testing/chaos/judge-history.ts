@@ -1,6 +1,6 @@
 /**
- * Judges a history, key by key, by what the consistency of its requests promises. It knows nothing of the servers, the
- * clients or the faults beyond what the history says.
+ * Checks a history, key by key, against the guarantees of its requests' consistency level. It uses no
+ * knowledge of servers, clients or faults beyond the history itself.
  */
 import { linearizableMistake, type RegisterOperation } from '../linearizable.js';
 import {
@@ -15,13 +15,13 @@ import {
 
 export interface Verdict {
   keys: number;
-  /** By the consistency of the request. */
+  /** The number of operations per consistency level. */
   readonly operations: Record<Promised, number>;
-  /** Sentences, each beginning with its key. */
+  /** One message per violation, prefixed with its key. */
   readonly violations: string[];
 }
 
-/** Rejects with BadHistory. */
+/** Checks a history file. Rejects with BadHistory if the file is invalid. */
 export async function judgeHistory(path: string): Promise<Verdict> {
   const verdict: Verdict = { keys: 0, operations: { sloppy: 0, strict: 0, atomic: 0 }, violations: [] };
   for await (const [key, operations] of readHistory(path)) {
@@ -32,37 +32,37 @@ export async function judgeHistory(path: string): Promise<Verdict> {
   return verdict;
 }
 
-/** What is wrong with the history of one key, at most one sentence of each kind; empty if it is as promised. */
+/** Returns the violations in one key's history, at most one of each kind. */
 export function judgeKey(operations: readonly HistoryOperation[]): string[] {
-  const mistakes = identityMistakes(operations);
-  if (mistakes.length > 0) return mistakes;
-  // A key can be relied on as far as the weakest of its requests.
+  const violations = identityMistakes(operations);
+  if (violations.length > 0) return violations;
+  // A key gets only the guarantees of its weakest request.
   const weakest = promises.find((promised) =>
     operations.some(({ consistency }) => consistency === promised),
   )!;
-  mistakes.push(...newestWriteMistakes(operations, weakest));
+  violations.push(...newestWriteMistakes(operations, weakest));
   const mistake = weakest === 'atomic' ? linearizableMistake(registerHistory(operations)) : undefined;
-  if (mistake !== undefined) mistakes.push(`its requests are not linearizable: ${mistake}`);
-  return mistakes;
+  if (mistake !== undefined) violations.push(`its requests are not linearizable: ${mistake}`);
+  return violations;
 }
 
 /**
- * Checks that each read of a key returned a write that exists: a put is identified by its value, a delete by its
- * version. At any consistency and under any fault, a read must not return a value that was never written, a refused
- * write, or a write that began after the read. Returns the first mistake of each kind, as sentences.
+ * Checks that each read returned a write that exists. A put is identified by its value and a delete by its
+ * version. At any consistency level and under any fault, a read must not return a value that was never
+ * written, a refused write, or a write that began after the read. Returns the first violation of each kind.
  */
 function identityMistakes(operations: readonly HistoryOperation[]): string[] {
   const known = new KnownWrites(operations);
-  const mistakes = new Map<string, string>();
+  const violations = new Map<string, string>();
   for (const operation of operations) {
     if (operation.kind !== 'get' || operation.outcome !== 'done') continue;
     const mistake = known.mistakeOf(operation);
-    if (mistake !== undefined && !mistakes.has(mistake[0])) mistakes.set(...mistake);
+    if (mistake !== undefined && !violations.has(mistake[0])) violations.set(...mistake);
   }
-  return [...known.mistakes, ...mistakes.values()];
+  return [...known.violations, ...violations.values()];
 }
 
-/** A write for people: what it was, and where to find it in the history. */
+/** Describes a write so that the reader can find it in the history. */
 function describe({ kind, client, callUs, ...write }: HistoryWrite): string {
   const value = 'value' in write ? ` of ${JSON.stringify(write.value)}` : '';
   return `the ${kind}${value} by client ${client} at ${seconds(callUs)}`;
@@ -75,13 +75,13 @@ function seconds(us: number): string {
 type Mistake = readonly [kind: string, sentence: string];
 
 class KnownWrites {
-  /** Values that were written twice, and versions that two writes have. */
-  readonly mistakes: string[] = [];
+  /** Messages about duplicate values and duplicate versions. */
+  readonly violations: string[] = [];
   readonly #puts = new Map<string, HistoryWrite>();
   /** Versions from replies to writes, and from gets that returned a put. */
   readonly #byVersion = new Map<string, HistoryWrite>();
   readonly #versions = new Map<HistoryWrite, string>();
-  /** Calls of the deletes of unknown outcome, in their order; and versions that can only be theirs. */
+  /** The call times of deletes with unknown outcome, in order, and the versions that must belong to them. */
   readonly #unknownDeletes: number[] = [];
   readonly #unknownVersions = new Set<string>();
 
@@ -90,12 +90,12 @@ class KnownWrites {
       if (write.kind === 'get') continue;
       if (write.kind === 'put') {
         if (this.#puts.has(write.value))
-          this.mistakes.push(`${JSON.stringify(write.value)} was written twice: this cannot be judged`);
+          this.violations.push(`${JSON.stringify(write.value)} was written twice, so this history cannot be checked`);
         this.#puts.set(write.value, write);
       } else if (write.outcome === 'unknown') this.#unknownDeletes.push(write.callUs);
       if (write.version === undefined) continue;
       const other = this.#note(write, write.version);
-      if (other !== undefined) this.mistakes.push(other[1]);
+      if (other !== undefined) this.violations.push(other[1]);
     }
     this.#unknownDeletes.sort((a, b) => a - b);
   }
@@ -107,8 +107,8 @@ class KnownWrites {
     const put = this.#puts.get(read.value);
     if (put === undefined) return ['phantom', `${when} ${JSON.stringify(read.value)}, which nobody wrote`];
     if (put.outcome === 'refused')
-      return ['refused', `${when} ${describe(put)}, which was refused as not done`];
-    if (isBefore(read, put.callUs)) return ['early', `${when} ${describe(put)}, which was later`];
+      return ['refused', `${when} ${describe(put)}, which was refused`];
+    if (isBefore(read, put.callUs)) return ['early', `${when} ${describe(put)}, which started later`];
     return typeof read.version === 'string' ? this.#note(put, read.version) : undefined;
   }
 
@@ -118,25 +118,25 @@ class KnownWrites {
       return ['version', `${when} a delete with version ${version}, which is that of ${describe(write)}`];
     if (write !== undefined)
       return isBefore(read, write.callUs)
-        ? ['early', `${when} ${describe(write)}, which was later`]
+        ? ['early', `${when} ${describe(write)}, which started later`]
         : undefined;
     this.#unknownVersions.add(version);
-    // Each of them has one version at most, however often it was tried inside of the cluster.
+    // Each such delete has at most one version, however often the cluster retried it internally.
     const possible = this.#unknownDeletes.filter((callUs) => !isBefore(read, callUs)).length;
     if (possible > 0 && this.#unknownVersions.size <= this.#unknownDeletes.length) return undefined;
     return ['phantom', `${when} a delete with version ${version}, which nobody made, or which was refused`];
   }
 
-  /** Each write has one version, and each version is of one write. */
+  /** Checks that writes and versions map one to one. */
   #note(write: HistoryWrite, version: string): Mistake | undefined {
     const before = this.#versions.get(write) ?? version;
     const owner = this.#byVersion.get(version) ?? write;
     this.#versions.set(write, before);
     this.#byVersion.set(version, owner);
     if (before !== version)
-      return ['version', `${describe(write)} has two versions, ${before} and ${version}: it was done twice`];
+      return ['version', `${describe(write)} has two versions, ${before} and ${version}: it was applied twice`];
     if (owner === write) return undefined;
-    return ['version', `${describe(write)} and ${describe(owner)} have one version, ${version}`];
+    return ['version', `${describe(write)} and ${describe(owner)} have the same version, ${version}`];
   }
 }
 
@@ -144,27 +144,27 @@ function isBefore({ returnUs }: HistoryRead, callUs: number): boolean {
   return returnUs !== null && returnUs < callUs;
 }
 
-/** When gets must see the newest write. */
+/** The cluster states in which a get must return the newest write. */
 const freshDuring: Record<Promised, readonly Circumstance[]> = {
   sloppy: ['calm'],
   strict: ['calm', 'faults'],
   atomic: ['calm', 'faults', 'changes'],
 };
-/** The clocks of the members must agree that far, and so a write may be taken for older by as much. */
+/** The maximum clock skew between members. A write may be ordered before one that is this much older. */
 const clockErrorUs = 500_000;
 
 interface Acknowledged {
   readonly write: HistoryWrite;
-  /** Sorts as the versions do. */
+  /** A string that sorts in version order. */
   readonly order: string;
   readonly returnUs: number;
 }
 
 /**
- * Checks that the highest version wins, wherever writes report their versions. A get returns the newest write that was
- * acknowledged before it, or one with a higher version, at the times for which that is promised. A write has a higher
- * version than one that was acknowledged well before it; otherwise it was lost at once. Returns the first hidden write
- * and the first stale get, as sentences.
+ * Checks that the highest version wins, for writes that report a version. Where freshness is guaranteed, a
+ * get must return the newest write acknowledged before it, or a higher version. A write must have a higher
+ * version than any write acknowledged well before it, or it would be lost immediately. Returns the first
+ * hidden write and the first stale get.
  */
 function newestWriteMistakes(operations: readonly HistoryOperation[], consistency: Promised): string[] {
   const acknowledged: Acknowledged[] = [];
@@ -176,11 +176,11 @@ function newestWriteMistakes(operations: readonly HistoryOperation[], consistenc
     ({ kind, outcome, during }) =>
       kind === 'get' && outcome === 'done' && freshDuring[consistency].includes(during),
   );
-  const mistakes = [
+  const violations = [
     hiddenWrite(acknowledged),
     staleRead(reads as HistoryRead[], acknowledged, deletes as HistoryWrite[]),
   ];
-  return mistakes.filter((mistake) => mistake !== undefined);
+  return violations.filter((mistake) => mistake !== undefined);
 }
 
 function hiddenWrite(acknowledged: readonly Acknowledged[]): string | undefined {
@@ -193,7 +193,7 @@ function hiddenWrite(acknowledged: readonly Acknowledged[]): string | undefined 
   return undefined;
 }
 
-/** `reads` are those that must see the newest write. */
+/** Finds the first stale read among `reads`, all of which must return the newest write. */
 function staleRead(
   reads: readonly HistoryRead[],
   acknowledged: readonly Acknowledged[],
@@ -211,17 +211,22 @@ function staleRead(
   return undefined;
 }
 
-/** Whether there may be nothing left: a delete may be newer, and what it left may have been reaped. */
+/**
+ * Whether an empty result is valid because a newer delete may exist and its tombstone may have been reaped.
+ */
 function mayBeGone(newest: Acknowledged, read: HistoryRead, deletes: readonly HistoryWrite[]): boolean {
   return deletes.some(({ callUs, returnUs, version }) => {
     if (callUs > (read.returnUs ?? Infinity)) return false;
     if (version !== undefined) return orderOf(version) >= newest.order;
-    // Of unknown outcome: its version was issued before the reply.
+    // The outcome is unknown, but its version was issued before the reply.
     return returnUs === null || returnUs + clockErrorUs >= newest.write.callUs;
   });
 }
 
-/** The write with the highest version of those that were acknowledged before a time; times must not go back. */
+/**
+ * Returns a lookup for the highest version acknowledged before a given time. Call it with non-decreasing
+ * times.
+ */
 function newestByTime(acknowledged: readonly Acknowledged[]): (us: number) => Acknowledged | undefined {
   const byReturn = [...acknowledged].sort((a, b) => a.returnUs - b.returnUs);
   let [next, newest] = [0, undefined as Acknowledged | undefined];
@@ -232,15 +237,15 @@ function newestByTime(acknowledged: readonly Acknowledged[]): (us: number) => Ac
   };
 }
 
-/** `<ms>.<counter>@<node, hex>#<incarnation>`, each part in its full width. */
+/** Converts `<ms>.<counter>@<node, hex>#<incarnation>` to a sortable string by zero-padding each part. */
 function orderOf(version: string): string {
   const [ms, counter, node, incarnation] = version.split(/[.@#]/) as [string, string, string, string];
   return ms.padStart(15, '0') + counter.padStart(5, '0') + node + incarnation.padStart(10, '0');
 }
 
 /**
- * The history of a key with atomic requests, as that of a register. A delete writes a value like any other, named by
- * its version. Every read must have returned a write that exists.
+ * Converts the history of a key with atomic requests to a register history. A delete becomes a write of a
+ * value named after its version. Every read must have returned a write that exists.
  */
 function registerHistory(operations: readonly HistoryOperation[]): RegisterOperation[] {
   const register: RegisterOperation[] = [];
@@ -257,13 +262,13 @@ function registerHistory(operations: readonly HistoryOperation[]): RegisterOpera
   }
   for (const read of operations) {
     if (read.kind !== 'get' || read.outcome !== 'done' || read.value === undefined) continue;
-    // Nothing, and no word of a delete: it may have been reaped, whichever it was.
+    // The read found neither a value nor a tombstone, so any delete may have been reaped.
     if (read.value === null && typeof read.version !== 'string' && hasDeletes) continue;
     let value: string | undefined;
     if (read.value !== null) value = written(read.value);
     else if (typeof read.version === 'string') value = deleted(read.version);
     if (value !== undefined && !values.has(value)) {
-      // One of the deletes of unknown outcome; which one is not known.
+      // This version belongs to one of the deletes with unknown outcome, but we cannot tell which.
       values.add(value);
       const call = Math.min(...unknownDeletes.map(({ callUs }) => callUs));
       register.push({ kind: 'write', value, call, return: Infinity });

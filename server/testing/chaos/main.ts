@@ -1,7 +1,7 @@
 /**
- * `npm run chaos`: real servers on real disks under a real load, with faults of all kinds, and the question
- * whether anything that was acknowledged is lost. Exit codes: 0 all promises held, 1 one was
- * broken, 2 a requested fault is not possible here, 130 interrupted.
+ * `npm run chaos` injects faults into real servers under load and checks that no acknowledged write is lost.
+ * Exit codes: 0 all guarantees held, 1 a guarantee was violated, 2 a requested fault is unavailable on this
+ * machine, 130 interrupted.
  */
 import { writeFileSync } from 'node:fs';
 import yargs from 'yargs';
@@ -16,13 +16,13 @@ import { judgeHistory } from './judge-history.js';
 const given = await yargs(hideBin(process.argv))
   .scriptName('npm run chaos --')
   .usage(
-    '$0\n\nKills, stops, cuts off and fills up the servers of a cluster under load, and looks for what was acknowledged.',
+    '$0\n\nKills, pauses and partitions the servers of a cluster and fills their disks under load, then checks that no acknowledged write was lost.',
   )
   .options({
     minutes: { type: 'number', default: 2, describe: 'how long the load and the faults last' },
-    writes: { type: 'number', default: 0, describe: 'go on until so many writes are acknowledged' },
-    nodes: { type: 'number', default: 5, describe: 'servers; others join and leave' },
-    seed: { type: 'number', describe: 'of the faults and their times [default: another each time]' },
+    writes: { type: 'number', default: 0, describe: 'continue until this many writes are acknowledged' },
+    nodes: { type: 'number', default: 5, describe: 'initial number of servers' },
+    seed: { type: 'number', describe: 'seed of the fault schedule [default: random]' },
     clients: { type: 'number', default: 48, describe: 'concurrent clients' },
     pace: { type: 'number', default: 1.5, describe: 'mean seconds from one fault to the next' },
     'ring-size': { type: 'number', default: 64, describe: 'partitions' },
@@ -30,21 +30,21 @@ const given = await yargs(hideBin(process.argv))
     control: {
       type: 'boolean',
       default: false,
-      describe: 'no write is synced, and all lose their power at once: must lose what was acknowledged',
+      describe: 'negative control: disable syncs and cut all power, which must lose acknowledged writes',
     },
     consistency: {
       choices: promises,
       default: 'sloppy' as const,
-      describe: 'of plain requests; some keys are used with atomic ones in any case',
+      describe: 'consistency level of plain requests; a few keys always use atomic requests',
     },
     history: { type: 'string', describe: 'write the history of requests and replies to this file' },
-    judge: { type: 'string', describe: 'run nothing: judge the history in this file' },
+    judge: { type: 'string', describe: 'check the history in this file instead of running servers' },
     json: { type: 'boolean', default: false, describe: 'print the report as one line of JSON' },
     report: { type: 'string', describe: 'write the report to this file as well' },
   })
   .example('$0 --minutes 30 --seed 7', 'half an hour of the faults of seed 7')
   .example('$0 --faults kill pause', 'only these two')
-  .example('$0 --control', 'shows that a lost write is found')
+  .example('$0 --control', 'verify that the checker detects lost writes')
   .example('$0 --history a.jsonl', 'and later $0 --judge a.jsonl')
   .strict()
   .parseAsync();
@@ -62,9 +62,9 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.on(signal, () => {
     if (interruption.isRequested) process.exit(130);
     interruption.isRequested = true;
-    note('ending; what was done so far is looked at first (again to end at once)');
+    note('stopping after checking the results so far (press Ctrl-C again to exit immediately)');
   });
-// The servers end only with an exit, since the terminal's signals do not reach them.
+// Terminal signals do not reach the detached servers, so exit explicitly to stop them.
 for (const signal of ['SIGHUP', 'SIGQUIT'] as const) process.on(signal, () => process.exit(130));
 
 note(`seed ${seed}: ${given.minutes} minutes, faults: ${kinds.join(', ')}`);
@@ -85,7 +85,7 @@ const report = await runChaos({
   note,
   isOver: () => interruption.isRequested,
 }).catch((error: Error) => {
-  // What was waited for in vain is a finding, and has no report.
+  // A timeout while waiting for the cluster is a failure, and produces no report.
   note(`FAILED: ${error.message}`);
   process.exit(1);
 });

@@ -1,4 +1,4 @@
-/** Applies the scheduled faults to the cluster, and ends each after its time. */
+/** Injects the scheduled faults into the cluster and reverts each when its duration is over. */
 import { ringSizeMax } from '../../ring/index.js';
 import type { ChaosCluster, LinkRule } from './chaos-cluster.js';
 import type { ChaosNode } from './chaos-node.js';
@@ -6,7 +6,7 @@ import type { ChaosFault, ChaosKind } from './chaos-schedule.js';
 
 interface NemesisOptions {
   readonly cluster: ChaosCluster;
-  /** Members at the start; leaves never go below this number. */
+  /** The initial number of members. Leaves never shrink the cluster below it. */
   readonly nodesMin: number;
   readonly note: (text: string) => void;
 }
@@ -15,11 +15,11 @@ interface NemesisOptions {
 export interface NemesisCounts {
   kills: number;
   powerLosses: number;
-  /** Nodes that did not end on SIGTERM and had to be killed. */
+  /** Nodes that did not exit on SIGTERM and had to be killed. */
   forcedEnds: number;
   /** Faults that were skipped because every node was busy with another one for too long. */
   skipped: number;
-  /** Resizes after which the ring had more partitions, fewer, or as many as before. */
+  /** The number of resizes that grew the ring, shrank it, or were aborted. */
   readonly resizes: { up: number; down: number; givenUp: number };
   readonly done: Partial<Record<ChaosKind, number>>;
 }
@@ -27,9 +27,11 @@ export interface NemesisCounts {
 const slowBytesPerSecond = 20_000;
 const extraNodesMax = 2;
 const givenUpShare = 0.4;
-/** A fault waits for so long until a node is there that has none: a slow machine must not mean fewer faults. */
+/**
+ * How long a fault waits for a node with no active fault, so that a slow machine does not get fewer faults.
+ */
 const patienceMs = 2000;
-/** Changes of the cluster that may wait for the one under way. */
+/** The maximum number of membership changes queued behind the running one. */
 const changesWaitingMax = 2;
 
 export class Nemesis {
@@ -45,7 +47,7 @@ export class Nemesis {
   /** Nodes whose process or disk has a fault now. */
   readonly #busy = new Set<ChaosNode>();
   readonly #running = new Set<Promise<void>>();
-  /** Changes of the cluster that are under way or wait. */
+  /** The number of running or queued membership changes. */
   #changes = 0;
   #lastChange: Promise<void> = Promise.resolve();
   #lastLink = 0;
@@ -55,7 +57,10 @@ export class Nemesis {
     this.#options = options;
   }
 
-  /** Runs the faults at their times; resolves when all is put right. `now` counts from the beginning of the load. */
+  /**
+   * Injects the faults on schedule and resolves when all are reverted. `now` returns the time since the load
+   * began.
+   */
   async run(faults: readonly ChaosFault[], now: () => number, isOver: () => boolean): Promise<void> {
     const { cluster } = this.#options;
     cluster.isUnderFaults = true;
@@ -77,7 +82,7 @@ export class Nemesis {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** False if it cannot be done now. */
+  /** Starts a fault. Returns false if it cannot be applied now. */
   #begin(fault: ChaosFault): boolean {
     const doing = this.#do(fault);
     if (doing === undefined) return false;
@@ -91,7 +96,7 @@ export class Nemesis {
     return true;
   }
 
-  /** Undefined if it cannot be done now. */
+  /** Returns undefined if the fault cannot be applied now. */
   #do(fault: ChaosFault): Promise<void> | undefined {
     switch (fault.kind) {
       case 'join':
@@ -114,7 +119,7 @@ export class Nemesis {
     }
   }
 
-  /** Nodes that nothing is being done to, the one that is meant first. */
+  /** Returns the nodes with no active fault, starting with the targeted one. */
   #idle(target: number): ChaosNode[] {
     const idle = this.#options.cluster.nodes.filter((node) => node.isRunning && !this.#busy.has(node));
     const first = Math.floor(target * idle.length);
@@ -135,7 +140,7 @@ export class Nemesis {
           node.options.disk.setFull(true);
           await sleep(lastsMs);
           node.options.disk.setFull(false);
-          // A server whose log could not be written ends, or refuses writes; an operator starts it again.
+          // A server that cannot write its log exits or refuses writes. Restart it as an operator would.
           if (!node.isRunning) await node.start();
           return;
         case 'terminate':
@@ -180,7 +185,7 @@ export class Nemesis {
     });
     const out = aside.flatMap((from) => others.map((to) => rule(from, to)));
     const back = aside.flatMap((to) => others.map((from) => rule(from, to)));
-    // One way: either the messages that it sends are lost, or those to it.
+    // A one-way cut drops either the outgoing or the incoming messages.
     const rules = kind === 'one-way' ? (extent < 0.5 ? out : back) : [...out, ...back];
     const name = `${++this.#lastLink}`;
     this.#options.note(`${kind} ${aside.map((node) => node.name).join(', ')} for ${lastsMs} ms`);
@@ -189,7 +194,7 @@ export class Nemesis {
     links.clear(name);
   }
 
-  /** Makes one change of the cluster after the other, as operators do, whatever other faults there are. */
+  /** Runs membership changes one at a time, as an operator would, regardless of other faults. */
   #operate(change: () => Promise<void>): Promise<void> | undefined {
     if (this.#changes > changesWaitingMax) return undefined;
     this.#changes++;

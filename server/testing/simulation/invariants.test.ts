@@ -1,11 +1,13 @@
-/** INVARIANTS.md is true: each invariant is looked after where it says, and each checker bites. */
+/**
+ * Verifies INVARIANTS.md: each invariant is tested where the table says, and each checker catches a mutation.
+ */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { checkers } from './checkers/index.js';
 import { seedMutations } from './mutations/seed-mutations.js';
-import { storyMutations } from './mutations/story-mutations.js';
+import { scenarioMutations } from './mutations/story-mutations.js';
 
 const simulation = dirname(fileURLToPath(import.meta.url));
 const server = dirname(dirname(simulation));
@@ -13,7 +15,7 @@ const rows = [
   ...readFileSync(join(simulation, 'INVARIANTS.md'), 'utf8').matchAll(/^\| (I\d+) \| (.+) \| (.+) \|$/gm),
 ].map(([, id, holds, noticedBy]) => ({ id: id!, holds: holds!, noticedBy: noticedBy! }));
 
-/** Files, each with the titles of the tests that are meant. */
+/** Parses a table cell into files and their test titles. */
 const placesOf = (noticedBy: string) =>
   [...noticedBy.matchAll(/`([^`]+)`(?:: ((?:"[^"]+"(?:, )?)+))?/g)].map(([, file, titles = '']) => ({
     file: file!,
@@ -21,18 +23,18 @@ const placesOf = (noticedBy: string) =>
   }));
 
 describe('the table of invariants', () => {
-  it('has all of them, in order', () => {
+  it('lists every invariant in order', () => {
     expect(rows.map(({ id }) => id)).toEqual(Array.from({ length: 65 }, (_, i) => `I${i + 1}`));
   });
 
   it.each(rows.filter(({ noticedBy }) => !noticedBy.startsWith('does not apply: ')))(
-    'says where $id is looked after: $holds',
+    'says where $id is tested: $holds',
     ({ id, noticedBy }) => {
       const places = placesOf(noticedBy);
       expect(places.length).toBeGreaterThan(0);
       for (const { file, titles } of places) {
         const text = readFileSync(join(server, file), 'utf8');
-        // What tests are for one function only need not know the number.
+        // A test that is referenced by title does not have to mention the invariant id.
         if (titles.length === 0) expect(text).toMatch(new RegExp(`\\b${id}\\b`));
         for (const title of titles) expect(text).toContain(`'${title}'`);
       }
@@ -47,7 +49,7 @@ describe('the table of invariants', () => {
 });
 
 describe('each checker', () => {
-  const found = new Set([...seedMutations, ...storyMutations].map(({ breaks }) => breaks[0]));
+  const found = new Set([...seedMutations, ...scenarioMutations].map(({ breaks }) => breaks[0]));
   it.each(checkers.map(({ id, demand }) => ({ id, demand })))('finds a mutation: $id $demand', ({ id }) => {
     expect([...found]).toContain(id);
   });

@@ -1,6 +1,6 @@
-// `npm run sim`: runs clusters on simulated time, from seeds. The only file of the simulation that reads a clock
-// (for the rate that it prints), draws a seed when none is given, and touches files. Exit codes: 0 all kept, 1 a
-// promise broken, 3 invalid options, 130 interrupted.
+// `npm run sim` runs seeded clusters in simulated time. This is the only simulation file that reads a real
+// clock (to print the speed), picks a random seed, or touches files. Exit codes: 0 all invariants held, 1 an
+// invariant was violated, 3 invalid options, 130 interrupted.
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
@@ -15,7 +15,7 @@ import { Report } from './runs/report.js';
 import { failuresOf, type RunResult } from './runs/run-result.js';
 import { describeSettings, drawSettings, type RunSettings } from './runs/settings.js';
 import { simulate } from './runs/simulated-run.js';
-import { runStory, type StoryResult } from './story.js';
+import { runScenario, type ScenarioResult } from './story.js';
 
 const exit = { ok: 0, broken: 1, configuration: 3, interrupted: 130 } as const;
 const seedMax = 2 ** 47;
@@ -25,19 +25,19 @@ const shrinkSecondsMax = 120;
 const given = await yargs(hideBin(process.argv))
   .scriptName('npm run sim --')
   .usage(
-    '$0 [options]\n\nRuns whole clusters on simulated time, network and disk, and checks what they promise.',
+    '$0 [options]\n\nRuns whole clusters on simulated time, network and disk, and checks their invariants.',
   )
-  .example('$0 --seed 42 --minutes 60', 'one seed, an hour of its time')
+  .example('$0 --seed 42 --minutes 60', 'one seed for a simulated hour')
   .example('$0 --seeds 1..1000', 'a thousand seeds, a minute each')
   .example('npm run -s sim -- --soak 8h --json > report.json', 'new seeds for eight hours of real time')
-  .option('seed', { type: 'number', describe: 'The seed; drawn and printed if none is given' })
+  .option('seed', { type: 'number', describe: 'The seed; random by default' })
   .option('seeds', { type: 'string', describe: 'All seeds from A to B, as A..B' })
-  .option('soak', { type: 'string', describe: 'New seeds for so long a real time, for example 90s, 30m, 8h' })
-  .option('minutes', { type: 'number', default: 1, describe: 'Simulated time with faults of each seed' })
-  .option('nodes', { type: 'number', describe: 'Nodes of the cluster; drawn from the seed if not given' })
+  .option('soak', { type: 'string', describe: 'Run random seeds for this wall-clock duration, for example 90s, 30m, 8h' })
+  .option('minutes', { type: 'number', default: 1, describe: 'Simulated minutes of faults per seed' })
+  .option('nodes', { type: 'number', describe: 'Number of nodes; derived from the seed by default' })
   .option('replay', {
     type: 'string',
-    describe: 'Run a story: a file of server/testing/simulation/stories, or one that a failing run printed',
+    describe: 'Run a scenario: a file of server/testing/simulation/scenarios, or one that a failing run printed',
   })
   .option('storage', {
     type: 'string',
@@ -45,7 +45,7 @@ const given = await yargs(hideBin(process.argv))
       'A storage engine of your own to test, as for rkv server --storage; all nodes then run in memory',
   })
   .option('trace', { type: 'boolean', default: false, describe: 'Print what the nodes log, with its time' })
-  .option('shrink', { type: 'boolean', default: true, describe: 'Make a failing run small' })
+  .option('shrink', { type: 'boolean', default: true, describe: 'Shrink a failing run to a minimal one' })
   .option('json', { type: 'boolean', default: false, describe: 'Print the report as JSON' })
   .conflicts({ seed: ['seeds', 'soak', 'replay'], seeds: ['soak', 'replay'], soak: 'replay' })
   .strict()
@@ -72,14 +72,14 @@ else process.exitCode = isInterrupted ? exit.interrupted : exit.ok;
 // A timer of a user's engine would keep the process alive.
 process.stdout.write('', () => process.exit());
 
-/** Ctrl-C ends it behind the seed that is running, and what was done so far is reported. */
+/** Runs many seeds. Ctrl-C stops after the current seed and reports the results so far. */
 async function runMany(): Promise<void> {
   process.once('SIGINT', () => {
     isInterrupted = true;
   });
   for (const seed of seeds()) {
     run(seed);
-    // Signals are heard of between seeds.
+    // Yield between seeds so that signal handlers can run.
     await setImmediate();
     if (isInterrupted) return;
   }
@@ -146,17 +146,17 @@ function replay(path: string): void {
   for (const { invariant, message } of explanation.broken) say(`  ${invariant}: ${message}`);
 }
 
-/** A story (see scripts/story.ts), with what came of it. */
+/** Runs a scenario (see scenario.ts) and prints its output. */
 function tell(path: string, text: string): void {
-  let story: StoryResult;
+  let scenario: ScenarioResult;
   try {
-    story = runStory(text);
+    scenario = runScenario(text);
   } catch (error) {
     fail(`${path}: ${(error as Error).message}`);
   }
-  console.log(story.text.trimEnd());
-  for (const mistake of story.mistakes) console.log(`  ${mistake}`);
-  process.exit(story.mistakes.length > 0 ? exit.broken : exit.ok);
+  console.log(scenario.text.trimEnd());
+  for (const mistake of scenario.mistakes) console.log(`  ${mistake}`);
+  process.exit(scenario.mistakes.length > 0 ? exit.broken : exit.ok);
 }
 
 async function loadEngine(file: string): Promise<Pick<RunSettings, 'storage' | 'createMemory'>> {

@@ -1,8 +1,8 @@
-/** What each consistency promises about single keys, and that the check would notice if it did not. */
+/** Tests the single-key guarantees of each consistency level, and that the checker detects violations. */
 import { describe, expect, it } from 'vitest';
 import { type RegisterRunOptions, runRegisters } from './register-run.js';
 
-/** Long: on a quiet machine each takes some seconds at most. */
+/** This is generous: each test takes a few seconds on an idle machine. */
 const timeoutMs = 300_000;
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
@@ -13,14 +13,14 @@ function firstBroken(options: Omit<RegisterRunOptions, 'seed'>, count: number): 
 }
 
 describe('atomic registers', { timeout: timeoutMs }, () => {
-  it('are linearizable through crashes with lost writes, pauses, cuts, clocks that jump, and duplicates', () => {
+  it('are linearizable under crashes, pauses, partitions, clock jumps and duplicates', () => {
     const ok = { operations: 0 };
     for (const seed of seeds(6)) {
       const { mistakes, operations } = runRegisters({ seed, consistency: 'atomic' });
       expect(mistakes, `seed ${seed}`).toEqual([]);
       ok.operations += operations.ok;
     }
-    // Most of the time there is a majority, and then they go on.
+    // A majority is available most of the time, so most operations succeed.
     expect(ok.operations).toBeGreaterThan(2500);
   });
 
@@ -34,12 +34,12 @@ describe('atomic registers', { timeout: timeoutMs }, () => {
       });
       expect(mistakes, `seed ${seed}`).toEqual([]);
       expect(operations.ok).toBeGreaterThan(200);
-      // The first three are a cluster from decision 3 on; then others join, partitions arrive, and members leave. Each
-      // node but one may have left, and counts for itself since.
+      // The first three nodes form a cluster at decision 3. Later decisions come from joins, handoffs and
+      // leaves. Take the maximum, because a node that has left counts its own epochs.
       const epochs = cluster.machines.map(({ node }) => node!.clusterState.decision.epoch);
       if (Math.max(...epochs) > 6) changed.push(seed);
     }
-    // In some, the faults leave operators no moment for it.
+    // With some seeds, the faults prevent every membership change.
     expect(changed.length).toBeGreaterThan(3);
   });
 
@@ -60,8 +60,8 @@ describe('atomic registers', { timeout: timeoutMs }, () => {
   });
 });
 
-describe('what is not promised', { timeout: timeoutMs }, () => {
-  it.each(['sloppy', 'strict'] as const)('shows in %s runs: they are not linearizable', (consistency) => {
+describe('weaker consistency levels', { timeout: timeoutMs }, () => {
+  it.each(['sloppy', 'strict'] as const)('are not linearizable: %s', (consistency) => {
     expect(firstBroken({ consistency }, 10)).toBeDefined();
   });
 });

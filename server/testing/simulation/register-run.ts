@@ -1,7 +1,6 @@
 /**
- * Checks whether the registers of a cluster are linearizable. Sessions write and read a few
- * keys through faults that the seed draws; the replies become the history of each key, and that is
- * checked. Nodes have disks that lose what was not synced.
+ * Checks whether a cluster's keys behave as linearizable registers. Sessions read and write a few keys under
+ * seeded faults, and the history of each key is then checked. Disks lose unsynced writes in a crash.
  */
 import { type Consistency, majority } from '../../coordinator/index.js';
 import { linearizableMistake, type RegisterOperation, searchLinearizable } from '../linearizable.js';
@@ -20,30 +19,30 @@ export interface RegisterRunOptions {
   readonly keys?: number;
   readonly sessions?: number;
   readonly durationMs?: number;
-  /** Deletes make the check a search, with a limit: keep such runs short. */
+  /** With deletes, the check is a bounded search, so keep such runs short. */
   readonly deleteShare?: number;
   /** Six nodes, of which three are members at first: others join, and one leaves, while the load runs. */
   readonly changesMembers?: boolean;
-  /** The kinds of faults to draw from; the default is all that leave the disks in place. */
+  /** The kinds of faults to inject. Defaults to all that preserve disks. */
   readonly kinds?: ReadonlySet<string>;
 }
 
 interface RegisterRunResult {
-  /** What is wrong, by key; empty if nothing is. */
+  /** One message per key that is not linearizable. */
   readonly mistakes: readonly string[];
-  /** Keys whose check took too long to tell. */
+  /** The number of keys whose search hit its limit. */
   readonly unknown: number;
   readonly operations: { readonly ok: number; readonly failed: number; readonly unknown: number };
   readonly cluster: SimulatedCluster;
 }
 
-/** A wiped disk has forgotten what it acknowledged: no majority protects from that. */
+/** A wiped disk loses acknowledged writes, which majority quorums cannot protect against. */
 const kindsDefault = new Set(faultKinds.map(({ name }) => name).filter((name) => name !== 'wipe'));
-/** Nodes of these clusters do not keep what they know of it, so they must not end. */
+/** These nodes do not persist their cluster state, so they must not be restarted. */
 const kindsOfChange = new Set(
   [...kindsDefault].filter((name) => !/^(crash|kill|sync-error|bit-rot)/.test(name)),
 );
-/** Clients of the nodes that stay: who leaves, or has not joined, is a cluster of its own. */
+/** Clients use only the permanent members, because a node outside the cluster is a cluster of its own. */
 const stayingNodes = [0, 1];
 
 export function runRegisters(options: RegisterRunOptions): RegisterRunResult {
@@ -90,7 +89,7 @@ export function runRegisters(options: RegisterRunOptions): RegisterRunResult {
   return { ...check(operations), cluster };
 }
 
-/** The first three of nodes that begin alone. */
+/** Forms a cluster from the first three standalone nodes. */
 function formThree(cluster: SimulatedCluster): void {
   for (const node of [1, 2]) {
     cluster.client(node).send('RKV.JOIN', '127.0.0.1:7001');
@@ -110,7 +109,7 @@ function scheduleChanges(cluster: SimulatedCluster, durationMs: number): void {
       cluster.scheduler.after(phase * phaseMs + 500 + ms, eventTag.nemesis, run);
     };
     for (const [i, stage] of staged.entries()) at(i * 300, () => stage(cluster));
-    // Tried again while faults may be in the way.
+    // Retry, because faults may block the change.
     for (let attempt = 0; attempt < 3; attempt++) at(1000 + attempt * 700, () => decide(cluster));
   });
 }

@@ -1,5 +1,6 @@
-// What `npm run perf -- simulation` runs: five nodes on disks, twenty clients with about five requests a second each,
-// and faults, for some minutes of simulated time. Prints how they compare with the time of the processor, as JSON.
+// The workload of `npm run perf -- simulation`: five nodes with disks and twenty clients at about five
+// requests per second each, under faults, for a few simulated minutes. Prints the ratio of simulated time to
+// CPU time as JSON.
 import { limitInlining } from '../../../platform/v8-flags.js';
 import { networkTimesDefault } from './cluster/simulated-network.js';
 import { failuresOf } from './runs/run-result.js';

@@ -1,24 +1,24 @@
 /**
- * A story is a script for a simulated cluster: its settings, then actions and requests with their times. Below each line
- * stands its output, indented. A test compares the output, and UPDATE=1 writes it anew. Text behind an arrow must be in
+ * A scenario is a script for a simulated cluster: its settings, then actions and requests with their times. Each line is
+ * followed by its indented output. A test compares the output, and UPDATE=1 records it again. Text after an arrow must be in
  * the output of its line; an update does not change it.
  *
  *   cluster nodes=3 more=1 ring=16 n=3 r=2 w=2 storage=memory consistency=sloppy seed=1
- *                                      (also chunk=100: bytes that a transfer sends at once, so that it takes its time)
+ *                                      (also chunk=100: bytes per transfer chunk, to slow transfers down)
  *   watch link-down handoff-sent       log events to include in the output
  *   at 1s node1: SET k v => OK         a client of node 1 sends a command; the reply must contain OK
  *   at 2s crash node2                  any action of faults/action.ts
- *   at 3s put 100 via node1 => 100     keys k0 to k99 are put
- *   at 3s read 100 via node2 => 100    and how many of them are found with what was put
- *   at 3s heal                         everything runs, and nothing is cut or slow
+ *   at 3s put 100 via node1 => 100     writes the keys k0 to k99
+ *   at 3s read 100 via node2 => 100    counts how many of them have the written value
+ *   at 3s heal                         ends all faults and starts all nodes
  *   at 3s copies k                     all copies of a key at running nodes
  *   at 3s members                      members, and how many partitions each owns
  *   at 3s stores => 0                  how many records were stored since the last such line
  *   at 9s end => every invariant holds
  *
- * `end` lets the cluster come to rest, reads every key once more, and gives the checkers the last word. `more` nodes
- * run beside the cluster, each alone. A story may also begin with a line `run {...}`: then it is the load of a seed,
- * as a failing run is shrunk to (see runs/replay.ts), and only actions follow.
+ * `end` lets the cluster settle, reads every key again, and runs the final checks. `more` nodes
+ * start outside the cluster. A scenario may also begin with a line `run {...}`: it then replays the load of
+ * a seed, as in a shrunk run (see runs/replay.ts), and only actions follow.
  */
 import { adminVerbs } from '../../admin/admin-verbs.js';
 import { positionOf } from '../../ring/index.js';
@@ -46,31 +46,31 @@ interface Step {
   readonly what: string;
   /** Text that the output must contain. */
   readonly expected: string | undefined;
-  /** What came of it, without indentation. */
+  /** The step's output, without indentation. */
   readonly output: string[];
 }
 
-export interface StoryResult {
-  /** The story with what came of it. */
+export interface ScenarioResult {
+  /** The scenario with the output of each step. */
   readonly text: string;
-  /** Lines without their expected output, as sentences. */
+  /** One message for each step that lacked its expected output. */
   readonly mistakes: readonly string[];
-  /** The invariants that were broken, in that order, but for what is not promised. */
+  /** The guaranteed invariants that were violated, in order. */
   readonly broken: readonly string[];
-  /** The situations that it got into. */
+  /** The situations that the run reached. */
   readonly probes: ReadonlySet<ProbeName>;
 }
 
-/** Runs a story. Throws an Error for a line that is not valid, or if there is no step. */
-export function runStory(text: string): StoryResult {
+/** Runs a scenario. Throws an Error for a line that is not valid, or if there is no step. */
+export function runScenario(text: string): ScenarioResult {
   const lines = withoutMargin(text)
     .split('\n')
     .filter((line) => !line.startsWith('  '));
-  return lines.some((line) => line.startsWith('run ')) ? runShrunk(lines) : new StoryRun(lines).run();
+  return lines.some((line) => line.startsWith('run ')) ? runShrunk(lines) : new ScenarioRun(lines).run();
 }
 
-/** The story of a shrunk run: what broke, or that nothing did, stands below its last line. */
-function runShrunk(lines: readonly string[]): StoryResult {
+/** Runs the scenario of a shrunk run, and appends the result after its last line. */
+function runShrunk(lines: readonly string[]): ScenarioResult {
   const candidate = parseReplay(lines.join('\n'));
   if (typeof candidate === 'string') throw new Error(candidate);
   const result = simulate(candidate);
@@ -86,7 +86,7 @@ function runShrunk(lines: readonly string[]): StoryResult {
   };
 }
 
-class StoryRun {
+class ScenarioRun {
   readonly #lines: readonly string[];
   readonly #steps = new Map<number, Step>();
   readonly #settings: RunSettings;
@@ -107,10 +107,10 @@ class StoryRun {
           output: [],
         });
       else if (!/^(#.*|cluster .*|watch .*|\s*)$/.test(line))
-        throw new Error(`"${line}" is no line of a story.`);
+        throw new Error(`"${line}" is not a valid scenario line.`);
     }
     if (this.#steps.size === 0)
-      throw new Error('The story has no step; write for example "at 1s node1: SET k v => OK".');
+      throw new Error('The scenario has no step; write for example "at 1s node1: SET k v => OK".');
     this.#settings = settingsOf(wordsAfter(lines, 'cluster'));
     this.#checked = new CheckedCluster({
       settings: this.#settings,
@@ -125,7 +125,7 @@ class StoryRun {
     });
   }
 
-  run(): StoryResult {
+  run(): ScenarioResult {
     const { cluster } = this.#checked;
     cluster.runUntil('members see each other', () =>
       cluster.truth.members().every((member) => cluster.node(member).isReady),
@@ -194,7 +194,7 @@ class StoryRun {
     });
   }
 
-  /** Reports how many succeeded, when the last has its reply. */
+  /** Sends many requests and reports how many succeeded once all have replies. */
   #sendMany(verb: 'put' | 'read', count: number, node: number, output: string[]): void {
     let [done, left] = [0, count];
     for (let i = 0; i < count; i++)
@@ -276,7 +276,7 @@ function wordsAfter(lines: readonly string[], word: string): string[] {
   return lines.filter((line) => line.startsWith(`${word} `)).flatMap((line) => line.split(/\s+/).slice(1));
 }
 
-/** Details of a log event, without those that every change of a delay would change. */
+/** Formats the details of a log event, omitting those that vary with timing. */
 function detailsText(details: Readonly<Record<string, unknown>>): string {
   return Object.entries(details)
     .filter(([name]) => !['ms', 'bytes', 'clusterId', 'seconds'].includes(name))
@@ -297,7 +297,7 @@ interface RecordedCommand {
   readonly node: number;
   readonly words: readonly string[];
   readonly mode: ConsistencyMode;
-  /** Undefined: a null. */
+  /** Receives the reply, or undefined for a null reply. */
   onReply(text: string | undefined): void;
   onClosed(): void;
 }

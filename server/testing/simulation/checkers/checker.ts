@@ -1,6 +1,6 @@
 /**
- * The interface of a checker: it receives what happens in a run, and reports when an invariant is broken.
- * The numbers of invariants are those of riak_core, and of the usual properties of histories.
+ * The checker interface. A checker receives the events of a run and reports invariant violations. Invariant
+ * ids refer to riak_core's invariants and to the standard properties of histories.
  */
 import type { Consistency, Quorum } from '../../../coordinator/index.js';
 import type { LastDisturbed } from '../cluster/disturbances.js';
@@ -14,21 +14,21 @@ import {
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 import type { Operation } from '../workload/operation.js';
 
-/** What has happened to the cluster so far, as far as promises depend on it. */
+/** The events so far that affect which guarantees apply. */
 export interface Circumstances {
   /** A fault of any kind has begun. */
   hadFault: boolean;
-  /** A node has lost what it had acknowledged: memory on a crash, a disk that was wiped or rotted. */
+  /** A node has lost acknowledged data through a crash without a disk, a wipe or bit rot. */
   hadLoss: boolean;
   /** A record on a disk was damaged. */
   hadRot: boolean;
-  /** A fallback may hold what its primary lacks: some node could not be reached, or was slow. */
+  /** A node was unreachable or slow, so a fallback may hold data that its primary lacks. */
   hadAbsence: boolean;
   /** Clocks were further apart than the nodes tolerate. */
   hadSkew: boolean;
   /** The ring or the members have changed. */
   hadMembershipChange: boolean;
-  /** A member was removed without handing over what it had. */
+  /** A member was removed without handing off its data. */
   hadRemovalByForce: boolean;
 }
 
@@ -36,31 +36,31 @@ export interface CheckContext {
   readonly cluster: SimulatedCluster;
   readonly observation: Observation;
   readonly circumstances: Readonly<Circumstances>;
-  /** When each excusing condition last held, for checkers whose promises hold again afterwards. */
+  /** When each condition that suspends a guarantee last held. */
   readonly disturbances: LastDisturbed;
   readonly quorum: Quorum;
   readonly consistency: Consistency;
   /** Maximum number of client requests that wait at one node. */
   readonly requestsMax: number;
   readonly requestTimeoutMs: number;
-  /** Allowed delay of a reply: ticks, and the longest round trip. */
+  /** The allowed extra reply delay, which covers timer ticks and the longest round trip. */
   readonly slackMs: number;
-  /** Whether messages and syncs take about as long as always, but for faults. */
+  /** Whether network and sync delays have no long tail, apart from injected faults. */
   readonly isSteady: boolean;
   /** Whether a crash keeps what was synced. */
   readonly isDurable: boolean;
   /**
-   * Reports a broken invariant, as a sentence with names, times and versions. `excuse` is the reason why it was not
-   * promised, if the circumstances alone do not show that.
+   * Reports a violation. The message should include names, times and versions. `excuse` explains why the
+   * guarantee did not apply, if the circumstances alone do not show that.
    */
   report(message: string, excuse?: string): void;
 }
 
 /** The state at the end of a round, when all faults have ended and no request waits. */
 interface EndOfRound {
-  /** By key: the value that a get returns now, or an error reply. */
+  /** Maps each key to the value that a get now returns, or to an error reply. */
   readonly finalReads: ReadonlyMap<string, string | undefined>;
-  /** The reply to KEYS: keys separated by blanks, or an error reply; undefined if there was none. */
+  /** The reply to KEYS: space-separated keys or an error. Undefined if there was no reply. */
   readonly allKeys: string | undefined;
 }
 
@@ -72,7 +72,7 @@ export interface Checker {
   strayReply?(session: number, reply: string): void;
   /** A node has learned something new about membership, and has saved it. */
   clusterChanged?(node: number): void;
-  /** Some time has passed: about ten times per simulated second. */
+  /** Called about ten times per simulated second. */
   sampled?(): void;
   /** A fault has destroyed what a node held. */
   dataLost?(node: number): void;
@@ -80,12 +80,12 @@ export interface Checker {
 }
 
 export interface CheckerSpec {
-  /** `I36` and the like. */
+  /** The invariant id, such as `I36`. */
   readonly id: string;
   /** What must hold, as a sentence. */
   readonly demand: string;
   create(context: CheckContext): Checker;
-  /** Why the product does not promise this in such circumstances; undefined if it does. */
+  /** Returns why the invariant is not guaranteed in these circumstances, or undefined if it is. */
   notPromised(
     circumstances: Readonly<Circumstances>,
     quorum: Quorum,
@@ -94,9 +94,8 @@ export interface CheckerSpec {
 }
 
 /**
- * The version of a client's write: that of its value, or of the tombstone that it left. Undefined if nothing was
- * stored. Of a delete it is the lowest version of the tombstones that its coordinator first stored between call and
- * return.
+ * Returns the version of a client's write, or undefined if nothing was stored. For a delete, this is the
+ * lowest version among the tombstones that its coordinator first stored between call and return.
  */
 export function versionOf(
   operation: Operation,
@@ -115,12 +114,12 @@ export function versionOf(
   return lowest;
 }
 
-/** The wall clock of its coordinator when it was issued, or a little more. */
+/** Returns the version's timestamp, which is the coordinator's wall clock or slightly later. */
 export function versionMs(version: VersionText): number {
   return Number.parseInt(version.slice(0, 12), 16);
 }
 
-/** `1700000000123.4@node2#1` for people. */
+/** Formats a version as `1700000000123.4@node2#1`. */
 export function readableVersion(version: VersionText, cluster: SimulatedCluster): string {
   const id = version.slice(16, 24);
   const node = cluster.machines.find(({ number }) => coordinatorId(cluster.nameOf(number)) === id);

@@ -4,7 +4,10 @@ import { failuresOf } from '../runs/run-result.js';
 import { drawSettings } from '../runs/settings.js';
 import { type Operation, unanswered } from '../workload/operation.js';
 
-/** The broken promises when a get, called while the third node is away, misses a write that the two others have. */
+/**
+ * Returns the invariants violated when a get, sent while node 3 is unreachable, misses a write that the other
+ * two have.
+ */
 function brokenByStaleGet({ returnsMeanwhile }: { returnsMeanwhile: boolean }): string[] {
   const drawn = drawSettings({ seed: 1, durationMs: 1000, nodes: 3 });
   const checked = new CheckedCluster({
@@ -41,7 +44,7 @@ function brokenByStaleGet({ returnsMeanwhile }: { returnsMeanwhile: boolean }): 
   return failuresOf(checked).map(({ id }) => id);
 }
 
-it('blames a get that misses what the present primaries have', () => {
+it('reports a get that misses a write that the reachable primaries have', () => {
   expect(brokenByStaleGet({ returnsMeanwhile: false })).toEqual(['I53']);
 });
 

@@ -1,7 +1,7 @@
 /**
- * What a sloppy get must see while members are away. It goes by primaries as long as its node hears any: a fallback
- * counts only when each of those has replied. So a get hears r of them, or all if there are fewer, and may miss a write
- * only if so many lack it.
+ * Determines what a sloppy get must return while members are unreachable. A fallback's reply counts only
+ * after every reachable primary has replied. A get therefore hears from r primaries, or from all reachable
+ * ones if there are fewer, and may miss a write only if that many lack it.
  */
 import { type Quorum, requestLimitsDefault } from '../../../coordinator/index.js';
 import type { LastDisturbed } from '../cluster/disturbances.js';
@@ -25,7 +25,7 @@ export class LivingPrimaries {
   /** Whether a get that begins now must return this version or a newer one, if `stayed` is true at its reply. */
   haveKept({ node: coordinator, key }: Operation, version: VersionText): boolean {
     const { cluster, quorum } = this.#options;
-    /** By member: whether one of its copies may be older. Only one of them is asked. */
+    /** Records for each member whether any of its copies may be older, since only one copy is read. */
     const isBehind = new Map<number, boolean>();
     for (const { node, partition } of cluster.survey.primaries(key, quorum.n)) {
       if (!this.#hears(coordinator, node)) continue;
@@ -37,8 +37,8 @@ export class LivingPrimaries {
   }
 
   /**
-   * Whether nobody has come or gone during the get, no reply came so late that fallbacks counted beside a primary, and
-   * all members can read what they hold.
+   * Whether, during the get, no member went down or came back, no reply was late enough for a fallback to
+   * count in place of a primary, and all members could read their data.
    */
   stayed({ calledAt, callMs, returnMs }: Operation): boolean {
     const { cluster, disturbances } = this.#options;

@@ -16,7 +16,7 @@ import { versionText } from '../cluster/observation.js';
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 import { type CheckerSpec, readableVersion, versionMs } from './checker.js';
 
-/** A plan that takes longer than this has no reader any more. */
+/** A plan older than this can no longer reach the operator. */
 const planMs = 20_000;
 
 interface Moves {
@@ -25,12 +25,12 @@ interface Moves {
   partitions: number;
 }
 
-/** What a commit has changed: moves as texts, in order. */
+/** The partition moves of a commit, as text. */
 interface Committed {
   readonly atMs: number;
   readonly epoch: string;
   readonly reassigned: string;
-  /** And how many partitions the ring will have. */
+  /** Also includes the future number of partitions. */
   readonly transfers: string;
 }
 
@@ -40,12 +40,15 @@ export const commitIsThePlan: CheckerSpec = {
   demand: 'A commit makes exactly the changes of a printed plan, or none.',
   notPromised: () => undefined,
   create: ({ cluster, report }) => {
-    /** By node: the decision that it knew last. */
+    /** The last decision that each node knew. */
     const last = cluster.machines.map(({ number }) => cluster.truth.stateOf(number).decision);
     /** Decisions that some node knew before: a node that receives one of them has not made it. */
     const known = new Set<string>();
     const commits: Committed[] = [];
-    /** Times between which a claimant made more decisions than it published: its disk refused the earlier ones. */
+    /**
+     * Intervals in which a claimant made more decisions than it published, because its disk refused the
+     * earlier ones.
+     */
     const skipped: { fromMs: number; toMs: number }[] = [];
     const lastMs = cluster.machines.map(() => 0);
     let judged = 0;
@@ -96,13 +99,13 @@ export const commitIsThePlan: CheckerSpec = {
   },
 };
 
-/** Why no printed plan has the moves of a commit; undefined if one has. */
+/** Returns an error message if no printed plan has the moves of this commit. */
 function unplannedMoves(commit: Committed, all: readonly OperatorRequest[]): string | undefined {
   const requests = all.filter(({ callMs }) => callMs <= commit.atMs);
   const plans = requests.filter(
     ({ verb, reply }) => verb === 'plan' && (reply?.ok !== false || isLost(reply)),
   );
-  // One may have been printed, and lost on its way to the operator.
+  // A plan may have been produced and then lost on its way to the operator.
   if (plans.some(({ reply, callMs }) => isLost(reply) && callMs > commit.atMs - planMs)) return undefined;
   const printed = plans.map(planned);
   if (
@@ -117,7 +120,10 @@ function unplannedMoves(commit: Committed, all: readonly OperatorRequest[]): str
   );
 }
 
-/** There is no reply, or the node had none from the claimant, which may have planned. */
+/**
+ * Whether the reply was lost, either to the operator or from the claimant, which may still have made the
+ * plan.
+ */
 function isLost(reply: OperatorRequest['reply']): boolean {
   return reply === undefined || reply.code === 'claimant_down';
 }
@@ -132,7 +138,7 @@ function planned({ reply }: OperatorRequest): { reassigned: string; transfers: s
   return { reassigned: movesText(reassigned), transfers: `${movesText(transfers)} of ${partitions}` };
 }
 
-/** A resized ring is filled by all members for all, so a plan lists no moves between members. */
+/** In a resize every member sends data to every other, so the plan lists no individual moves. */
 function transfersOf(decision: Decision): string {
   const future = futureOwners(decision);
   const moves = decision.resize === undefined ? tally(decision.owners, future) : '';
@@ -158,11 +164,11 @@ function movesText(moves: readonly Moves[]): string {
     .join(', ');
 }
 
-/** I34: the ring of a node never goes back, not even after a restart. */
+/** I34: a node's ring epoch never decreases, even after a restart. */
 export const epochsRise: CheckerSpec = {
   id: 'I34',
   demand: 'A node never goes back to an older ring of its cluster, not even after a restart.',
-  notPromised: ({ hadLoss }) => (hadLoss ? 'a node that lost its ring file begins anew' : undefined),
+  notPromised: ({ hadLoss }) => (hadLoss ? 'a node that lost its ring file starts over' : undefined),
   create: ({ cluster, report }) => {
     const epochs = new Map<string, number>();
     const look = (node: number) => {
@@ -187,8 +193,8 @@ export const epochsRise: CheckerSpec = {
 };
 
 /**
- * I24, I31: what a node knows of a member only goes forward. A removed member returns only by a new join, and two nodes
- * with the same version of an entry have the same content.
+ * I24, I31: a node's view of a member only moves forward. A removed member returns only by joining again, and
+ * two nodes with the same version of an entry have the same content.
  */
 export const legalStatuses: CheckerSpec = {
   id: 'I24',
@@ -196,9 +202,9 @@ export const legalStatuses: CheckerSpec = {
   notPromised: ({ hadLoss }) =>
     hadLoss ? 'a node that lost its ring file begins with its initial state' : undefined,
   create: ({ cluster, report }) => {
-    /** By cluster, member and version of the entry: its status, and the first node that had it. */
+    /** Maps cluster, member and entry version to the status and the first node that had it. */
     const writings = new Map<string, { status: string; node: number }>();
-    /** By node and cluster. */
+    /** The last member list seen, keyed by node and cluster. */
     const last = new Map<string, ClusterState['members']>();
     return {
       clusterChanged: (node) => {
@@ -216,16 +222,16 @@ export const legalStatuses: CheckerSpec = {
           else if (first.status !== status)
             report(
               `${writer} has called ${name} ${first.status} (node${first.node + 1}) and ${status} ` +
-                `(node${node + 1}) in one writing, number ${counter}`,
+                `(node${node + 1}) in the same entry version, ${counter}`,
             );
           if (old === undefined) continue;
           if (counter < old.counter)
-            report(`node${node + 1} has gone back from writing ${old.counter} of ${name} to ${counter}`);
+            report(`node${node + 1} went back from entry version ${old.counter} of ${name} to ${counter}`);
           if (old.status === 'invalid' && status !== 'invalid' && counter === old.counter)
-            report(`node${node + 1} takes ${name}, which was removed, for ${status}, and it has not joined`);
+            report(`node${node + 1} lists the removed member ${name} as ${status} without a new join`);
         }
         for (const name of before?.keys() ?? [])
-          if (!members.has(name)) report(`node${node + 1} has forgotten that there was ${name}`);
+          if (!members.has(name)) report(`node${node + 1} has forgotten the member ${name}`);
       },
     };
   },
@@ -262,14 +268,14 @@ export const oneDecision: CheckerSpec = {
 
 interface OwnDecision {
   readonly before: Decision;
-  /** With the decision in it. */
+  /** The state that contains the decision. */
   readonly state: ClusterState;
 }
 
 /** Finds the decisions that a node made itself as the claimant, as opposed to those that it received or took over. */
 export class OwnDecisions {
   readonly #cluster: SimulatedCluster;
-  /** By node. */
+  /** The last decision of each node. */
   readonly #last: Decision[];
 
   constructor(cluster: SimulatedCluster) {
@@ -278,8 +284,8 @@ export class OwnDecisions {
   }
 
   /**
-   * The decision that a node has made since the last call, if it was already the claimant then. Undefined if it made
-   * none, or for another cluster. Call it at each change.
+   * Returns the decision that a node has made since the last call, provided it was already the claimant then.
+   * Returns undefined if it made none, or made one for another cluster. Call this on every change.
    */
   of(node: number): OwnDecision | undefined {
     const { truth, names } = this.#cluster;
@@ -293,10 +299,10 @@ export class OwnDecisions {
   }
 }
 
-/** The longest way there and back, ticks, and the time that a paused node needs to catch up. */
+/** Allows for the longest round trip, timer ticks, and the time that a paused node needs to catch up. */
 const slackMs = 3000;
 
-/** I36 for operators: each command has one reply in time, or its connection ends. */
+/** I36 for admin commands: each gets exactly one reply in time, or its connection closes. */
 export const operatorsGetOneReply: CheckerSpec = {
   id: 'R24',
   demand: 'Each command of an operator has exactly one reply in time, whichever nodes are down.',
@@ -338,7 +344,7 @@ export const removedOwnNothing: CheckerSpec = {
         if (ring?.members.some((one, i) => i > 0 && ring.members[i - 1]! >= one))
           report(`node${node + 1} lists the members as ${ring.members.join(', ')}`);
         const made = decisions.of(node);
-        // While nobody may own anything, all stays as it is.
+        // If no member is eligible to own partitions, ownership stays unchanged.
         if (made === undefined || membersWith(made.state, 'valid', 'down').length === 0) return;
         const { decision, members } = made.state;
         const removed = [...decision.owners, ...futureOwners(decision)].find(
@@ -346,7 +352,7 @@ export const removedOwnNothing: CheckerSpec = {
         );
         if (removed !== undefined)
           report(
-            `decision ${decision.term}.${decision.epoch} has ${removed} own partitions, which was removed`,
+            `decision ${decision.term}.${decision.epoch} assigns partitions to the removed member ${removed}`,
           );
       },
     };
@@ -409,21 +415,24 @@ export const noTransitionsOfTheGone: CheckerSpec = {
   },
 };
 
-/** A write is on its way to the future ring for so long at most, beside the way itself. */
+/** The maximum time, excluding network delay, for a write to be forwarded to the future ring. */
 const followMs = 500;
 
 /**
- * I51: a resized ring serves when it holds every copy of the ring before it: each record at the same distance from its
- * key. The writes of the last moment may follow.
+ * I51: a resized ring serves only when it holds every copy from the previous ring, with each record at the
+ * same position in its key's preference list. The most recent writes may arrive later.
  */
 export const filledBeforeItServes: CheckerSpec = {
   id: 'I51',
   demand: 'A resized ring serves only when it holds every copy of the ring before it.',
   notPromised: ({ hadFault, hadAbsence }) =>
-    hadFault || hadAbsence ? 'what is written while a member cannot be reached follows later' : undefined,
+    hadFault || hadAbsence ? 'writes made while a member is unreachable arrive later' : undefined,
   create: ({ cluster, observation, quorum, slackMs, report }) => {
     const decisions = new OwnDecisions(cluster);
-    /** What a node has on its disk of the copy of a key that is so far behind its home, by a ring. */
+    /**
+     * Returns the on-disk copy of a key that is `distance` partitions after its home partition in the given
+     * ring.
+     */
     const copyOf = (owners: Decision['owners'], home: number, distance: number, key: string) => {
       const position = (home + distance) % owners.length;
       const partition = partitionId(position, owners.length);
@@ -458,7 +467,7 @@ export const filledBeforeItServes: CheckerSpec = {
   },
 };
 
-/** I26: a member leaves when it owns nothing and holds nothing that it has not handed over. */
+/** I26: a member leaves only when it owns nothing and has handed off all of its data. */
 export const leavesWithNothing: CheckerSpec = {
   id: 'I26',
   demand: 'A member leaves only when it owns nothing and has handed everything over.',
@@ -467,15 +476,16 @@ export const leavesWithNothing: CheckerSpec = {
     clusterChanged: (node) => {
       const { node: running } = cluster.machines[node]!;
       if (running === undefined || cluster.truth.statusOf(node) !== 'exiting') return;
-      // A node that lost its ring may learn that it leaves a moment before it gets the newest ring.
+      // A node that lost its ring may learn that it is leaving just before it receives the newest ring.
       const { decision } = cluster.truth.state;
       const name = cluster.names[node]!;
-      if (decision.owners.includes(name)) report(`node${node + 1} goes, and owns partitions still`);
+      if (decision.owners.includes(name)) report(`node${node + 1} left while it still owned partitions`);
       if (decision.transitions.some(({ nextOwner }) => nextOwner === name))
-        report(`node${node + 1} goes, and partitions are on their way to it`);
+        report(`node${node + 1} left while partitions were being transferred to it`);
       const { survey } = cluster;
       for (const { partition } of survey.strays().filter((stray) => stray.node === node)) {
-        // What a crash has brought back is at the owner, or it would not have been deleted.
+        // A deleted record that reappeared after a crash is already at its owner, or it would not have been
+        // deleted.
         const lacking = survey
           .storagesOf(node)
           .get(partition)!
@@ -485,7 +495,7 @@ export const leavesWithNothing: CheckerSpec = {
           }, 0);
         if (lacking > 0)
           report(
-            `node${node + 1} goes, and holds ${lacking} records of partition ${partitionText(partition)} alone`,
+            `node${node + 1} left with the only copy of ${lacking} records of partition ${partitionText(partition)}`,
           );
       }
     },

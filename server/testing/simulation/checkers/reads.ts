@@ -1,5 +1,6 @@
 /**
- * Checkers of what clients read: fresh, linearizable, complete and never lost. The numbers are those of INVARIANTS.md.
+ * Checks that reads are fresh, linearizable and complete, and that no write is lost. Ids refer to
+ * INVARIANTS.md.
  */
 import type { Consistency } from '../../../coordinator/index.js';
 import { maxSkewMsDefault } from '../../../storage/index.js';
@@ -23,26 +24,26 @@ interface Known {
 }
 
 interface Bound extends Known {
-  /** Absent members excuse nothing: enough of the present ones have it. */
+  /** Enough reachable members have this version, so unreachable members do not excuse missing it. */
   readonly isKept: boolean;
 }
 
 /**
- * I53: with r + w > n a get returns the last write that was acknowledged before the get began, or a newer one. The
- * higher version is the newer. With atomic requests this also holds for what earlier gets returned; without them, a get
- * may return a write that is still in progress, and the next get may miss it. So no member denies a key while its
- * partition moves, either (I30). While members are away, a sloppy get sees what the primaries that are there have.
+ * I53: with r + w > n, a get returns the last write acknowledged before it began, or a higher version. With
+ * atomic requests, this also covers values that earlier gets returned. Without them, one get may return an
+ * in-flight write that the next get misses. It follows that no member reports a key as missing while its
+ * partition moves (I30). While members are unreachable, a sloppy get sees what the reachable primaries have.
  */
 export const readsAreFresh: CheckerSpec = {
   id: 'I53',
   demand:
     'With r + w > n a get returns the last write that was acknowledged before it began, or a newer one.',
-  // It depends on when the write was, and not only on what has ever happened: see `excusesOf`.
+  // The guarantee depends on when the write happened, so `excusesOf` decides per read.
   notPromised: () => undefined,
   create: ({ cluster, observation, disturbances, quorum, consistency, report }) => {
     if (quorum.r + quorum.w <= quorum.n) return {};
     const newest = new Map<string, Known>();
-    /** What was known when it was called: later knowledge does not bind an earlier get. */
+    /** What was known when each get was called. Later writes do not constrain it. */
     const atCall = new Map<Operation, Bound>();
     const living = new LivingPrimaries({ cluster, quorum, disturbances });
     let samples = 0;
@@ -60,7 +61,7 @@ export const readsAreFresh: CheckerSpec = {
           ({ node, partition }) => (cluster.survey.durableVersion(node, partition, key) ?? '') >= version,
         );
     return {
-      // Then each r of them know it, whatever has happened before.
+      // Once all primaries have a version, any r of them return it, regardless of earlier faults.
       sampled: () => {
         if (++samples % everySamples !== 0) return;
         const lastAt = Math.max(...excuses().map(({ at }) => at));
@@ -69,7 +70,7 @@ export const readsAreFresh: CheckerSpec = {
           if (known.since < lastAt && isAtAllPrimaries(key, known.version))
             newest.set(key, { ...known, since: observation.tick() });
       },
-      // What a fault has destroyed at its last replica binds nobody.
+      // A version whose last replica was destroyed by a fault is no longer required.
       dataLost: () => {
         demandSurvivors(newest, cluster);
         demandSurvivors(atCall, cluster);
@@ -111,7 +112,7 @@ export const readsAreFresh: CheckerSpec = {
   },
 };
 
-/** Lowers each version to the newest that is left of its key. */
+/** Lowers each required version to the newest surviving version of its key. */
 function demandSurvivors<Of, Demanded extends Known>(
   known: Map<Of, Demanded>,
   { survey }: SimulatedCluster,
@@ -128,13 +129,16 @@ interface Excuse {
   readonly why: string;
 }
 
-const awayText = 'a sloppy quorum may miss what a fallback took, until it is handed back';
+const awayText = 'a sloppy quorum may miss a fallback write until it is handed off';
 
-/** When each condition last held under which a get of this consistency may miss earlier writes, with the reason. */
+/**
+ * Lists the conditions under which a get at this consistency level may miss earlier writes, and when each
+ * last held.
+ */
 function excusesOf({ loss, removal, move, absence }: LastDisturbed, consistency: Consistency): Excuse[] {
   const excuses = [
-    { at: loss, why: 'a member that comes back empty has forgotten what it promised' },
-    { at: removal, why: 'what a member held that was removed by force is given up' },
+    { at: loss, why: 'a member that restarts empty has lost acknowledged writes' },
+    { at: removal, why: 'the data of a force-removed member is discarded' },
   ];
   if (consistency !== 'atomic')
     excuses.push({ at: move, why: 'while partitions move, the new owner has a write a moment later' });
@@ -142,7 +146,7 @@ function excusesOf({ loss, removal, move, absence }: LastDisturbed, consistency:
   return excuses;
 }
 
-/** A history with deletes needs a search; a longer one is not searched, and counts as unknown. */
+/** A history with deletes requires a search. Longer histories are skipped and count as unknown. */
 const searchedMax = 400;
 
 /**
@@ -152,16 +156,18 @@ const searchedMax = 400;
 export const linearizable: CheckerSpec = {
   id: 'C3',
   demand: 'Atomic requests are linearizable per key.',
-  // It depends on whether anything was lost in this round: see `excuse`.
+  // The guarantee depends on whether data was lost in this round; see `excuse`.
   notPromised: () => undefined,
   create: ({ consistency, disturbances, observation, report }) => {
     if (consistency !== 'atomic') return {};
     const histories = new Map<string, RegisterOperation[]>();
-    /** What was lost before everything healed is refilled: the histories begin anew with what is there. */
+    /**
+     * Data lost in earlier rounds has been repaired, so each round's histories start from the current values.
+     */
     let beganAt = 0;
     const excuse = () => {
-      if (disturbances.loss > beganAt) return 'a member that comes back empty has forgotten what it promised';
-      if (disturbances.removal > beganAt) return 'what a member held that was removed by force is given up';
+      if (disturbances.loss > beganAt) return 'a member that restarts empty has lost acknowledged writes';
+      if (disturbances.removal > beganAt) return 'the data of a force-removed member is discarded';
       return undefined;
     };
     const historyOf = (key: string) => {
@@ -190,7 +196,9 @@ export const linearizable: CheckerSpec = {
   },
 };
 
-/** What the next round begins with: the value that is there, and writes that may yet take effect. */
+/**
+ * Returns the initial history of the next round: the current value, and writes that may still take effect.
+ */
 function heritage(
   history: readonly RegisterOperation[],
   value: string | undefined,
@@ -208,13 +216,13 @@ function mistakeOf(history: readonly RegisterOperation[]): string | undefined {
   return 'no order of its operations explains their replies';
 }
 
-/** C2, C12: no get returns a value that was never written to the key, or whose write certainly failed. */
+/** C2, C12: no get returns a value that was never written to the key, or whose write definitely failed. */
 export const noPhantom: CheckerSpec = {
   id: 'C2',
-  demand: 'Every value read was written to that key before, and its write has not failed for certain.',
+  demand: 'Every value read was written to that key before, and its write did not definitely fail.',
   notPromised: () => undefined,
   create: ({ observation, report }) => {
-    /** Values to the puts that wrote them. */
+    /** Maps each value to the put that wrote it. */
     const puts = new Map<string, Operation>();
     const readers = new Map<string, Operation>();
     return {
@@ -225,9 +233,9 @@ export const noPhantom: CheckerSpec = {
         if (value === undefined) return;
         const put = puts.get(value);
         if (put !== undefined ? put.key !== key : !observation.versionOfValue.has(value))
-          report(`node${node + 1} stored under ${key} what nobody put there: "${value.slice(0, 40)}"`);
+          report(`node${node + 1} stored a value under ${key} that was never written: "${value.slice(0, 40)}"`);
         else if (put?.result === 'failed')
-          report(`node${node + 1} stored what had failed for certain: ${describeOperation(put)}`);
+          report(`node${node + 1} stored a write that definitely failed: ${describeOperation(put)}`);
       },
       returned: (operation) => {
         if (operation.kind === 'put' && operation.result === 'failed') {
@@ -238,7 +246,7 @@ export const noPhantom: CheckerSpec = {
         if (operation.read === undefined) return;
         const put = puts.get(operation.read);
         if (put === undefined ? !observation.versionOfValue.has(operation.read) : put.key !== operation.key)
-          report(`${describeOperation(operation)}, which nobody put there`);
+          report(`${describeOperation(operation)}, which was never written`);
         else readers.set(operation.read, operation);
       },
     };
@@ -254,20 +262,21 @@ export const nothingLost: CheckerSpec = {
   demand: 'No acknowledged write is lost while a replica that held it survives, and no delete is undone.',
   notPromised: () => undefined,
   create: ({ cluster, observation, circumstances, report }) => {
-    /** By key: what a final read must show at least. */
+    /** The minimum version that the final read of each key must return. */
     const required = new Map<string, { version: VersionText; from: Operation }>();
-    /** By key: the newest version that there was when a fault last destroyed something. */
+    /** The newest version of each key at the time of the last data loss. */
     const destroyed = new Map<string, VersionText>();
     /** Keys of tombstones that were reaped. */
     const reaped = new Set<string>();
     /**
-     * Who was removed by force, and joins again with what it had, brings back what was deleted and reaped meanwhile.
+     * A force-removed member that rejoins with its old data resurrects keys that were deleted and reaped
+     * meanwhile.
      */
     const mayBeBack = (key: string) =>
       reaped.has(key) &&
       circumstances.hadRemovalByForce &&
       cluster.machines.some(({ number }) => cluster.truth.stayOf(number) > 1);
-    /** The version that is left of a write that was destroyed before its reply. */
+    /** Returns the surviving version if a write was destroyed before its reply. */
     const left = (key: string, version: VersionText | undefined) => {
       if (version === undefined || version > (destroyed.get(key) ?? '')) return version;
       const survivor = cluster.survey.newestDurable(key);
@@ -319,17 +328,17 @@ export const nothingLost: CheckerSpec = {
 };
 
 /**
- * When an acknowledged key was last possibly missing at all members that KEYS reads: it was lost, or a fallback
- * that took it is down, or its old owner is while the new one does not have it yet.
+ * Returns the last time at which KEYS could validly miss an acknowledged key: the key was lost, the fallback
+ * that held it was down, or its old owner was down before the new owner had it.
  */
 function lastHidden({ loss, removal, move, absence }: LastDisturbed, consistency: Consistency): number {
   return Math.max(loss, removal, consistency === 'sloppy' ? absence : Math.min(absence, move));
 }
 
-/** Samples between two KEYS requests: for a large ring, one is as much work as some hundred other requests. */
+/** Samples between two KEYS requests. On a large ring, one costs as much as hundreds of other requests. */
 const everyCoverageSamples = 50;
 
-/** An error reply begins with it; no key does. */
+/** Error replies start with this prefix, and keys never do. */
 const errorStart = '-';
 
 /** I64: KEYS returns all keys of the ring, each once, or an error. */
@@ -341,10 +350,13 @@ export const coverageOnce: CheckerSpec = {
   create: ({ cluster, disturbances, consistency, observation, quorum, report }) => {
     let isRunning = false;
     let samples = 0;
-    /** Keys that were put, and acknowledged, with when that began; and those that anybody has wanted to delete. */
+    /**
+     * The keys with an acknowledged put, mapped to its start time, and the keys that any client tried to
+     * delete.
+     */
     const put = new Map<string, number>();
     const deleted = new Set<string>();
-    /** What is hidden binds again when all its primaries have it. */
+    /** A key that could be missed is required again once all of its primaries have it. */
     const isAtAllPrimaries = (key: string) =>
       cluster.survey.primaries(key, quorum.n).every(({ value }) => value !== undefined);
     /** Keys that KEYS must list if nothing hides them after the time given with each. */
@@ -421,9 +433,9 @@ interface Acknowledged {
 
 /** Writes to one key. */
 interface Writes {
-  /** Of late, in the order of their acknowledgements. */
+  /** Recent writes, in order of acknowledgement. */
   readonly recent: Acknowledged[];
-  /** The highest version of those before. */
+  /** The highest version among older writes. */
   highest: VersionText;
 }
 
@@ -434,10 +446,10 @@ interface Writes {
 export const laterWins: CheckerSpec = {
   id: 'C1',
   demand: 'Of two acknowledged writes, one well after the other, the later one wins.',
-  notPromised: ({ hadSkew }) => (hadSkew ? 'clocks differ by more than the nodes bear with' : undefined),
+  notPromised: ({ hadSkew }) => (hadSkew ? 'clock skew exceeds what the nodes tolerate' : undefined),
   create: ({ cluster, observation, report }) => {
     const keys = new Map<string, Writes>();
-    /** By put that is under way: what it must come above. */
+    /** Maps each in-flight put to the version that it must exceed. */
     const floors = new Map<Operation, VersionText>();
     const writesOf = (key: string) => {
       const writes = keys.get(key) ?? { recent: [], highest: '' };
@@ -464,11 +476,11 @@ export const laterWins: CheckerSpec = {
         const version = versionOf(operation, observation, cluster);
         if (version !== undefined) writesOf(operation.key).recent.push({ atMs: operation.returnMs, version });
         if (operation.kind !== 'put' || floor === '') return;
-        // One that no node has stored was below what they had, perhaps what was written meanwhile.
+        // If no node stored the put, they all had a higher version, possibly from a concurrent write.
         const reached = version ?? [...observation.seen(operation.key).writes.keys()].reduce(later);
         if (version === undefined ? reached > floor : version > floor) return;
         report(
-          `${describeOperation(operation)}, is hidden behind ${readableVersion(floor, cluster)}, which was ` +
+          `${describeOperation(operation)}, is hidden by ${readableVersion(floor, cluster)}, which was ` +
             `acknowledged more than ${maxSkewMsDefault} ms before`,
         );
       },

@@ -1,6 +1,6 @@
 /**
- * Checkers of replicas: equal records, true hash trees, and no stale, repeated or foreign record.
- * The numbers are those of INVARIANTS.md.
+ * Checks that replicas converge, that hash trees match their records, and that no stale, duplicate or
+ * misplaced record is stored. Ids refer to INVARIANTS.md.
  */
 import { TreeComparison } from '../../../anti-entropy/tree-exchange.js';
 import {
@@ -14,19 +14,19 @@ import { leafOf, MerkleTree, type Vnode } from '../../../vnode/index.js';
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 import { type CheckerSpec, readableVersion } from './checker.js';
 
-/** One vnode is looked at with every so many samples. */
+/** One vnode is checked per this many samples. */
 const everySamples = 3;
 
 /** I63: the hash tree that writes update equals one that is built from the records. */
 export const trueTrees: CheckerSpec = {
   id: 'I63',
-  demand: 'The tree of a vnode is at any time what one built from its records would be.',
+  demand: 'The hash tree of a vnode always equals a tree built from its records.',
   notPromised: () => undefined,
   create: ({ cluster, circumstances, quorum, report }) => {
     let samples = 0;
     return {
       sampled: () => {
-        // A damaged record is in the tree until it is found.
+        // A corrupted record stays in the tree until it is detected.
         if (circumstances.hadRot) return;
         if (quorum.n === 1 || ++samples % everySamples !== 0) return;
         const turn = samples / everySamples;
@@ -46,7 +46,7 @@ export const trueTrees: CheckerSpec = {
         }, built);
         if (!kept.equals(built))
           report(
-            `the tree of node${number + 1} for partition ${partitionText(partition)} is not that of its records`,
+            `the tree of node${number + 1} for partition ${partitionText(partition)} does not match its records`,
           );
       },
     };
@@ -77,7 +77,7 @@ export const replicasEqual: CheckerSpec = {
   }),
 };
 
-/** While a write is at some replicas and not yet at others they differ: one in so many is looked at. */
+/** Replicas differ while a write is in flight. One in this many stored records is checked at that moment. */
 const everyStored = 64;
 
 /** I62: if two replicas hold different versions of a key, one exchange of their trees finds its leaf. */
@@ -89,7 +89,7 @@ export const differencesFound: CheckerSpec = {
     let count = 0;
     return {
       stored: ({ key, partition }) => {
-        // A damaged record is in the tree until it is found.
+        // A corrupted record stays in the tree until it is detected.
         if (circumstances.hadRot) return;
         const { ringSize } = cluster.ring;
         if (quorum.n === 1 || ringSizeOf(partition) !== ringSize || ++count % everyStored !== 0) return;
@@ -112,14 +112,14 @@ export const differencesFound: CheckerSpec = {
   },
 };
 
-/** I61: when the cluster is at rest, the trees of all replicas are equal, so that the next exchange repairs nothing. */
+/** I61: once the cluster has settled, all replicas have equal trees, so the next exchange repairs nothing. */
 export const equalTreesAtRest: CheckerSpec = {
   id: 'I61',
   demand: 'After everything healed the trees of all replicas are equal, and nothing is left to repair.',
   notPromised: () => undefined,
   create: ({ cluster, circumstances, quorum, report }) => ({
     ended: () => {
-      // A damaged record is in the tree until it is found.
+      // A corrupted record stays in the tree until it is detected.
       if (circumstances.hadRot) return;
       const { ringSize } = cluster.ring;
       for (let home = 0; home < ringSize && quorum.n > 1; home++)
@@ -127,7 +127,7 @@ export const equalTreesAtRest: CheckerSpec = {
           if (leaves.size > 0)
             report(
               `an exchange of trees finds ${leaves.size} leaves of partition ${partitionText(partitionId(home, ringSize))} ` +
-                `to differ at ${partitionText(partitionId(position, ringSize))}, though the cluster is at rest`,
+                `to differ at ${partitionText(partitionId(position, ringSize))}, though the cluster has settled`,
             );
     },
   }),
@@ -174,10 +174,10 @@ function isBuilt(vnode: Vnode | undefined): boolean {
 /** I50: nothing, repair included, stores a key in a partition where it does not belong. */
 export const noForeignKey: CheckerSpec = {
   id: 'I50',
-  demand: 'A partition holds the keys of its own place and of the n - 1 before it, and no others.',
+  demand: 'A partition holds only the keys of its own position and the n - 1 positions before it.',
   notPromised: () => undefined,
   create: ({ quorum, report }) => {
-    /** By size of the ring: where keys belong. */
+    /** Caches the home position of each key, per ring size. */
     const homes = new Map<number, { placement: KeyPlacement; positions: Map<string, number> }>();
     const homeOf = (key: string, ringSize: number): number => {
       const known = homes.get(ringSize) ?? { placement: new KeyPlacement(ringSize), positions: new Map() };
@@ -221,7 +221,7 @@ export const noStaleOverwrite: CheckerSpec = {
 /** I46: a record that a node already has changes nothing when it arrives again, on any path. */
 export const repeatedChangesNothing: CheckerSpec = {
   id: 'I46',
-  demand: 'A record that comes a second time is not stored a second time.',
+  demand: 'A duplicate record is not stored again.',
   notPromised: () => undefined,
   create: ({ cluster, report }) => ({
     stored: ({ node, partition, key, version, isSame }) => {

@@ -9,7 +9,7 @@ import { type CheckerSpec, readableVersion, versionOf } from './checker.js';
 interface Known {
   readonly ring: Ring;
   readonly members: number;
-  /** When it was last in force; see Observation.tick. */
+  /** When the ring was last in use; see Observation.tick. */
   until: number;
 }
 
@@ -20,7 +20,7 @@ interface Known {
 class RingsInForce {
   readonly #cluster: SimulatedCluster;
   readonly #disturbances: LastDisturbed;
-  /** By content: the same ring is created anew with each change of anything else. */
+  /** Keyed by content, because an equal ring object is created on every unrelated state change. */
   readonly #known = new Map<string, Known>();
 
   constructor(cluster: SimulatedCluster, disturbances: LastDisturbed) {
@@ -29,12 +29,12 @@ class RingsInForce {
     this.#note(cluster.truth.state);
   }
 
-  /** Something about membership is new to a node. */
+  /** Called when a node's membership state changes. */
   changed(node: number): void {
     this.#note(this.#cluster.truth.stateOf(node));
   }
 
-  /** Call it regularly: ends older rings once all nodes use the same one. `now` is the time of that. */
+  /** Retires older rings once all nodes use the same one. Call this regularly with the current tick. */
   look(now: number): void {
     const { truth, machines } = this.#cluster;
     if (this.#disturbances.move === still) return;
@@ -71,13 +71,16 @@ function membersOf({ members }: ClusterState): number {
  */
 export const acknowledgedByW: CheckerSpec = {
   id: 'I52',
-  demand: 'An acknowledged write has been taken by w distinct members.',
+  demand: 'An acknowledged write was accepted by w distinct members.',
   notPromised: () => undefined,
   create: ({ cluster, disturbances, observation, quorum, report }) => {
     const rings = new RingsInForce(cluster, disturbances);
     /** Deletes that may still take effect, by coordinator and key. */
     const deletes = new Map<string, Set<Operation>>();
-    /** Deletes that overlap others like them: which tombstone is whose cannot be told. */
+    /**
+     * Deletes that overlap another with the same key and coordinator, so their tombstones cannot be told
+     * apart.
+     */
     const ambiguous = new WeakSet<Operation>();
     const likeIt = ({ node, key }: Operation) => {
       const known = deletes.get(`${node} ${key}`) ?? new Set();
@@ -98,13 +101,13 @@ export const acknowledgedByW: CheckerSpec = {
         if (operation.kind === 'get' || operation.result !== 'ok' || ambiguous.has(operation)) return;
         const version = versionOf(operation, observation, cluster);
         const key = observation.seen(operation.key);
-        // Of a write that was never stored, all its members had a newer one.
+        // If the write was never stored, every member that accepted it had a newer version.
         const takers = key.highestByNode.filter(
           (highest) => highest !== undefined && highest >= (version ?? ''),
         );
         const inForce = rings.since(operation.calledAt);
-        // A node asks for no more members than there are, as it sees it; and where a ring wraps, the primaries of a key
-        // may be fewer members than in another ring.
+        // A node requires no more members than it knows of. Also, where the ring wraps around, a key's
+        // primaries may span fewer members than in another ring.
         const needed = Math.min(
           quorum.w,
           cluster.machines[operation.node]?.node?.ring.members.length ?? 1,
@@ -112,7 +115,7 @@ export const acknowledgedByW: CheckerSpec = {
           ...inForce.map(({ ring }) => cluster.survey.distinctPrimaries(operation.key, quorum.n, ring)),
         );
         if (takers.length < needed)
-          report(`${describeOperation(operation)}, though ${takers.length} of ${needed} members took it`);
+          report(`${describeOperation(operation)}, though ${takers.length} of ${needed} members accepted it`);
       },
     };
   },
@@ -136,15 +139,15 @@ export const coordinatedOnce: CheckerSpec = {
   }),
 };
 
-/** I36: each request has exactly one reply within its deadline, or its connection ends. */
+/** I36: each request gets exactly one reply within its deadline, or its connection closes. */
 export const oneReply: CheckerSpec = {
   id: 'I36',
   demand: 'Each request has exactly one reply within its deadline.',
   notPromised: () => undefined,
   create: ({ cluster, requestTimeoutMs, slackMs, report }) => {
     /**
-     * By node: when it last thawed, or was slow, or the way to it was: nobody can be in time then. Or when it took
-     * no writes yet, after a start or a pause: a request that is not read has not begun.
+     * The last time at which each node could not be expected to reply on time: it was paused or slow, its
+     * link was slow, or it was not yet reading requests after a start or a pause.
      */
     const heldUntilMs: number[] = [];
     const allowedMs = (operation: Operation, untilMs: number) =>
@@ -190,13 +193,15 @@ export const boundedQueues: CheckerSpec = {
   },
 };
 
-/** I9: no fallback is used while all members can be reached and reply soon. */
+/** I9: no fallback is used while all members are reachable and responsive. */
 export const noNeedlessFallback: CheckerSpec = {
   id: 'I9',
   demand: 'While no member is down or slow, none stores a record of a partition that it does not own.',
   notPromised: () => undefined,
   create: ({ cluster, disturbances, isSteady, requestTimeoutMs, slackMs, report }) => {
-    /** When somebody was absent, or the ring another one, last: requests from before may be on their way still. */
+    /**
+     * The last time a member was unreachable or the ring differed. Requests from then may still be in flight.
+     */
     let lastAt = 0;
     let calmFromMs = 0;
     let lastEpoch: number | undefined;
@@ -211,7 +216,7 @@ export const noNeedlessFallback: CheckerSpec = {
       lastAt = at;
       calmFromMs = cluster.nowMs + requestTimeoutMs + slackMs;
     };
-    /** It will own the partition, and gets what is there. */
+    /** The next owner of a partition legitimately receives its records. */
     const isNextOwner = (node: number, partition: number) =>
       cluster.truth.state.decision.transitions.some(
         ({ position, nextOwner }) => position === positionOf(partition) && nextOwner === cluster.names[node],
@@ -223,7 +228,7 @@ export const noNeedlessFallback: CheckerSpec = {
         look();
       },
       stored: ({ node, partition, key }) => {
-        // A record of a ring of another size fills that.
+        // Records for a ring of another size are part of a resize.
         if (!isSteady || ringSizeOf(partition) !== cluster.ring.ringSize) return;
         if (cluster.survey.owner(partition) === node || isNextOwner(node, partition)) return;
         look();

@@ -10,17 +10,17 @@ import { type CheckerSpec, readableVersion, versionOf } from './checker.js';
 import { OwnDecisions } from './membership.js';
 
 /**
- * I43: a node deletes a record that it has handed over only when the new owner is in charge and has it on disk.
- * Tombstones of its own partitions may be collected.
+ * I43: a node deletes a handed-off record only when the new owner has taken over and has the record on disk.
+ * It may reap tombstones in its own partitions.
  */
 export const deletedWhenAcknowledged: CheckerSpec = {
   id: 'I43',
-  demand: 'What was handed over is deleted here only when its owner has it, durably.',
+  demand: 'A handed-off record is deleted only when its owner has stored it durably.',
   notPromised: () => undefined,
   create: ({ cluster, observation, quorum, report }) => {
-    /** By node: it has lost data, so that what it has acknowledged need not be there. */
+    /** Marks the nodes that have lost data, and so may lack records that they acknowledged. */
     const hasLost: boolean[] = [];
-    /** By key: the newest acknowledged version. */
+    /** The newest acknowledged version of each key. */
     const acknowledged = new Map<string, VersionText>();
     return {
       returned: (operation) => {
@@ -35,7 +35,8 @@ export const deletedWhenAcknowledged: CheckerSpec = {
       },
       removed: ({ node, partition: removed, key, version, isTombstone }) => {
         if (!cluster.truth.counts(node)) return;
-        // By its own ring, which may lag behind. What was of a ring that served before belongs to another partition.
+        // Use the node's own ring, which may be stale. A record from before a resize maps to a different
+        // partition.
         const { ring } = cluster.node(node);
         const partition = belongsTo(removed, key, ring.ringSize, quorum.n);
         const owner = cluster.names.indexOf(ring.members[ring.owners[positionOf(partition)]!]!);
@@ -46,19 +47,20 @@ export const deletedWhenAcknowledged: CheckerSpec = {
             );
           return;
         }
-        // A damaged record is worth nothing: whatever the owner has is as good.
+        // A corrupted record has no value, so whatever the owner has is at least as good.
         if (hasLost[owner] === true || version === undefined) return;
         const has = cluster.survey.durableVersion(owner, partition, key);
         if (has !== undefined && has >= version) return;
-        // What has gone over to the ring that serves is on its way from there.
+        // A record that was copied to the current ring on this node will be handed off from there.
         const isHere = (copy: HeldCopy) => copy.node === node && copy.partition === partition;
         if (
           partition !== removed &&
           cluster.survey.copies(key).some((copy) => isHere(copy) && copy.version! >= version)
         )
           return;
-        // So is what was copied to the ring of a resize that was given up, while its owner does not know that, or still
-        // writes it to the disk: no reply depends on that copy, if a quorum of others is durable.
+        // The same applies to a record copied for an aborted resize, while its owner has not heard of the
+        // abort or is still writing it to disk. No reply depends on that copy if a quorum of other copies is
+        // durable.
         const held = cluster.survey
           .copies(key)
           .filter((copy) => ringSizeOf(copy.partition) === ring.ringSize && copy.version! >= version);
@@ -79,7 +81,7 @@ export const deletedWhenAcknowledged: CheckerSpec = {
   },
 };
 
-/** The partition of a ring of that size to which a record of this one belongs. */
+/** Maps a record to its partition in a ring of the given size. */
 function belongsTo(partition: number, text: string, ringSize: number, copies: number): number {
   if (ringSizeOf(partition) === ringSize) return partition;
   const [from, to] = [ringSizeOf(partition), ringSize].map((size) => new KeyPlacement(size));
@@ -96,16 +98,16 @@ interface Handoff {
 }
 
 /**
- * I42: a new owner of a partition holds all that the old one held when the handoff was decided, or newer. Later writes
- * follow, and are deleted at the old owner only then (I43).
+ * I42: the new owner of a partition holds everything that the old owner held when the handoff was decided, or
+ * newer versions. Later writes are forwarded, and the old owner deletes them only afterwards (I43).
  */
 export const arrivesWhole: CheckerSpec = {
   id: 'I42',
-  demand: 'A partition has a new owner when that holds all that the old one held, or newer.',
+  demand: 'Ownership changes only when the new owner has all records of the old one, or newer.',
   notPromised: () => undefined,
   create: ({ cluster, report }) => {
     const decisions = new OwnDecisions(cluster);
-    /** By position and epoch of their decision. */
+    /** Keyed by ring position and decision epoch. */
     const handoffs = new Map<string, Handoff>();
     const nameOf = ({ position, since }: Transition) => `${position} ${since}`;
     const begin = (ringSize: number, { position, owner, nextOwner }: Transition): Handoff => {
@@ -120,7 +122,7 @@ export const arrivesWhole: CheckerSpec = {
     };
     const end = ({ from, to, partition, held }: Handoff) => {
       for (const [key, then] of held) {
-        // What a crash took back, or is damaged now, was not sent.
+        // Records that were lost in a crash or are now corrupted were not sent.
         const now = cluster.survey.durableVersion(from, partition, key);
         if (now === undefined) continue;
         const due = now < then ? now : then;
@@ -148,7 +150,8 @@ export const arrivesWhole: CheckerSpec = {
         const { transitions } = state.decision;
         const names = new Set(transitions.map(nameOf));
         for (const name of handoffs.keys()) if (!names.has(name)) handoffs.delete(name);
-        // What had arrived before one of the two lost its data is not sent again: the new owner is refilled.
+        // Records that arrived before either node lost its data are not sent again. Repair restores them
+        // instead.
         for (const transition of transitions)
           if (!handoffs.has(nameOf(transition)) && !isComplete(state, transition))
             handoffs.set(nameOf(transition), begin(state.ringSize, transition));
@@ -210,11 +213,11 @@ export const transferLimits: CheckerSpec = {
  */
 export const tombstonesReapedInTime: CheckerSpec = {
   id: 'I59',
-  demand: 'A tombstone goes when nobody holds anything older, and not before; and then it goes.',
+  demand: 'A tombstone is reaped eventually, but only when no node holds an older record.',
   notPromised: () => undefined,
   create: ({ cluster, report }) => ({
     removed: ({ node, partition, key, version, isTombstone }) => {
-      // A fallback hands over what it has: that is not the end of it.
+      // A fallback removes a tombstone after handing it off, which is not reaping.
       if (!isTombstone || version === undefined || cluster.survey.owner(partition) !== node) return;
       const older = cluster.survey
         .held(key)
@@ -227,7 +230,7 @@ export const tombstonesReapedInTime: CheckerSpec = {
     },
     ended: () => {
       const [left] = cluster.survey.tombstones();
-      // What nobody can read may be older than any tombstone, or one itself.
+      // An unreadable record may be older than any tombstone, or may be a tombstone itself.
       if (left !== undefined && !cluster.hasLostRecord)
         report(
           `node${left.node + 1} still keeps ${left.count} tombstones in partition ${partitionText(left.partition)}`,

@@ -1,6 +1,6 @@
 /**
- * A client's connection to a node over the simulated network, and operators' commands over such a connection. Commands
- * and replies take time, and a node that ends closes its connections.
+ * Client and admin connections to a node over the simulated network. Commands and replies are delayed, and a
+ * node's connections close when it exits.
  */
 import { ErrorReply, type Reply, ReplyParser } from '../../../client/index.js';
 import type { ClientSession } from '../../../commands/client-session.js';
@@ -9,15 +9,15 @@ import type { Scheduler } from './scheduler.js';
 import { eventTag, type SimulatedMachine } from './simulated-machine.js';
 import type { SimulatedNetwork } from './simulated-network.js';
 
-/** What a connection needs of the cluster that it leads into. */
+/** The parts of the cluster that a connection uses. */
 interface ConnectableCluster {
   readonly machines: readonly SimulatedMachine[];
   readonly scheduler: Scheduler;
   readonly network: SimulatedNetwork;
   readonly nowMs: number;
-  /** The node on a machine, which must run. */
+  /** Returns the node on a machine. The node must be running. */
   node(number: number): RkvNode;
-  /** Calls back when the node ends. */
+  /** Registers a callback for when the node exits. */
   onEnd(number: number, ended: () => void): void;
 }
 
@@ -26,7 +26,7 @@ interface ClientConnectionOptions {
   onClosed(): void;
 }
 
-/** The place of clients in the network's table of delays. */
+/** The index that represents clients in the network's delay table. */
 const clientPlace = -1;
 
 export class ClientConnection {
@@ -40,7 +40,7 @@ export class ClientConnection {
   #sendMs = 0;
   #replyMs = 0;
 
-  /** The node must run. */
+  /** The node must be running. */
   constructor(cluster: ConnectableCluster, node: number, options: ClientConnectionOptions) {
     this.#cluster = cluster;
     this.node = node;
@@ -61,7 +61,7 @@ export class ClientConnection {
     return this.#isClosed;
   }
 
-  /** Sends commands, each as words, together. */
+  /** Sends a pipeline of commands, each given as an array of arguments. */
   send(commands: readonly (readonly string[])[]): void {
     const { scheduler, network, machines } = this.#cluster;
     const machine = machines[this.node]!;
@@ -70,12 +70,12 @@ export class ClientConnection {
     machine.later(this.#sendMs - scheduler.nowMs, eventTag.client, () => {
       if (!this.#isClosed && machine.incarnation === this.#incarnation)
         machine.node?.clientBytes(this.#session, bytes, 0, bytes.length);
-      // As with links: the bytes are valid within the call.
+      // As on links, the buffer is valid only during the call. Overwrite it to expose code that retains it.
       bytes.fill(0xdb);
     });
   }
 
-  /** The client goes away. */
+  /** Closes the connection from the client side. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -106,7 +106,7 @@ export class ClientConnection {
   }
 
   #closedByNode(): void {
-    // What was already on its way is delivered first.
+    // Data already in flight is delivered first.
     this.#cluster.scheduler.after(5, eventTag.session + this.node, () => {
       if (this.#isClosed) return;
       this.#isClosed = true;
@@ -119,7 +119,7 @@ function commandBytes(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
 }
 
-/** A reply as one text; undefined for a null. */
+/** Converts a reply to a string, or to undefined for a null reply. */
 function textOf(reply: Reply): string | undefined {
   if (reply === null) return undefined;
   if (reply instanceof ErrorReply) return `-${reply.text}`;
@@ -128,28 +128,28 @@ function textOf(reply: Reply): string | undefined {
 }
 
 interface OperatorReply {
-  /** Whether it was done. */
+  /** Whether the command succeeded. */
   readonly ok: boolean;
-  /** Of a refusal: a word for programs. */
+  /** The error code, if the command was refused. */
   readonly code: string | undefined;
-  /** What people would read. */
+  /** The human-readable reply. */
   readonly text: string;
   readonly data: Readonly<Record<string, unknown>>;
 }
 
-/** An operator's command to a node, over a connection of its own, with its reply. */
+/** An admin command, sent to a node over its own connection, and its reply. */
 export class OperatorRequest {
   readonly node: number;
-  /** In lower case, without RKV. */
+  /** The command name in lower case, without the `RKV.` prefix. */
   readonly verb: string;
   readonly callMs: number;
   returnMs = Number.POSITIVE_INFINITY;
-  /** Undefined: there is none yet, or the connection has ended without one. */
+  /** Undefined until the reply arrives, or if the connection closed without one. */
   reply: OperatorReply | undefined;
   /** More than one reply came. */
   hasSecondReply = false;
 
-  /** The node must run. */
+  /** The node must be running. */
   constructor(
     cluster: ConnectableCluster,
     node: number,
@@ -176,7 +176,7 @@ export class OperatorRequest {
     connection.send([[...words, 'JSON']]);
   }
 
-  /** The reply is there, or there will be none. */
+  /** Whether the reply has arrived or the connection has closed. */
   get isOver(): boolean {
     return this.returnMs !== Number.POSITIVE_INFINITY;
   }

@@ -1,6 +1,7 @@
 /**
- * When each condition last held that suspends a promise. A checker excuses operations that began before that time, and
- * judges those that began afterwards. Times are those of Observation.tick; 0: never.
+ * Tracks when each condition that suspends a guarantee last held. Checkers excuse operations that began
+ * before that time and check those that began afterwards. Times are Observation.tick values, and 0 means
+ * never.
  */
 import type { SimulatedCluster } from './simulated-cluster.js';
 
@@ -8,15 +9,15 @@ import type { SimulatedCluster } from './simulated-cluster.js';
 export const still = Number.POSITIVE_INFINITY;
 
 export interface LastDisturbed {
-  /** A node has lost what it had acknowledged. */
+  /** A node lost acknowledged data. */
   readonly loss: number;
-  /** A member was removed without handing over, and not all members go by the ring without it yet. */
+  /** A member was removed without handoff, and some members still use a ring that includes it. */
   readonly removal: number;
-  /** Members go by different rings: partitions change hands. */
+  /** Members use different rings because partitions are changing owners. */
   readonly move: number;
   /** A member cannot be reached, or is slow, or fallbacks hold records that their primaries may lack. */
   readonly absence: number;
-  /** When something last happened that makes a member absent or brings it back. */
+  /** When a member last became unreachable or came back. */
   readonly lastAbsence: number;
 }
 
@@ -46,12 +47,17 @@ export class Disturbances implements LastDisturbed {
     this.lastAbsence = this.#tick();
   }
 
-  /** A member is heard again: requests go to it before it has what it missed. */
+  /**
+   * Records that a member is reachable again. It gets requests before it has received the writes that it
+   * missed.
+   */
   returned(): void {
     this.lastAbsence = this.#tick();
   }
 
-  /** Call it after anything that may begin a condition, and often enough to see it end. */
+  /**
+   * Updates the times. Call this after anything that may start a condition, and often enough to see it end.
+   */
   look(cluster: SimulatedCluster): void {
     const { owners } = cluster.truth.state.decision;
     if (this.#owners !== undefined && !areEqual(owners, this.#owners)) this.move = still;

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { emptyRecordView, type RecordView, type Storage, StorageError } from '../../../storage/index.js';
 
-/** 32 hexadecimal digits, whose order as text is the order of the versions. */
+/** A version as 32 hexadecimal digits, which sort in version order. */
 export type VersionText = string;
 
 /** A record that a node has put into one of its storages. */
@@ -14,9 +14,9 @@ export interface StoredRecord {
   readonly partition: number;
   readonly key: string;
   readonly version: VersionText;
-  /** Undefined: a tombstone. */
+  /** Undefined for a tombstone. */
   readonly value: string | undefined;
-  /** What the storage held of the key before. */
+  /** The version that the storage held before. */
   readonly before: VersionText | undefined;
   /** Whether the record that was there had the same content; set only if the versions are equal. */
   readonly isSame: boolean;
@@ -27,7 +27,7 @@ export interface RemovedRecord {
   readonly node: number;
   readonly partition: number;
   readonly key: string;
-  /** Undefined: the record was damaged. */
+  /** Undefined if the record was corrupted. */
   readonly version: VersionText | undefined;
   readonly isTombstone: boolean;
 }
@@ -36,7 +36,7 @@ export interface RemovedRecord {
 interface SeenWrite {
   readonly version: VersionText;
   readonly value: string | undefined;
-  /** The id in the version: the node that coordinated it. */
+  /** The id of the coordinating node, taken from the version. */
   readonly coordinator: string;
   /** When it was first stored, as counted by `tick`. */
   readonly seenAt: number;
@@ -45,22 +45,22 @@ interface SeenWrite {
 interface SeenKey {
   readonly key: string;
   readonly writes: Map<VersionText, SeenWrite>;
-  /** Those of them that are tombstones, in the order in which they were seen. */
+  /** The tombstones among the writes, in the order in which they were seen. */
   readonly tombstones: SeenWrite[];
-  /** By node: the highest version that it has ever stored. */
+  /** The highest version that each node has ever stored. */
   readonly highestByNode: (VersionText | undefined)[];
   highestTombstone: VersionText | undefined;
 }
 
 interface ObservationOptions {
   onStored(record: StoredRecord): void;
-  /** A record was removed physically: no tombstone is left. */
+  /** Called when a record is physically removed, leaving no tombstone. */
   onRemoved(record: RemovedRecord): void;
 }
 
 export class Observation {
   readonly keys = new Map<string, SeenKey>();
-  /** Values to the version under which they were first stored; values are unique. */
+  /** Maps each value, which is unique, to the version under which it was first stored. */
   readonly versionOfValue = new Map<string, VersionText>();
   readonly #options: ObservationOptions;
   #count = 0;
@@ -69,7 +69,7 @@ export class Observation {
     this.#options = options;
   }
 
-  /** Counts what happens, so that of two things it is known which was first. */
+  /** Advances a logical clock that totally orders the events of a run. */
   tick(): number {
     return ++this.#count;
   }
@@ -83,7 +83,7 @@ export class Observation {
     return seen;
   }
 
-  /** The same storage, seen. */
+  /** Wraps a storage so that its writes and removals are recorded. */
   wrap(storage: Storage, node: number, partition: number): Storage {
     return new ObservedStorage(storage, {
       put: (key, record, before) => this.#stored(node, partition, key, record, before),
@@ -144,10 +144,10 @@ export function valueText({ tombstone, value, valueStart, valueEnd }: RecordView
   return tombstone ? undefined : value.toString('latin1', valueStart, valueEnd);
 }
 
-/** What a record was, for when its view shows another one. */
+/** A copy of a record that stays valid after its view is reused. */
 interface RecordText {
   readonly version: VersionText;
-  /** Undefined: a tombstone. */
+  /** Undefined for a tombstone. */
   readonly value: string | undefined;
 }
 
@@ -235,7 +235,7 @@ class ObservedStorage implements Storage {
   }
 }
 
-/** As `get`; a damaged record is none. */
+/** Like `get`, but treats a corrupted record as missing. */
 export function isFound(storage: Storage, key: Buffer, start: number, end: number, out: RecordView): boolean {
   try {
     return storage.get(key, start, end, out);

@@ -1,4 +1,4 @@
-/** Operators' commands to a simulated cluster in tests, and the states that they lead to. */
+/** Test helpers that send admin commands to a simulated cluster and wait for the result. */
 import { expect } from 'vitest';
 import { nodeName } from '../../../ring/index.js';
 import type { SimulatedClient } from './simulated-client.js';
@@ -18,7 +18,7 @@ export function admin(cluster: SimulatedCluster, number: number, ...words: strin
   return ask(cluster, cluster.client(number), ...words);
 }
 
-/** Joins nodes 2 and on to the first by plan and commit. */
+/** Joins all other nodes to the first one, then plans and commits. */
 export function joinAll(cluster: SimulatedCluster, nodes: number): void {
   for (let number = 1; number < nodes; number++)
     expect(admin(cluster, number, 'RKV.JOIN', '127.0.0.1:7001')).toBe(
@@ -29,7 +29,7 @@ export function joinAll(cluster: SimulatedCluster, nodes: number): void {
   settle(cluster, nodes);
 }
 
-/** Until the nodes are valid members of one settled cluster, in the view of each. */
+/** Runs until every node sees all of them as valid members of one settled cluster. */
 export function settle(cluster: SimulatedCluster, members: number, numbers = range(members)): void {
   cluster.runUntil(`${members} members settle`, () =>
     numbers.every((number) => {

@@ -1,7 +1,7 @@
 /**
- * Chance for the simulation: independent streams of one seed (sfc32, by Chris Doty-Humphrey, as in PractRand).
- * Each use has a stream of its own, named after it, so that to draw more in one (a fault left out, a client
- * less) does not reshuffle the others. No logarithm and no power: those differ between versions of V8.
+ * Independent random streams derived from one seed (sfc32 by Chris Doty-Humphrey, as in PractRand). Each use
+ * has its own named stream, so removing a fault or a client does not change the numbers in other streams.
+ * Logarithms and powers are avoided because their results differ between V8 versions.
  */
 
 export class RandomStream {
@@ -21,12 +21,12 @@ export class RandomStream {
     for (let i = 0; i < 15; i++) this.word();
   }
 
-  /** A stream of the same seed that does not depend on what was drawn here. */
+  /** Returns a stream with the same seed that is independent of how much this one has been used. */
   fork(name: string): RandomStream {
     return new RandomStream(this.#seed, `${this.#name}/${name}`);
   }
 
-  /** 32 bits. */
+  /** Returns 32 random bits. */
   word(): number {
     const sum = (this.#a + this.#b + this.#counter) | 0;
     this.#counter = (this.#counter + 1) | 0;
@@ -37,12 +37,12 @@ export class RandomStream {
     return sum >>> 0;
   }
 
-  /** From 0 up to 1. */
+  /** Returns a number in [0, 1). */
   fraction(): number {
     return this.word() / 0x1_0000_0000;
   }
 
-  /** An integer from 0 up to `end`. */
+  /** Returns an integer in [0, end). */
   below(end: number): number {
     return Math.floor(this.fraction() * end);
   }
@@ -59,7 +59,7 @@ export class RandomStream {
     return from[this.below(from.length)]!;
   }
 
-  /** The same entries in an order drawn by chance. */
+  /** Returns a shuffled copy. */
   shuffled<T>(from: readonly T[]): T[] {
     const result = [...from];
     for (let i = result.length - 1; i > 0; i--) {

@@ -1,5 +1,5 @@
 /**
- * Reads the storages of all nodes at once, to find all copies of a key, for checkers and for the output of stories.
+ * Reads the storages of all nodes at once, to find all copies of a key, for checkers and for the output of scenarios.
  */
 import { KeyPlacement, partitionId, positionOf, type Ring, ringSizeOf } from '../../../ring/index.js';
 import { emptyRecordView, type RecordView, type Storage } from '../../../storage/index.js';
@@ -8,9 +8,9 @@ import { isFound, type VersionText, valueText, versionText } from './observation
 export interface HeldCopy {
   readonly node: number;
   readonly partition: number;
-  /** Undefined: nothing is held, not even a tombstone. */
+  /** Undefined if the node has neither a value nor a tombstone. */
   readonly version: VersionText | undefined;
-  /** Undefined: nothing, or a tombstone. */
+  /** Undefined if the key is missing or deleted. */
   readonly value: string | undefined;
 }
 
@@ -20,17 +20,17 @@ interface ReplicaSurveyOptions {
   ring(): Ring;
   /** Whether the node is in the cluster; storages of others are ignored. */
   isIn(node: number): boolean;
-  /** The number of the node that is this member of the ring. */
+  /** Returns the node number of a ring member. */
   nodeOf(ring: Ring, member: number): number;
-  /** What is on the disk of a node, synced; undefined: nodes keep everything in memory. */
+  /** Returns a node's synced on-disk data. Omitted when nodes keep everything in memory. */
   durable?(node: number): ReadonlyMap<number, Storage>;
 }
 
 export class ReplicaSurvey {
   readonly #options: ReplicaSurveyOptions;
-  /** By node: the storages of its process, by partition. */
+  /** The live storages of each node, keyed by partition. */
   readonly #storages: Map<number, Storage>[];
-  /** Keys to their home positions, on a ring of this size. */
+  /** Caches each key's home position for the current ring size. */
   #homes = new Map<string, number>();
   #placement: KeyPlacement | undefined;
 
@@ -52,7 +52,7 @@ export class ReplicaSurvey {
     return this.#storages[node]!;
   }
 
-  /** The primaries of a key, and what each holds of it. */
+  /** Returns the primaries of a key with the copy that each holds. */
   primaries(key: string, n: number): HeldCopy[] {
     const ring = this.#options.ring();
     const first = this.#homeOf(key, ring);
@@ -64,13 +64,13 @@ export class ReplicaSurvey {
     });
   }
 
-  /** All copies of a key that any running node holds, of whatever partition. */
+  /** Returns all copies of a key on running nodes, in any partition. */
   copies(key: string): HeldCopy[] {
     const bytes = Buffer.from(key, 'latin1');
     return this.#storages.flatMap((storages, node) => copiesIn(storages, node, bytes));
   }
 
-  /** As `copies`, and what is on the disks of nodes, synced, whether or not they run. */
+  /** Like `copies`, but also includes synced on-disk copies, even on stopped nodes. */
   held(key: string): HeldCopy[] {
     const { durable, isIn } = this.#options;
     const bytes = Buffer.from(key, 'latin1');
@@ -104,7 +104,7 @@ export class ReplicaSurvey {
     return this.#ownerOf(this.#options.ring(), partition);
   }
 
-  /** How many nodes the primaries of a key are, by the ring that there is or by another one. */
+  /** Counts the distinct nodes among a key's primaries, in the current ring by default. */
   distinctPrimaries(key: string, n: number, ring = this.#options.ring()): number {
     const { owners, ringSize } = ring;
     const first = this.#homeOf(key, ring);
@@ -114,8 +114,8 @@ export class ReplicaSurvey {
   }
 
   /**
-   * The newest version of a key that is left, whether or not nodes crash now. What a node has deleted is not, though
-   * that may not be on its disk yet.
+   * Returns the newest version of a key that survives whether or not nodes crash now. A record that a node
+   * has removed does not count, even if the removal is not yet synced.
    */
   newestDurable(key: string): VersionText | undefined {
     const { durable } = this.#options;
@@ -134,7 +134,7 @@ export class ReplicaSurvey {
     return newest;
   }
 
-  /** The version of a key that a node would keep of a partition if it crashed now. */
+  /** Returns the version of a key in a partition that the node would keep if it crashed now. */
   durableVersion(node: number, partition: number, key: string): VersionText | undefined {
     const storages = this.#options.durable?.(node) ?? this.#storages[node]!;
     return heldIn(storages.get(partition), node, partition, Buffer.from(key, 'latin1')).version;
@@ -154,14 +154,14 @@ export class ReplicaSurvey {
     return home;
   }
 
-  /** -1 for a partition of another ring than this one. */
+  /** Returns -1 if the partition belongs to a ring of another size. */
   #ownerOf(ring: Ring, partition: number): number {
     if (ringSizeOf(partition) !== ring.ringSize) return -1;
     return this.#options.nodeOf(ring, ring.owners[positionOf(partition)]!);
   }
 }
 
-/** What a node holds of a key, in some of its storages by partition. */
+/** Returns a node's copies of a key in the given storages. */
 function copiesIn(storages: Iterable<[number, Storage]>, node: number, key: Buffer): HeldCopy[] {
   const copies: HeldCopy[] = [];
   for (const [partition, storage] of storages) {
@@ -178,5 +178,5 @@ function heldIn(storage: Storage | undefined, node: number, partition: number, k
   return { node, partition, version: versionText(view), value: valueText(view) };
 }
 
-// One view for all calls: nothing here is asynchronous.
+// All calls share one view, which is safe because nothing here is asynchronous.
 const view: RecordView = emptyRecordView();

@@ -4,7 +4,7 @@ import { RandomStream } from './random-stream.js';
 import { Scheduler } from './scheduler.js';
 
 describe('a scheduler', () => {
-  it('runs events in the order of their times, and those of one time as they were added', () => {
+  it('runs events in time order, and simultaneous events in insertion order', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(20), { maxLength: 60 }), (delays) => {
         const scheduler = new Scheduler();
@@ -20,7 +20,7 @@ describe('a scheduler', () => {
     );
   });
 
-  it('runs what an event adds for its own moment behind what was there for it, and before all that is later', () => {
+  it('runs a zero-delay event after those already due and before later ones', () => {
     const scheduler = new Scheduler();
     const ran: string[] = [];
     const event = (name: string) => () => ran.push(name);
@@ -38,7 +38,7 @@ describe('a scheduler', () => {
     expect(ran).toEqual(['there', 'added', 'added second', 'added by that', 'later']);
   });
 
-  it('runs what events add, and nothing beyond the end', () => {
+  it('runs events that other events add, but none past the end time', () => {
     const scheduler = new Scheduler();
     const ran: number[] = [];
     const again = () => {
@@ -52,8 +52,8 @@ describe('a scheduler', () => {
   });
 });
 
-describe('a stream of chance', () => {
-  it('repeats itself, and differs by seed and by name', () => {
+describe('a random stream', () => {
+  it('is reproducible, and differs by seed and by name', () => {
     const draw = (seed: number, name: string) =>
       Array.from(
         { length: 4 },
@@ -68,7 +68,7 @@ describe('a stream of chance', () => {
     expect(draw(1, 'disk')).not.toEqual(draw(1 + 2 ** 32, 'disk'));
   });
 
-  it('forks into streams that do not care what the others draw', () => {
+  it('forks into independent streams', () => {
     const [a, b] = [new RandomStream(1, 'a'), new RandomStream(1, 'a')];
     for (let i = 0; i < 10; i++) a.word();
     expect(a.fork('x').word()).toBe(b.fork('x').word());

@@ -7,23 +7,23 @@ import { hashText } from './random-stream.js';
 export class Scheduler {
   nowMs = 0;
   readonly trace = new TraceHash();
-  // Parallel arrays: an object per event would be most of the garbage of a run.
+  // Parallel arrays avoid an object per event, which would be most of a run's garbage.
   readonly #times: number[] = [];
   readonly #orders: number[] = [];
   readonly #tags: number[] = [];
   readonly #runs: (() => void)[] = [];
-  /** Events for the moment at which they were added, as every fourth is: they need no place among the others. */
+  /** About a quarter of all events have no delay. They bypass the heap and use this queue. */
   readonly #dueTags: number[] = [];
   readonly #dueRuns: (() => void)[] = [];
   #order = 0;
   #isStopped = false;
 
-  /** Events that wait. */
+  /** The number of pending events. */
   get length(): number {
     return this.#times.length + this.#dueRuns.length;
   }
 
-  /** Runs something `ms` from now. The tag says in the trace what kind of event it is, and of which node. */
+  /** Schedules a callback `ms` from now. The tag identifies the kind of event and its node in the trace. */
   after(ms: number, tag: number, run: () => void): void {
     const time = this.nowMs + (ms > 0 ? ms : 0);
     if (time === this.nowMs) {
@@ -42,22 +42,22 @@ export class Scheduler {
     this.#set(at, time, order, tag, run);
   }
 
-  /** Runs every event up to a time, and makes it that time; unless one of them stops it. */
+  /** Runs all events up to `endMs` and advances the clock to it, unless an event calls `stop`. */
   runUntil(endMs: number): void {
     this.#isStopped = false;
     while (this.#runNext(endMs)) if (this.#isStopped) return;
     this.nowMs = endMs;
   }
 
-  /** Ends `runUntil` behind the event that is running. */
+  /** Makes `runUntil` return after the current event. */
   stop(): void {
     this.#isStopped = true;
   }
 
-  /** Runs one event; false if none is left up to a time. */
+  /** Runs the next event. Returns false if there is none up to `endMs`. */
   #runNext(endMs: number): boolean {
     const time = this.#times[0] ?? Number.POSITIVE_INFINITY;
-    // What is in the heap for this moment was added before this moment came.
+    // Heap events for the current time were added earlier than the zero-delay events, so they run first.
     if (this.#dueRuns.length > 0 && time > this.nowMs) this.#runDue();
     else if (time <= endMs) this.#runFirst(time);
     else return false;
@@ -124,7 +124,7 @@ class TraceHash {
   #high = 0x01000193;
   #events = 0;
 
-  /** Events that were folded in. */
+  /** The number of events hashed so far. */
   get events(): number {
     return this.#events;
   }

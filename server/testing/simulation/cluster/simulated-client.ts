@@ -1,4 +1,4 @@
-/** A client in the simulation: sends commands, collects replies in the order in which they come. */
+/** A simulated client that sends commands and collects the replies in arrival order. */
 import { ErrorReply, type Reply, ReplyParser } from '../../../client/index.js';
 import type { ClientSession } from '../../../commands/client-session.js';
 import type { ClientPort } from '../../../environment.js';
@@ -11,7 +11,9 @@ interface SimulatedClientOptions {
 }
 
 export class SimulatedClient {
-  /** Replies as text: bulk strings and errors as they are, nulls as `nil`, arrays with blanks between. */
+  /**
+   * Replies as text. Bulk strings and errors are unchanged, nulls are `nil`, and arrays are space-separated.
+   */
   readonly replies: string[] = [];
   isClosed = false;
   /** While false, what is written to the client stays unread. */
@@ -26,7 +28,7 @@ export class SimulatedClient {
     this.#session = options.open(this.#port());
   }
 
-  /** Sends a command given as words. */
+  /** Sends one command. */
   send(...words: string[]): void {
     const parts = words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`);
     this.sendBytes(`*${words.length}\r\n${parts.join('')}`);
@@ -36,18 +38,18 @@ export class SimulatedClient {
     this.#options.send(this.#session, Buffer.from(bytes, 'latin1'));
   }
 
-  /** What was written to it and not read. */
+  /** The number of bytes that the client has received but not read. */
   get unreadBytes(): number {
     return this.#unread.reduce((sum, bytes) => sum + bytes.length, 0);
   }
 
-  /** The client ends the connection. */
+  /** Closes the connection from the client side. */
   close(): void {
     this.isClosed = true;
     this.#options.closed(this.#session);
   }
 
-  /** Reads what was left unread, and goes on reading. */
+  /** Reads the buffered bytes and resumes reading. */
   readOn(): void {
     this.isReading = true;
     for (const bytes of this.#unread.splice(0)) this.#parse(bytes);

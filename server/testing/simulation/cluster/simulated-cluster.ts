@@ -1,6 +1,6 @@
 /**
- * A whole cluster in one process: the nodes themselves, on a network of queues, with one simulated clock
- * and one seed. The same seed gives the same run.
+ * A whole cluster in one process: real nodes on a simulated network, with one simulated clock and one seed.
+ * The same seed gives the same run.
  */
 import assert from 'node:assert/strict';
 import type { JoinResult } from '../../../admin/join.js';
@@ -37,27 +37,27 @@ export interface SimulatedClusterOptions {
   readonly handoffLimits?: Partial<HandoffLimits>;
   readonly network?: Partial<NetworkTimes>;
   readonly membershipTimes?: Partial<MembershipTimes>;
-  /** Each node begins as a cluster of its own; the default is one cluster of all of them. */
+  /** Starts each node as its own cluster. By default all nodes form one cluster. */
   readonly areAlone?: boolean;
-  /** So many of the first nodes form a cluster, and the others begin alone; default: all. */
+  /** The number of nodes in the initial cluster; the rest start alone. Defaults to all. */
   readonly members?: number;
-  /** Node numbers to the cluster id that they think is theirs, to have strangers. */
+  /** Overrides the cluster id of some nodes, to simulate nodes from another cluster. */
   readonly clusterIds?: Readonly<Record<number, string>>;
-  /** Who may do what at each node; default: everybody everything. */
+  /** The access rules of every node. By default everything is allowed. */
   readonly access?: Access;
   /** How long the next sync of a node's disk takes; without it, nodes keep everything in memory. */
   readonly syncMs?: (node: number) => number;
-  /** Makes the storages of nodes that keep everything in memory; default: rkv's own. */
+  /** Creates the storages of in-memory nodes. Defaults to rkv's own engine. */
   readonly createMemory?: ((partition: number, node: string) => Storage) | undefined;
   /** Commands that users have defined for the vnodes. */
   readonly vnodeCommands?: VnodeCommands;
-  /** Wraps each storage that a node makes, to see what is put there. */
+  /** Wraps each storage that a node creates, to observe its writes. */
   readonly wrapStorage?: (storage: Storage, node: number, partition: number) => Storage;
-  /** A node has lost what it held. */
+  /** Called when a node loses data. */
   readonly onDataLost?: (node: number) => void;
-  /** A node has saved its cluster state, and may send it to others from now on. Only with disks. */
+  /** Called when a node has saved its cluster state and may send it to others. Requires disks. */
   readonly onClusterSaved?: (node: number) => void;
-  /** Default: keep all in `logs`. */
+  /** Receives log events. By default they are collected in `logs`. */
   readonly onLog?: (node: number, event: LogEvent) => void;
 }
 
@@ -68,19 +68,19 @@ export class SimulatedCluster {
   readonly logs: (LogEvent & { node: number })[] = [];
   /** Results of requested joins. */
   readonly joins: JoinResult[] = [];
-  /** All commands of operators, in order. */
+  /** All admin commands, in order. */
   readonly operatorRequests: OperatorRequest[] = [];
   readonly scheduler = new Scheduler();
   readonly machines: readonly SimulatedMachine[];
   readonly network: SimulatedNetwork;
-  /** By node; none without `syncMs`. */
+  /** One disk per node. Empty without `syncMs`. */
   readonly disks: readonly SimulatedDisk[];
   readonly survey: ReplicaSurvey;
-  /** Who is in the cluster, and what was decided last. */
+  /** The actual membership and the latest decision. */
   readonly truth: TrueCluster;
   readonly #options: SimulatedClusterOptions;
   readonly #nodeRandom: RandomStream;
-  /** By node: functions to call when it ends. */
+  /** The exit listeners of each node. */
   readonly #endListeners: (() => void)[][];
 
   constructor(options: SimulatedClusterOptions) {
@@ -127,7 +127,7 @@ export class SimulatedCluster {
     return this.scheduler.nowMs;
   }
 
-  /** The ring as it was decided last. */
+  /** The ring of the latest decision. */
   get ring(): Ring {
     return this.truth.ring;
   }
@@ -145,12 +145,12 @@ export class SimulatedCluster {
     return node;
   }
 
-  /** Lets `ms` pass. */
+  /** Advances simulated time by `ms`. */
   run(ms: number): void {
     this.scheduler.runUntil(this.nowMs + ms);
   }
 
-  /** Lets time pass until something is so; fails after `limitMs`. */
+  /** Advances simulated time until the condition holds. Throws after `limitMs`. */
   runUntil(what: string, isSo: () => boolean, limitMs = 20_000): void {
     const endMs = this.nowMs + limitMs;
     while (!isSo()) {
@@ -159,7 +159,7 @@ export class SimulatedCluster {
     }
   }
 
-  /** Until every node that runs sees every other. */
+  /** Runs until all nodes are connected to each other. */
   form(): void {
     this.runUntil('all links up', () => this.machines.every((machine) => machine.node?.isReady === true));
   }
@@ -179,26 +179,26 @@ export class SimulatedCluster {
     return this.names[number]!;
   }
 
-  /** Where a node serves clients. */
+  /** Returns a node's client address. */
   placeOf(number: number): string {
     const { host, clientPort } = this.machines[number]!.address;
     return `${host}:${clientPort}`;
   }
 
-  /** Calls once when a node that runs ends. */
+  /** Registers a one-time listener for the exit of a running node. */
   onEnd(number: number, listener: () => void): void {
     this.#endListeners[number]!.push(listener);
   }
 
   /**
-   * Ends a node at once; its connections break, and its memory is gone. Of what its disk has not synced, the
-   * `kept` oldest operations are there all the same. False if it does not run.
+   * Crashes a node: its connections break and its memory is lost. The oldest `kept` unsynced disk operations
+   * survive. Returns false if the node is not running.
    */
   crash(number: number, kept = 0): boolean {
     return this.#end(number, (disk) => disk?.crash(kept), this.disks.length === 0);
   }
 
-  /** As `crash`, and what it had on its disk is gone, too. */
+  /** Like `crash`, but also erases the disk. */
   wipe(number: number): boolean {
     if (this.machines[number]!.node !== undefined) this.truth.forget(number);
     return this.#end(number, (disk) => disk?.wipe(), true);
@@ -217,21 +217,21 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** A record on the disk of a node is damaged; false if it has none. */
+  /** Corrupts a record on a node's disk. Returns false if there is none. */
   rot(number: number, index: number): boolean {
     if (this.disks[number]?.rot(index) !== true) return false;
     this.#options.onDataLost?.(number);
     return true;
   }
 
-  /** As `restart`; false if the node runs. */
+  /** Like `restart`, but returns false if the node is already running. */
   start(number: number): boolean {
     if (this.machines[number]!.node !== undefined) return false;
     this.restart(number);
     return true;
   }
 
-  /** Starts a node that does not run, with empty memory, or with what is on its disk. */
+  /** Starts a stopped node from the data on its disk, if it has one. */
   restart(number: number): void {
     const machine = this.machines[number]!;
     assert(machine.node === undefined, `node ${number} does not run`);
@@ -281,7 +281,7 @@ export class SimulatedCluster {
     this.#tick(machine);
   }
 
-  /** Sends an operator's command to a node, with a reply as JSON; undefined if the node is down or paused. */
+  /** Sends an admin command that replies in JSON. Returns undefined if the node is down or paused. */
   operate(
     number: number,
     words: readonly string[],
@@ -301,7 +301,7 @@ export class SimulatedCluster {
     machine.at(() => machine.node?.join({ host, port: clientPort }, (result) => this.joins.push(result)));
   }
 
-  /** Stops a node's time, as SIGSTOP does; everything that comes waits. */
+  /** Pauses a node as SIGSTOP does. Incoming events are queued. */
   freeze(number: number): boolean {
     const machine = this.machines[number]!;
     if (machine.node === undefined || machine.isFrozen) return false;
@@ -316,35 +316,35 @@ export class SimulatedCluster {
     return true;
   }
 
-  /** Loses everything between two nodes, in both directions, without telling them. */
+  /** Silently drops all traffic between two nodes, in both directions. */
   cut(a: number, b: number): void {
     this.network.cut(a, b);
     this.network.cut(b, a);
   }
 
-  /** Ends all cuts. The connections that lost bytes break now, as retransmission would find. */
+  /** Removes all cuts. Connections that lost bytes are reset, as they would be on retransmission. */
   heal(): void {
     this.network.heal();
   }
 
-  /** What a node begins with: the cluster of all, or itself. */
+  /** Returns a node's initial state: the shared cluster, or a cluster of its own. */
   #firstState(number: number): ClusterState {
     const { areAlone, clusterIds, members = this.names.length } = this.#options;
     const name = this.names[number]!;
     const isAlone = areAlone === true || number >= members;
-    // Each time it begins alone, its cluster has a new id.
+    // A node that starts alone gets a new cluster id each time.
     const restarts = this.machines[number]!.incarnation - 1;
     const alone = restarts === 0 ? `sim-${number + 1}` : `sim-${number + 1}-${restarts}`;
     if (isAlone) return this.#formedState(clusterIds?.[number] ?? alone, [name]);
     return this.#formedState(clusterIds?.[number] ?? 'sim', this.names.slice(0, members));
   }
 
-  /** Ring files are written at once, or not at all. */
+  /** Ring files are written atomically. */
   #saver(number: number, disk: SimulatedDisk): (cluster: SavedCluster) => void {
     return (cluster) => {
       if (disk.isFull || disk.hasFailed) {
         this.truth.refuse(number);
-        throw new Error('the disk takes nothing');
+        throw new Error('the disk rejects writes');
       }
       this.truth.save(number, cluster);
       this.#options.onClusterSaved?.(number);

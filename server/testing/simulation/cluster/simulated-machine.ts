@@ -1,13 +1,12 @@
 /**
- * One machine of the simulation: the process that runs on it, or nothing, and its clocks. Whatever happens at a
- * machine goes through `later` or `at`: so it waits while the machine is frozen, and is lost if the process has
- * ended by then.
+ * A simulated machine, with its clocks and at most one process. All events on a machine go through `later` or
+ * `at`, so they are queued while it is paused and dropped if the process has exited.
  */
 import type { MemberAddress } from '../../../membership/index.js';
 import type { RkvNode } from '../../../node/index.js';
 import type { Scheduler } from './scheduler.js';
 
-/** Kinds of events, as they are folded into the trace; the machine's number is added. */
+/** Event kinds for the trace hash. The machine number is added to the tag. */
 export const eventTag = {
   tick: 0x100,
   flush: 0x200,
@@ -30,19 +29,19 @@ export function machineAt(clientPort: number): number {
 export class SimulatedMachine {
   readonly number: number;
   node: RkvNode | undefined;
-  /** Counts the processes that ran here, from 1: events for an earlier one are dropped. */
+  /** Counts process starts, from 1. Events for an earlier incarnation are dropped. */
   incarnation = 1;
   flushIsDue = false;
-  /** Added to what arrives and what is sent: a machine that is busy with something else. */
+  /** Extra delay on all incoming and outgoing messages, to simulate a busy machine. */
   slowMs = 0;
   /** Added to every sync of its disk. */
   slowSyncMs = 0;
-  /** How far its wall clock is ahead, and how fast it gets further. */
+  /** The offset of the wall clock, and the rate at which the offset grows. */
   clockOffsetMs = 0;
   clockDriftPpm = 0;
   readonly #scheduler: Scheduler;
   #isFrozen = false;
-  /** Events that came while it was frozen. */
+  /** Events that arrived while the machine was paused. */
   #backlog: (() => void)[] = [];
 
   constructor(number: number, scheduler: Scheduler) {
@@ -50,7 +49,7 @@ export class SimulatedMachine {
     this.#scheduler = scheduler;
   }
 
-  /** Where it would be if there were a network. */
+  /** The address that the node would have on a real network. */
   get address(): MemberAddress {
     const clientPort = firstPort + this.number;
     return { host: '127.0.0.1', clientPort, linkPort: clientPort + 1000 };
@@ -65,7 +64,7 @@ export class SimulatedMachine {
     return wallStartMs + Math.floor(nowMs + this.clockOffsetMs + (nowMs * this.clockDriftPpm) / 1_000_000);
   }
 
-  /** The process ends at once: what was under way is lost. */
+  /** Kills the process. Its pending events are lost. */
   end(): void {
     this.node = undefined;
     this.incarnation++;
@@ -83,7 +82,10 @@ export class SimulatedMachine {
     for (const event of this.#backlog.splice(0)) event();
   }
 
-  /** Runs something now, or when the machine thaws; nothing if its process has ended by then. */
+  /**
+   * Runs an event now, or on resume if the machine is paused. The event is dropped if the process exits
+   * first.
+   */
   at(event: () => void): void {
     if (!this.#isFrozen) {
       event();

@@ -1,7 +1,7 @@
 /**
- * The network between the machines: connections that deliver bytes in order, late, in pieces, or not at all.
- * As with TCP, what is lost ends the connection in the end, and nothing is delivered twice or out of order
- * within one; between two connections any order is possible. Cuts have a direction.
+ * The simulated network. Connections deliver bytes in order, but may delay, split or drop them. As with TCP,
+ * loss eventually closes the connection, and a connection does not reorder or duplicate data. There is no
+ * ordering between connections. Cuts are directional.
  */
 
 import { crc32 } from 'node:zlib';
@@ -15,15 +15,18 @@ import type { Scheduler } from './scheduler.js';
 import { eventTag, type SimulatedMachine } from './simulated-machine.js';
 
 export interface NetworkTimes {
-  /** A delay is drawn from `delayMinMs` up to that and `delaySpreadMs`. */
+  /** Delays are uniform between `delayMinMs` and `delayMinMs + delaySpreadMs`. */
   readonly delayMinMs: number;
   readonly delaySpreadMs: number;
-  /** This share of the delays is longer by the factor. */
+  /** The fraction of delays that are multiplied by `tailFactor`. */
   readonly tailShare: number;
   readonly tailFactor: number;
-  /** This share of the chunks arrives in two pieces. */
+  /** The fraction of chunks that arrive in two pieces. */
   readonly splitShare: number;
-  /** This share of the chunks is delivered twice, as no TCP does: for what must not depend on that. */
+  /**
+   * The fraction of chunks that are delivered twice. TCP never does this; it tests that messages are
+   * idempotent.
+   */
   readonly duplicateShare: number;
 }
 
@@ -41,13 +44,13 @@ interface Connection {
   readonly from: number;
   readonly to: number;
   readonly target: SimulatedMachine;
-  /** The connection as the target sees it; there when the first bytes are sent. */
+  /** The target's end of the connection. It is created when the first bytes are sent. */
   incoming: IncomingLink | undefined;
   readonly close: (reason: string) => void;
-  /** The next chunk has a bit turned over. */
+  /** Whether to flip a bit in the next chunk. */
   isCorrupting: boolean;
   isOpen: boolean;
-  /** When the last chunk arrives: what is sent later never arrives earlier. */
+  /** The arrival time of the last chunk. Later chunks never arrive before it. */
   arriveMs: number;
 }
 
@@ -58,11 +61,11 @@ export class SimulatedNetwork {
   readonly #machines: readonly SimulatedMachine[];
   readonly #connections = new Set<Connection>();
   readonly #cuts = new Set<number>();
-  /** Directed pairs to the factor by which they are slower. */
+  /** The slowdown factor of each directed pair of nodes. */
   readonly #slow = new Map<number, number>();
-  /** No delay is much longer than the others: everything has healed. */
+  /** Disables tail delays once all faults have ended. */
   isCalm = false;
-  /** What was counted of the faults that chance brings. */
+  /** Counts of the random network faults. */
   readonly counts = { tail: 0, split: 0, lost: 0, duplicated: 0 };
 
   constructor(options: {
@@ -77,7 +80,7 @@ export class SimulatedNetwork {
     this.#times = options.times;
   }
 
-  /** Loses everything from one node to another, without telling them. */
+  /** Silently drops all traffic from one node to another. */
   cut(from: number, to: number): void {
     this.#cuts.add(pair(from, to));
   }
@@ -86,12 +89,15 @@ export class SimulatedNetwork {
     return this.#cuts.has(pair(from, to));
   }
 
-  /** Something is cut or slow, by a fault that lasts. */
+  /** Whether any link is currently cut or slowed. */
   get isHindered(): boolean {
     return this.#cuts.size > 0 || this.#slow.size > 0;
   }
 
-  /** Ends cuts and slowness. The connections that lost bytes break now, as retransmission would find. */
+  /**
+   * Removes all cuts and slowdowns. Connections that lost bytes are reset, as they would be on
+   * retransmission.
+   */
   heal(): void {
     const cuts = new Set(this.#cuts);
     this.#cuts.clear();
@@ -103,17 +109,17 @@ export class SimulatedNetwork {
     this.#slow.set(pair(from, to), factor);
   }
 
-  /** Ends the connections between two nodes; both find out. */
+  /** Closes the connections between two nodes and notifies both. */
   breakBetween(a: number, b: number): void {
     this.#break(({ from, to }) => (from === a && to === b) || (from === b && to === a));
   }
 
-  /** Ends all connections of a node that has ended. */
+  /** Closes all connections of a node that has exited. */
   breakOf(number: number): void {
     this.#break(({ from, to }) => from === number || to === number);
   }
 
-  /** Turns a bit over in what is sent next from one node to another. */
+  /** Flips a bit in the next chunk from one node to another. */
   corrupt(from: number, to: number): void {
     for (const connection of this.#connections)
       if (connection.from === from && connection.to === to) connection.isCorrupting = true;
@@ -124,7 +130,7 @@ export class SimulatedNetwork {
     return crc32(bytes);
   }
 
-  /** A delay from one node to another; -1 stands for a client. */
+  /** Generates a delay between two nodes. -1 means a client. */
   delayMs(from: number, to: number): number {
     const { delayMinMs, delaySpreadMs, tailShare, tailFactor } = this.#times;
     let ms = delayMinMs + this.#random.fraction() * delaySpreadMs;
@@ -135,7 +141,10 @@ export class SimulatedNetwork {
     return ms * (this.#slow.get(pair(from, to)) ?? 1);
   }
 
-  /** Opens a connection; calls `linkOpened` or `linkClosed` of the opening node, with its number for the other. */
+  /**
+   * Opens a connection, then calls `linkOpened` or `linkClosed` on the source node with `member`, its index
+   * for the target.
+   */
   connect(from: number, to: number, member: number): void {
     const source = this.#machines[from]!;
     const target = this.#machines[to]!;
@@ -221,14 +230,14 @@ export class SimulatedNetwork {
       if (!connection.isOpen) return;
       if (this.isCut(from, to)) this.counts.lost++;
       else target.node?.linkBytes(incoming!, bytes, start, end);
-      // A real node reads what comes next into the same buffer: a kept part of it changes.
+      // A real node reuses its read buffer, so overwrite the bytes to expose code that retains them.
       bytes.fill(0xdb, start, end);
     });
   }
 
   /**
-   * A hello is not sent twice on one connection, so it is not delivered twice either; nor is a request to a member,
-   * which may be a plan: sent twice, it would make another plan than the operator has seen.
+   * Hellos are never duplicated, because only one is sent per connection. Neither are admin requests between
+   * members: a duplicated plan request would produce a different plan from the one that the operator saw.
    */
   #isDuplicated(bytes: Buffer): boolean {
     const { duplicateShare } = this.#times;

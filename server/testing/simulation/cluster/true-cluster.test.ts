@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { SimulatedCluster } from './simulated-cluster.js';
 
-describe('what is true of a cluster', () => {
-  // Found by npm run sim -- --seed 8606492508691 --minutes 0.5, where members that agreed were told apart from it.
-  it('is what some member knows: a decision that all of them have lost with their memory is none', () => {
+describe('the actual cluster state', () => {
+  // Found by npm run sim -- --seed 8606492508691 --minutes 0.5, which reported agreeing members as diverged.
+  it('drops a decision that every member has lost', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1 });
     cluster.form();
     cluster.crash(0);

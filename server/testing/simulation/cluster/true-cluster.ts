@@ -1,7 +1,7 @@
 /**
- * The true membership of a cluster, which no single node may know: the newest decision that any member has, the
- * members, and the saved state of each node. Nodes that have not joined, or were removed, are clusters of their own
- * under other ids, and count for nothing here.
+ * The actual membership of a cluster, which no single node may know: the newest decision that any member has,
+ * the members, and each node's saved state. Nodes that have not joined or were removed have other cluster ids
+ * and are ignored.
  */
 
 import type { SavedCluster } from '../../../environment.js';
@@ -28,11 +28,11 @@ interface TrueClusterOptions {
 
 export class TrueCluster {
   readonly #options: TrueClusterOptions;
-  /** By node: its ring file. */
+  /** The ring file of each node. */
   readonly #saved: (SavedCluster | undefined)[] = [];
-  /** By node: its disk has refused the ring file that it wrote last. */
+  /** Marks the nodes whose last ring file write failed. */
   readonly #isRefused: boolean[] = [];
-  /** By node: how often it has come or gone. */
+  /** How many times each node has joined or left. */
   readonly #stays: number[] = [];
   readonly #isServing: boolean[] = [];
   #state: ClusterState;
@@ -62,7 +62,7 @@ export class TrueCluster {
     this.#isRefused[number] = true;
   }
 
-  /** It has a newer state than it could save, and does not send it to others. */
+  /** Whether the node has a newer state than it could save, and so does not send it to others. */
   isBehind(number: number): boolean {
     return this.#isRefused[number] === true && this.#options.machines[number]!.node !== undefined;
   }
@@ -71,7 +71,7 @@ export class TrueCluster {
     this.#saved[number] = undefined;
   }
 
-  /** What a node comes back with, as it reads it from its ring file; undefined if it has none. */
+  /** Returns the state that a node would load from its ring file, or undefined if it has none. */
   saved(number: number): SavedCluster | undefined {
     const saved = this.#saved[number];
     return saved && { ...saved, state: decodeState(encodeState(saved.state)) };
@@ -83,7 +83,7 @@ export class TrueCluster {
     return machines[number]!.node?.clusterState ?? this.#saved[number]?.state ?? firstState(number);
   }
 
-  /** What a node is in the cluster, as far as it knows itself; undefined if it is in another one. */
+  /** Returns a node's status in its own view, or undefined if it is in another cluster. */
   statusOf(number: number): MemberStatus | undefined {
     const { clusterId, members } = this.stateOf(number);
     if (clusterId !== this.#options.formed.clusterId) return undefined;
@@ -91,41 +91,45 @@ export class TrueCluster {
     return entry?.status === 'invalid' ? undefined : entry?.status;
   }
 
-  /** It belongs to the cluster, or is about to. */
+  /** Whether the node is a member or is joining. */
   isIn(number: number): boolean {
     return this.statusOf(number) !== undefined;
   }
 
-  /** It serves clients by the ring of the cluster. */
+  /** Whether the node serves clients using the cluster's ring. */
   serves(number: number): boolean {
     const status = this.statusOf(number);
     if (status !== 'joining') return status !== undefined;
     return this.stateOf(number).members.get(this.#options.names[number]!)!.isRejoin;
   }
 
-  /** Clients may use it: it is a member by the newest decision, whether or not it knows that. */
+  /**
+   * Whether clients may use the node: the newest decision makes it a member, even if it does not know yet.
+   */
   isOffered(number: number): boolean {
     const status = this.#state.members.get(this.#options.names[number]!)?.status;
     return status !== undefined && status !== 'joining' && status !== 'invalid' && !this.servesAlone(number);
   }
 
-  /** It serves clients as a cluster of its own. */
+  /** Whether the node serves clients as a cluster of its own. */
   servesAlone(number: number): boolean {
     return !this.isIn(number) && mayServe(this.stateOf(number), this.#options.names[number]!);
   }
 
-  /** It is in by its own knowledge and by the newest decision: what it holds is the cluster's. */
+  /**
+   * Whether the node is a member both in its own view and in the newest decision, so that its data counts.
+   */
   counts(number: number): boolean {
     const status = this.#state.members.get(this.#options.names[number]!)?.status;
     return status !== undefined && status !== 'invalid' && this.isIn(number);
   }
 
-  /** A number that is another one whenever the node has left the cluster, or come back to it. */
+  /** Returns a number that changes whenever the node leaves or rejoins the cluster. */
   stayOf(number: number): number {
     return this.#stays[number] ?? 0;
   }
 
-  /** Numbers of the nodes that are in, as the newest decision has it. */
+  /** Returns the node numbers of the members in the newest decision. */
   members(): number[] {
     const { names } = this.#options;
     return [...this.#state.members]
@@ -134,7 +138,10 @@ export class TrueCluster {
       .sort((a, b) => a - b);
   }
 
-  /** Something about membership has changed at some node, or one has begun or ended: what it alone knew may be gone. */
+  /**
+   * Call this when a node's membership state changes, or when a node starts or exits, since what only it knew
+   * may be lost.
+   */
   update(): void {
     let newest: ClusterState | undefined;
     for (const { number } of this.#options.machines) {

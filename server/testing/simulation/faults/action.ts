@@ -1,14 +1,14 @@
 /**
- * Actions on a cluster, as lines of text in a story or a shrunk run: a verb, the nodes that it concerns, and perhaps an
- * amount. An action that makes no sense now (to start a running node) does nothing, so any part of a list of actions is
- * a valid list.
+ * Actions on a cluster, written as lines in a scenario or a shrunk run: a verb, its nodes and an optional
+ * amount. An action that does not apply, such as starting a running node, does nothing. Any subset of a list
+ * of actions is therefore valid.
  */
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 
 /**
- * Operators' commands as actions. The first node receives the command; for a join it is the node that joins. Commands
- * that make no sense are sent too, and the product refuses them. The exception is a node outside of the cluster: it
- * would reply for its own cluster, so it gets none.
+ * Admin commands as actions. The first node receives the command; for a join, it is the joining node. Invalid
+ * commands are sent too, and the server refuses them. Nodes outside the cluster get no commands, because they
+ * would reply for their own cluster.
  */
 export const operatorVerbs: Readonly<Record<string, VerbSpec>> = {
   join: {
@@ -26,17 +26,17 @@ export const operatorVerbs: Readonly<Record<string, VerbSpec>> = {
   },
   replace: {
     nodes: 3,
-    meaning: 'Tells the first node to stage that the third takes over all of the second.',
+    meaning: 'Tells the first node to stage replacing the second with the third.',
     apply: (cluster, [at, ...named]) => send(cluster, at!, 'RKV.REPLACE', named),
   },
   'force-remove': {
     nodes: 2,
-    meaning: 'Tells the first node to stage that the second is removed, its data given up.',
+    meaning: 'Tells the first node to stage removing the second without handoff.',
     apply: (cluster, [at, ...named]) => send(cluster, at!, 'RKV.FORCE-REMOVE', named),
   },
   'force-replace': {
     nodes: 3,
-    meaning: 'Tells the first node to stage that the third stands for the second, whose data are given up.',
+    meaning: 'Tells the first node to stage replacing the second with the third, without handoff.',
     apply: (cluster, [at, ...named]) => send(cluster, at!, 'RKV.FORCE-REPLACE', named),
   },
   down: {
@@ -46,19 +46,19 @@ export const operatorVerbs: Readonly<Record<string, VerbSpec>> = {
   },
   rebalance: {
     nodes: 1,
-    meaning: 'Tells the node to stage that copies go to distinct nodes.',
+    meaning: 'Tells the node to stage a rebalance that puts copies on distinct nodes.',
     apply: (cluster, [at]) => send(cluster, at!, 'RKV.REBALANCE', []),
   },
   resize: {
     nodes: 1,
     unit: 'partitions',
-    meaning: 'Tells the node to stage that the ring has so many partitions.',
+    meaning: 'Tells the node to stage a resize to the given number of partitions.',
     apply: (cluster, [at], size) =>
       cluster.truth.isIn(at!) && cluster.operate(at!, ['RKV.RESIZE', `${size}`]) !== undefined,
   },
   'abort-resize': {
     nodes: 1,
-    meaning: 'Tells the node to give up the resize that is under way.',
+    meaning: 'Tells the node to abort the running resize.',
     apply: (cluster, [at]) =>
       cluster.truth.isIn(at!) && cluster.operate(at!, ['RKV.RESIZE', 'abort']) !== undefined,
   },
@@ -69,7 +69,7 @@ export const operatorVerbs: Readonly<Record<string, VerbSpec>> = {
   },
   commit: {
     nodes: 1,
-    meaning: 'Tells the node to do what the last plan showed.',
+    meaning: 'Tells the node to commit the last plan.',
     apply: (cluster, [at]) => send(cluster, at!, 'RKV.COMMIT', []),
   },
   clear: {
@@ -86,7 +86,7 @@ function send(cluster: SimulatedCluster, to: number, command: string, named: rea
 
 export interface Action {
   readonly verb: string;
-  /** Numbers from 0; `node1` is 0. */
+  /** Zero-based node numbers: `node1` is 0. */
   readonly nodes: readonly number[];
   readonly amount: number;
 }
@@ -97,46 +97,46 @@ export interface TimedAction extends Action {
 }
 
 interface VerbSpec {
-  /** How many nodes it names; `any`: one or more. */
+  /** The number of node arguments. `any` means one or more. */
   readonly nodes: number | 'any';
-  /** The unit of the amount; undefined: none. */
+  /** The unit of the amount, if the action takes one. */
   readonly unit?: string;
   readonly meaning: string;
-  /** Returns false if it makes no sense now. */
+  /** Returns false if the action does not apply in the current state. */
   apply(cluster: SimulatedCluster, nodes: readonly number[], amount: number): boolean;
 }
 
 const verbs: Readonly<Record<string, VerbSpec>> = {
   crash: {
     nodes: 'any',
-    meaning: 'The processes end with the power; of what was not synced, nothing is kept.',
+    meaning: 'Cuts the power. Unsynced writes are lost.',
     apply: (cluster, nodes) => nodes.map((node) => cluster.crash(node)).includes(true),
   },
   'crash-torn': {
     nodes: 'any',
     unit: 'writes',
-    meaning: 'As crash, and so many of the oldest writes that were not synced are there all the same.',
+    meaning: 'Like crash, but the given number of the oldest unsynced writes survive.',
     apply: (cluster, nodes, kept) => nodes.map((node) => cluster.crash(node, kept)).includes(true),
   },
   kill: {
     nodes: 'any',
-    meaning: 'The processes end as by kill -9: all that was written is kept, synced or not.',
+    meaning: 'Kills the processes as kill -9 does. Unsynced writes survive.',
     apply: (cluster, nodes) =>
       nodes.map((node) => cluster.crash(node, Number.MAX_SAFE_INTEGER)).includes(true),
   },
   wipe: {
     nodes: 'any',
-    meaning: 'The processes end, and what they held is gone for ever.',
+    meaning: 'Kills the processes and erases their data.',
     apply: (cluster, nodes) => nodes.map((node) => cluster.wipe(node)).includes(true),
   },
   start: {
     nodes: 'any',
-    meaning: 'Starts processes that have ended.',
+    meaning: 'Starts stopped processes.',
     apply: (cluster, nodes) => nodes.map((node) => cluster.start(node)).includes(true),
   },
   restart: {
     nodes: 'any',
-    meaning: 'Ends the processes and starts them anew at once.',
+    meaning: 'Crashes the processes and restarts them immediately.',
     apply: (cluster, nodes) => nodes.map((node) => cluster.crash(node) && cluster.start(node)).includes(true),
   },
   pause: {
@@ -146,7 +146,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   },
   resume: {
     nodes: 'any',
-    meaning: 'Lets paused processes go on.',
+    meaning: 'Resumes paused processes.',
     apply: (cluster, nodes) => nodes.map((node) => cluster.thaw(node)).includes(true),
   },
   split: {
@@ -167,7 +167,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
       return true;
     },
   },
-  mend: {
+  reconnect: {
     nodes: 0,
     meaning: 'Ends all cuts and slow links; connections that lost something break.',
     apply: (cluster) => {
@@ -194,7 +194,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   'slow-link': {
     nodes: 2,
     unit: 'x',
-    meaning: 'Makes the way from the first to the second longer by a factor.',
+    meaning: 'Multiplies the delay from the first node to the second by a factor.',
     apply: (cluster, [from, to], factor) => {
       cluster.network.slow(from!, to!, factor);
       return true;
@@ -203,7 +203,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   slow: {
     nodes: 1,
     unit: 'ms',
-    meaning: 'Whatever the node receives or sends takes so much longer.',
+    meaning: 'Adds a delay to everything that the node sends or receives.',
     apply: (cluster, [node], ms) => {
       cluster.machines[node!]!.slowMs = ms;
       return true;
@@ -212,7 +212,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   'slow-sync': {
     nodes: 1,
     unit: 'ms',
-    meaning: 'Every sync of the disk takes so much longer.',
+    meaning: 'Adds a delay to every disk sync.',
     apply: (cluster, [node], ms) => {
       cluster.machines[node!]!.slowSyncMs = ms;
       return cluster.disks.length > 0;
@@ -229,12 +229,12 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   },
   'disk-full': {
     nodes: 1,
-    meaning: 'The disk takes no record any more.',
+    meaning: 'Makes the disk reject writes.',
     apply: (cluster, [node]) => setFull(cluster, node!, true),
   },
   'disk-free': {
     nodes: 1,
-    meaning: 'The disk takes records again.',
+    meaning: 'Makes the disk accept writes again.',
     apply: (cluster, [node]) => setFull(cluster, node!, false),
   },
   rot: {
@@ -246,7 +246,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   clock: {
     nodes: 1,
     unit: 'ms',
-    meaning: 'Sets the wall clock so far ahead (or behind) of the true time.',
+    meaning: 'Sets the offset of the wall clock.',
     apply: (cluster, [node], ms) => {
       cluster.machines[node!]!.clockOffsetMs = ms;
       return true;
@@ -255,7 +255,7 @@ const verbs: Readonly<Record<string, VerbSpec>> = {
   drift: {
     nodes: 1,
     unit: 'ppm',
-    meaning: 'The wall clock goes so much too fast.',
+    meaning: 'Sets the drift rate of the wall clock.',
     apply: (cluster, [node], ppm) => {
       cluster.machines[node!]!.clockDriftPpm = ppm;
       return true;
@@ -275,21 +275,21 @@ export function formatAction({ verb, nodes, amount }: Action): string {
   return [verb, ...names, ...(unit === undefined ? [] : [`${amount}${unit}`])].join(' ');
 }
 
-/** Returns the action, or a sentence that says what is wrong with the text. */
+/** Returns the parsed action or an error message. */
 export function parseAction(text: string): Action | string {
   const [verb = '', ...words] = text.trim().split(/\s+/);
   const spec = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
-  if (spec === undefined) return `"${verb}" is no action; the actions are ${Object.keys(verbs).join(', ')}.`;
+  if (spec === undefined) return `"${verb}" is not an action; the actions are ${Object.keys(verbs).join(', ')}.`;
   let amount = 0;
   if (spec.unit !== undefined) {
     const given = new RegExp(`^(-?[0-9.]+)${spec.unit}$`).exec(words.pop() ?? '');
-    if (given === null) return `"${verb}" ends with an amount in ${spec.unit}, for example 20${spec.unit}.`;
+    if (given === null) return `"${verb}" needs an amount in ${spec.unit}, for example 20${spec.unit}.`;
     amount = Number(given[1]);
   }
   const nodes = words.map((word) => /^node([1-9][0-9]*)$/.exec(word)?.[1]);
   const isCountRight = spec.nodes === 'any' ? nodes.length > 0 : nodes.length === spec.nodes;
   if (!isCountRight || nodes.includes(undefined))
-    return `"${verb}" names ${spec.nodes} nodes, for example node1, and not "${words.join(' ')}".`;
+    return `"${verb}" takes ${spec.nodes} nodes, such as node1, but got "${words.join(' ')}".`;
   return { verb, nodes: nodes.map((number) => Number(number) - 1), amount };
 }
 

@@ -1,6 +1,6 @@
 /**
- * The kinds of faults, each with how it begins and ends, and how they are drawn. About half of the kinds are off in
- * each seed (swarm testing, Groce and others 2012), since faults hide each other.
+ * Defines how each kind of fault starts and ends, and generates fault schedules. Each seed disables about
+ * half of the kinds, because faults mask each other (swarm testing, Groce et al. 2012).
  */
 import type { RandomStream } from '../cluster/random-stream.js';
 import type { Action, TimedAction } from './action.js';
@@ -22,8 +22,8 @@ function replacing(name: string, verb: string, weight: number): SimulatedFaultKi
 }
 
 /**
- * Operators' commands as faults: drawn at random moments and nodes, whatever else goes on. A plan and its commit come
- * one after the other, at two nodes, with anything in between.
+ * Admin commands as faults, sent at random times to random nodes. A plan and its commit may go to different
+ * nodes, with any other fault in between.
  */
 const operatorKinds: readonly SimulatedFaultKind[] = [
   {
@@ -77,7 +77,7 @@ const operatorKinds: readonly SimulatedFaultKind[] = [
       nodes: [random.below(nodes)],
       amount: random.pick([8, 16, 32, 64]),
     }),
-    // Most are over by then, or have not been committed.
+    // By then, most resizes have finished or were never committed.
     end: ({ nodes }) => action('abort-resize', nodes),
   },
   {
@@ -99,13 +99,13 @@ const operatorKinds: readonly SimulatedFaultKind[] = [
 
 interface SimulatedFaultKind {
   readonly name: string;
-  /** How long it lasts, in milliseconds; 0 for what is over at once. */
+  /** The duration range. It is 0 for instantaneous faults. */
   readonly lastsMs: readonly [least: number, most: number];
-  /** How often it is drawn, against the others. */
+  /** The relative frequency. */
   readonly weight: number;
-  /** It is between nodes, and makes no sense with one. */
+  /** The fault needs at least two nodes. */
   readonly isBetween?: true;
-  /** An operator does it: such kinds are on together in half of the seeds, and off in the other half. */
+  /** The fault is an admin command. These kinds are enabled together in half of the seeds. */
   readonly isOperator?: true;
   begin(random: RandomStream, nodes: number): Action;
   end?(begun: Action): Action;
@@ -118,7 +118,7 @@ const some = (random: RandomStream, nodes: number, count: number) =>
     .sort((a, b) => a - b);
 const two = (random: RandomStream, nodes: number) => some(random, nodes, 2);
 const action = (verb: string, nodes: readonly number[], amount = 0): Action => ({ verb, nodes, amount });
-const mend = () => action('mend', []);
+const reconnect = () => action('reconnect', []);
 const start = ({ nodes }: Action) => action('start', nodes);
 
 export const faultKinds: readonly SimulatedFaultKind[] = [
@@ -178,7 +178,7 @@ export const faultKinds: readonly SimulatedFaultKind[] = [
     weight: 2,
     lastsMs: [100, 6000],
     begin: (random, nodes) => action('split', [random.below(nodes)]),
-    end: mend,
+    end: reconnect,
   },
   {
     name: 'halves',
@@ -186,7 +186,7 @@ export const faultKinds: readonly SimulatedFaultKind[] = [
     weight: 1,
     lastsMs: [100, 6000],
     begin: (random, nodes) => action('split', some(random, nodes, nodes >> 1)),
-    end: mend,
+    end: reconnect,
   },
   {
     name: 'bridge',
@@ -195,7 +195,7 @@ export const faultKinds: readonly SimulatedFaultKind[] = [
     lastsMs: [100, 6000],
     begin: (random, nodes) =>
       action('bridge', random.shuffled(some(random, nodes, nodes)).slice(0, 1 + (nodes >> 1))),
-    end: mend,
+    end: reconnect,
   },
   {
     name: 'one-way',
@@ -203,7 +203,7 @@ export const faultKinds: readonly SimulatedFaultKind[] = [
     weight: 2,
     lastsMs: [100, 6000],
     begin: (random, nodes) => action('cut-one-way', random.shuffled(two(random, nodes))),
-    end: mend,
+    end: reconnect,
   },
   {
     name: 'break',
@@ -239,7 +239,7 @@ export const faultKinds: readonly SimulatedFaultKind[] = [
     weight: 1,
     lastsMs: [100, 3000],
     begin: (random, nodes) => action('sync-fails', [random.below(nodes)]),
-    // A node does not go on with a disk that has lied: it ends, and begins anew.
+    // A node cannot continue after a failed sync, so restart it.
     end: ({ nodes }) => action('restart', nodes),
   },
   {
@@ -272,23 +272,23 @@ export const faultKinds: readonly SimulatedFaultKind[] = [
   ...operatorKinds,
 ];
 
-/** Faults that messages meet by chance all the time, and not at a point in time. */
+/** Faults that occur randomly throughout a run instead of at a scheduled time. */
 const ambientKinds = ['tail-delay', 'split-chunks', 'duplicates', 'slow-sync-tail'] as const;
 
 export const allFaultNames: readonly string[] = [...faultKinds.map(({ name }) => name), ...ambientKinds];
 
-/** Each kind is on with even chances; one seed in eight is left in peace altogether. */
+/** Enables each kind with a probability of 50%. One seed in eight has no faults. */
 export function drawKinds(random: RandomStream): ReadonlySet<string> {
   const isCalm = random.chance(1 / 8);
   const hasOperators = random.fork('operators').chance(0.5);
   const operatorNames = faultKinds.filter(({ isOperator }) => isOperator === true).map(({ name }) => name);
   const names = [...faultKinds.map(({ name }) => name), ...ambientKinds];
-  // Drawn for each name in turn, calm or not, so that a new kind changes no more than it must.
+  // Each name has its own random stream, so adding a kind does not affect the others.
   return new Set(
     names.filter((name) => {
       const isOn = random.fork(name).chance(0.5);
       if (!operatorNames.includes(name)) return isOn && !isCalm;
-      // Nothing that is staged is done without a commit.
+      // Staged changes have no effect without a commit.
       return hasOperators && (isOn || name === 'op-commit');
     }),
   );
@@ -300,14 +300,13 @@ interface NemesisOptions {
   readonly kinds: ReadonlySet<string>;
   readonly startMs: number;
   readonly endMs: number;
-  /** Between the beginnings of two faults, drawn up to twice this. */
+  /** The mean time between the starts of two faults. */
   readonly paceMs: number;
 }
 
 /**
- * Draws the faults of a run in the order of their times, before the run and independent of it: so a part of the list
- * can be run again, which is how a failing run is shrunk. A fault that begins also ends, though perhaps after the
- * round.
+ * Generates the faults of a run in time order. The list is fixed before the run starts, so a failing run can
+ * be shrunk by replaying a subset. Every fault has an end, which may fall after the round.
  */
 export function drawActions(options: NemesisOptions): (TimedAction & { fault: string })[] {
   const { random, nodes, kinds, startMs, endMs, paceMs } = options;

@@ -1,7 +1,7 @@
 /**
- * A mutation is a deliberate bug that a test puts into the product, to prove that the checkers find it. It replaces
- * a method or an exported function for the time of a run, so the product carries no switch for it. The bugs that are
- * found both by seeds and by stories stand here.
+ * A mutation is a deliberate bug that a test injects to prove that the checkers find it. It replaces a method
+ * or an exported function for one run, so the product needs no switch for it. This file also holds the bugs
+ * that both seeds and scenarios use.
  */
 import { PendingRequests } from '../../../coordinator/pending-requests.js';
 import { replicasMax } from '../../../coordinator/quorum.js';
@@ -15,9 +15,9 @@ interface Mutation {
   readonly name: string;
   /** What the product does wrong, as a sentence. */
   readonly bug: string;
-  /** The first invariant that breaks must be one of these; as a rule it is the first of them. */
+  /** The first violated invariant must be one of these, and is usually the first in the list. */
   readonly breaks: readonly string[];
-  /** Puts the bug into the product; returns the function that removes it. */
+  /** Injects the bug and returns a function that removes it. */
   apply(): () => void;
 }
 
@@ -25,17 +25,20 @@ interface Mutation {
 export interface SeedMutation extends Mutation {
   /** The bug is found within this number of seeds, counted from 1. */
   readonly seeds: number;
-  /** Sets what a run needs for the bug to matter, and keeps the other drawn settings. */
+  /** Overrides the settings that the bug needs, and keeps the other generated ones. */
   readonly settings: (drawn: RunSettings) => RunSettings;
 }
 
-/** A mutation that needs a course of events which is rare in random runs. Without the bug its story must pass. */
-export interface StoryMutation extends Mutation {
-  /** The script; see ../story.ts. */
-  readonly story: string;
+/**
+ * A mutation that needs a sequence of events that is rare in random runs. Its scenario must pass without the
+ * bug.
+ */
+export interface ScenarioMutation extends Mutation {
+  /** The script; see ../scenario.ts. */
+  readonly scenario: string;
 }
 
-/** Replaces a method of a class by one made from the old. Returns the function that restores it. */
+/** Replaces a class method with a wrapper around the original. Returns a function that restores it. */
 export function replaceMethod<T, K extends keyof T>(
   prototype: T,
   name: K,
@@ -71,7 +74,7 @@ export function replaceExport<M extends object, K extends keyof M & string>(
   make: (old: M[K]) => M[K],
 ): () => void {
   const old = Object.getOwnPropertyDescriptor(module, name)!;
-  // Made once, before the replacement: the getter would pass the new export to `make`.
+  // Call `make` before replacing the export, or it would receive the replacement instead of the original.
   const replaced = make(module[name]);
   Object.defineProperty(module, name, { ...old, get: () => replaced });
   return () => {
@@ -79,7 +82,7 @@ export function replaceExport<M extends object, K extends keyof M & string>(
   };
 }
 
-/** Applies several replacements as one. Takes the functions that restore them. */
+/** Combines several restore functions into one. */
 export function restoreAll(...restores: readonly (() => void)[]): () => void {
   return () => {
     for (const restore of restores) restore();

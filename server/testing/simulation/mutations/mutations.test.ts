@@ -1,13 +1,13 @@
-/** Each mutation is found: the invariant that it breaks fails within a few seeds, or in its story. */
+/** Each mutation is found: the invariant that it breaks fails within a few seeds, or in its scenario. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { limitInlining } from '../../../../platform/v8-flags.js';
 import { failuresOf, type RunResult } from '../runs/run-result.js';
 import { drawSettings } from '../runs/settings.js';
 import { simulate } from '../runs/simulated-run.js';
-import { runStory } from '../story.js';
-import type { SeedMutation, StoryMutation } from './mutation.js';
+import { runScenario } from '../story.js';
+import type { SeedMutation, ScenarioMutation } from './mutation.js';
 import { seedMutations } from './seed-mutations.js';
-import { storyMutations } from './story-mutations.js';
+import { scenarioMutations } from './story-mutations.js';
 
 limitInlining();
 const durationMs = 10_000;
@@ -23,8 +23,8 @@ function brokenBySeeds({ settings, seeds }: SeedMutation): RunResult {
   throw new Error(`none of ${seeds} seeds breaks an invariant`);
 }
 
-/** Runs the story without the indentation that it has in the source. */
-const resultOf = ({ story }: StoryMutation) => runStory(story.trim().replaceAll(/\n +/g, '\n'));
+/** Runs the scenario without the indentation that it has in the source. */
+const resultOf = ({ scenario }: ScenarioMutation) => runScenario(scenario.trim().replaceAll(/\n +/g, '\n'));
 
 describe('a mutation', () => {
   it.each(seedMutations)('$name is found by seeds, and that run passes without it: $bug', (mutation) => {
@@ -32,12 +32,12 @@ describe('a mutation', () => {
     const found = brokenBySeeds(mutation);
     expect(mutation.breaks).toContain(failuresOf(found)[0]!.id);
     restore();
-    // As far as the broken run came: what it would do later shows nothing about this mutation.
+    // Stop where the failing run stopped, because later events say nothing about this mutation.
     const same = simulate({ settings: found.settings, untilMs: found.simulatedMs });
     expect(failuresOf(same)).toEqual([]);
   });
 
-  it.each(storyMutations)('$name is found by its story, which passes without it: $bug', (mutation) => {
+  it.each(scenarioMutations)('$name is found by its scenario, which passes without it: $bug', (mutation) => {
     expect(resultOf(mutation)).toMatchObject({ mistakes: [], broken: [] });
     restore = mutation.apply();
     expect(mutation.breaks).toContain(resultOf(mutation).broken[0]);

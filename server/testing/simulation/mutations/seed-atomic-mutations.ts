@@ -11,7 +11,7 @@ import { emptyRecordView, type RecordView } from '../../../storage/index.js';
 import type { RunSettings } from '../runs/settings.js';
 import { replaceExport, type SeedMutation } from './mutation.js';
 
-/** Many requests for few keys, with late messages and members that come and go. */
+/** Settings with high contention, late messages and unreliable members. */
 const contended = (drawn: RunSettings): RunSettings => ({
   ...drawn,
   nodes: 5,

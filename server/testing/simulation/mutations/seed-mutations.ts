@@ -1,6 +1,6 @@
 /**
- * Mutations that random runs find. Those of quorums, storage, hinted handoff and hash trees stand here; those of atomic
- * requests and of membership have files of their own.
+ * Mutations of quorums, storage, hinted handoff and hash trees that random runs find. Mutations of atomic
+ * requests and membership are in separate files.
  */
 import { PendingRequests } from '../../../coordinator/pending-requests.js';
 import { entryOk, RequestTable } from '../../../coordinator/request-table.js';
@@ -26,7 +26,7 @@ import { seedMembershipMutations } from './seed-membership-mutations.js';
 
 const ofNodes = (nodes: number) => ({ nodes, members: nodes });
 const kinds = (...names: string[]) => new Set(names);
-/** Five clients that write to so many keys, with steady delays. */
+/** Five clients write to the given number of keys, with steady delays. */
 const load = (settings: RunSettings, keys: number): RunSettings => ({
   ...settings,
   nodes: settings.members,
@@ -355,7 +355,7 @@ export const seedMutations: readonly SeedMutation[] = [
       ...ofNodes(5),
       quorum: { n: 3, r: 1, w: 3 },
       consistency: 'sloppy',
-      // Faults come so densely that a link breaks during a transfer.
+      // Faults are frequent enough that a link breaks during a transfer.
       kinds: kinds('crash', 'crash-torn', 'isolate', 'break', 'pause'),
       paceMs: 60,
     }),
@@ -378,7 +378,8 @@ export const seedMutations: readonly SeedMutation[] = [
     settings: (drawn) => ({
       ...load(drawn, 100),
       quorum: plain,
-      // Small: that hints never arrive is certain only after minutes of simulated time.
+      // Keep the cluster small, because it takes minutes of simulated time to be sure that hints never
+      // arrive.
       ...ofNodes(4),
       ringSize: 8,
       storage: 'disk',

@@ -1,4 +1,4 @@
-/** Mutations of the claimant, membership and operators' commands that stories find. */
+/** Mutations of the claimant, membership and operators' commands that scenarios find. */
 import { PeerRequests } from '../../../admin/peer-requests.js';
 import { Handoff } from '../../../handoff/index.js';
 import * as claimant from '../../../membership/claimant.js';
@@ -8,7 +8,7 @@ import * as plans from '../../../membership/plan.js';
 import * as futureRing from '../../../membership/resize.js';
 import { ClusterMembership } from '../../../node/cluster-membership.js';
 import { TrueCluster } from '../cluster/true-cluster.js';
-import { replaceExport, replaceGetter, replaceMethod, restoreAll, type StoryMutation } from './mutation.js';
+import { replaceExport, replaceGetter, replaceMethod, restoreAll, type ScenarioMutation } from './mutation.js';
 
 /** A fourth node joins. */
 const joining = `
@@ -19,12 +19,12 @@ const joining = `
       at 1.5s node1: RKV.COMMIT => committed
       at 4s end => every invariant holds`;
 
-export const storyMembershipMutations: readonly StoryMutation[] = [
+export const scenarioMembershipMutations: readonly ScenarioMutation[] = [
   {
     name: 'takeover-without-votes',
     bug: 'A member that votes for itself becomes the claimant without a majority.',
     breaks: ['I21'],
-    story: `
+    scenario: `
       cluster nodes=5 storage=disk
       at 0s crash node1
       at 0s split node4 node5
@@ -43,7 +43,7 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'last-decision-not-saved',
     bug: 'The ring file is not saved when the last transfer is complete.',
     breaks: ['I34'],
-    story: `
+    scenario: `
       cluster nodes=3 more=1 storage=disk
       at 0.1s join node4 node1
       at 1s node1: RKV.PLAN => Membership
@@ -66,7 +66,7 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'transfer-to-the-same-owner',
     bug: 'A plan transfers every partition, even one that keeps its owner.',
     breaks: ['I22'],
-    story: joining,
+    scenario: joining,
     apply: () =>
       replaceExport(
         futureRing,
@@ -84,7 +84,7 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'transfer-to-a-member-that-is-down',
     bug: 'Transfers to a member are not cancelled when it is marked as down.',
     breaks: ['I23'],
-    story: `
+    scenario: `
       cluster nodes=3 more=2 storage=disk
       at 0.1s join node4 node1
       at 1s node1: RKV.PLAN => Membership
@@ -107,14 +107,14 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'last-received-status-wins',
     bug: 'The last received status of a member wins, even if it is older.',
     breaks: ['I24'],
-    story: `
+    scenario: `
       cluster nodes=3 more=1 storage=disk seed=2
       at 0.1s join node4 node1
       at 1s node1: RKV.PLAN => Membership
       at 1.4s split node3
       at 1.5s node1: RKV.COMMIT
       at 3s node3: RKV.LEAVE node2@127.0.0.1
-      at 5s mend
+      at 5s reconnect
       at 9s end => every invariant holds`,
     apply: () =>
       replaceExport(merge, 'mergeStates', (merged) => (a, b) => ({
@@ -126,7 +126,7 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'commit-of-unplanned-changes',
     bug: 'A commit also applies changes that were staged after the plan.',
     breaks: ['I25'],
-    story: `
+    scenario: `
       cluster nodes=3 more=2 storage=disk
       at 0.1s join node4 node1
       at 1s node1: RKV.PLAN => Membership
@@ -143,7 +143,7 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'left-with-hints',
     bug: 'A member leaves when it owns nothing, though it still holds hints.',
     breaks: ['I26'],
-    story: `
+    scenario: `
       cluster nodes=4 storage=disk
       at 0s crash node2
       at 0.2s node1: RKV.DOWN node2@127.0.0.1 => Success
@@ -158,14 +158,14 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'completion-not-reported',
     bug: 'The completion of a transfer is not reported to the cluster.',
     breaks: ['I27'],
-    story: joining,
+    scenario: joining,
     apply: () => replaceMethod(ClusterMembership.prototype, 'handedOver', () => () => {}),
   },
   {
     name: 'removed-member-owns-partitions',
     bug: 'A removed member keeps its partitions.',
     breaks: ['I28'],
-    story: `
+    scenario: `
       cluster nodes=4 storage=disk
       at 0s crash node4
       at 0.2s down node1 node4
@@ -179,7 +179,7 @@ export const storyMembershipMutations: readonly StoryMutation[] = [
     name: 'forwarded-command-without-timeout',
     bug: 'A command that was forwarded to the claimant never times out.',
     breaks: ['R24'],
-    story: `
+    scenario: `
       cluster nodes=3
       at 0s pause node1
       at 0.1s node2: RKV.PLAN => claimant

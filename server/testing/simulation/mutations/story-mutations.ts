@@ -1,6 +1,6 @@
 /**
- * Mutations that stories find: each needs a course of events that is rare in random runs. Those of membership have a
- * file of their own.
+ * Mutations that scenarios find. Each needs a sequence of events that is rare in random runs. Membership
+ * mutations are in a separate file.
  */
 import { ReplicaSync } from '../../../anti-entropy/replica-sync.js';
 import * as atomicRequests from '../../../coordinator/atomic-requests.js';
@@ -24,26 +24,26 @@ import {
   replaceMethod,
   restoreAll,
   returnFirstReply,
-  type StoryMutation,
+  type ScenarioMutation,
   skipAvailablePrimary,
 } from './mutation.js';
-import { storyMembershipMutations } from './story-membership-mutations.js';
+import { scenarioMembershipMutations } from './story-membership-mutations.js';
 
 /** A member misses writes, which only anti-entropy finds: strict requests leave no hints at fallbacks. */
 const missed = `
       cluster nodes=3 ring=8 storage=disk consistency=strict
       at 0s split node3
       at 3s put 20 via node1
-      at 4s mend
+      at 4s reconnect
       at 8s end => every invariant holds`;
 
 /** Bugs in repair and in transfers between replicas. */
-const storyRepairMutations: readonly StoryMutation[] = [
+const scenarioRepairMutations: readonly ScenarioMutation[] = [
   {
     name: 'differences-not-repaired',
     bug: 'Differences between replicas are found, but not repaired.',
     breaks: ['I56'],
-    story: missed,
+    scenario: missed,
     apply: () =>
       restoreAll(
         replaceMethod(ReplicaSync.prototype, 'begin', () => () => {}),
@@ -54,14 +54,14 @@ const storyRepairMutations: readonly StoryMutation[] = [
     name: 'repaired-with-foreign-keys',
     bug: 'A repair also sends keys that do not belong to the partition.',
     breaks: ['I50'],
-    story: missed,
+    scenario: missed,
     apply: () => replaceExport(leafPart, 'isInPart', () => () => true),
   },
   {
     name: 'duplicate-stored',
     bug: 'A record that arrives twice is stored twice.',
     breaks: ['I46'],
-    story: missed,
+    scenario: missed,
     apply: () => {
       const known = emptyRecordView();
       return replaceMethod(
@@ -82,7 +82,7 @@ const storyRepairMutations: readonly StoryMutation[] = [
     name: 'transfer-complete-at-its-start',
     bug: 'A transfer is reported as complete when it starts.',
     breaks: ['I42'],
-    story: `
+    scenario: `
       cluster nodes=3 more=1 storage=disk sync=50
       at 0s put 50 via node1 => 50 of 50
       at 0.1s join node4 node1
@@ -95,7 +95,7 @@ const storyRepairMutations: readonly StoryMutation[] = [
     name: 'failed-transfer-not-retried',
     bug: 'A failed transfer is not retried (I45).',
     breaks: ['I27'],
-    story: `
+    scenario: `
       cluster nodes=3 more=1 storage=disk
       at 0s put 50 via node1 => 50 of 50
       at 0.1s join node4 node1
@@ -116,7 +116,7 @@ const storyRepairMutations: readonly StoryMutation[] = [
   },
 ];
 
-/** The start of a story in which one more node joins. */
+/** The start of a scenario in which one more node joins. */
 const joined = (members: number, settings: string) => `
       cluster nodes=${members} more=1 storage=disk ${settings}
       at 0.1s join node${members + 1} node1
@@ -124,15 +124,15 @@ const joined = (members: number, settings: string) => `
       at 1.5s node1: RKV.COMMIT => committed`;
 
 /**
- * Bugs that seeds find too, after a join: promises that do not hold while the members of a cluster change must hold
- * again as soon as the change is complete.
+ * Bugs that seeds also find, injected after a join. Guarantees that are suspended during a membership change
+ * must apply again as soon as it completes.
  */
-const storyAfterJoinMutations: readonly StoryMutation[] = [
+const scenarioAfterJoinMutations: readonly ScenarioMutation[] = [
   {
     name: 'fallback-before-primary-after-a-join',
     bug: 'A request goes to a fallback though the primary is up.',
     breaks: ['I9'],
-    story: `${joined(4, '')}
+    scenario: `${joined(4, '')}
       at 9s put 20 via node1 => 20 of 20
       at 10s end => every invariant holds`,
     apply: skipAvailablePrimary,
@@ -141,7 +141,7 @@ const storyAfterJoinMutations: readonly StoryMutation[] = [
     name: 'error-counted-as-acknowledgement-after-a-join',
     bug: 'A replica that refused a write counts towards w, once there are w members.',
     breaks: ['I52'],
-    story: `${joined(2, 'w=3')}
+    scenario: `${joined(2, 'w=3')}
       at 9s disk-full node3
       at 9.1s put 20 via node1
       at 10s end => every invariant holds`,
@@ -151,7 +151,7 @@ const storyAfterJoinMutations: readonly StoryMutation[] = [
     name: 'incomplete-list-of-keys-after-a-join',
     bug: 'KEYS returns part of the keys when too few members reply, not an error.',
     breaks: ['I64'],
-    story: `${joined(4, 'consistency=strict')}
+    scenario: `${joined(4, 'consistency=strict')}
       at 9s put 50 via node1 => 50 of 50
       at 10s crash node2 node3 node4
       at 16s end => every invariant holds`,
@@ -162,7 +162,7 @@ const storyAfterJoinMutations: readonly StoryMutation[] = [
     name: 'first-reply-wins-after-a-join',
     bug: 'A get returns the first record that arrives, not the newest.',
     breaks: ['I53'],
-    story: `${joined(3, 'consistency=strict')}
+    scenario: `${joined(3, 'consistency=strict')}
       at 5s members => node4 valid, owns 4 partitions
       at 5s node1: SET k1 old1 => OK
       at 5s node1: SET k2 old2 => OK
@@ -180,12 +180,12 @@ const storyAfterJoinMutations: readonly StoryMutation[] = [
 ];
 
 /** Bugs in reads of all keys. */
-const storyCoverageMutations: readonly StoryMutation[] = [
+const scenarioCoverageMutations: readonly ScenarioMutation[] = [
   {
     name: 'key-listed-by-each-replica',
     bug: 'KEYS lists a key once for each member that holds it.',
     breaks: ['I64'],
-    story: `
+    scenario: `
       cluster nodes=3
       at 0s put 20 via node1 => 20 of 20
       at 1s end => every invariant holds`,
@@ -199,7 +199,7 @@ const storyCoverageMutations: readonly StoryMutation[] = [
     name: 'incomplete-list-of-keys',
     bug: 'KEYS returns part of the keys when too few members reply, not an error.',
     breaks: ['I64'],
-    story: `
+    scenario: `
       cluster nodes=5 consistency=strict storage=disk
       at 0s put 50 via node1 => 50 of 50
       at 1s crash node2 node3 node4
@@ -209,12 +209,12 @@ const storyCoverageMutations: readonly StoryMutation[] = [
 ];
 
 /** Bugs in how a node accepts and acknowledges requests. */
-const storyRequestMutations: readonly StoryMutation[] = [
+const scenarioRequestMutations: readonly ScenarioMutation[] = [
   {
     name: 'clock-behind-after-a-pause',
     bug: 'A node accepts writes after a pause, though its clock is still behind.',
     breaks: ['C1'],
-    story: `
+    scenario: `
       cluster nodes=3 storage=disk
       at 0.9s slow-sync node2 1000ms
       at 1s pause node2
@@ -229,7 +229,7 @@ const storyRequestMutations: readonly StoryMutation[] = [
     name: 'acknowledged-before-sync-then-power-loss',
     bug: 'A write is acknowledged before it is durable, and no request reads it before a power loss.',
     breaks: ['I41'],
-    story: `
+    scenario: `
       cluster nodes=3 storage=disk sync=200 consistency=strict
       at 0s put 20 via node1
       at 0.1s crash node1 node2 node3
@@ -241,7 +241,7 @@ const storyRequestMutations: readonly StoryMutation[] = [
     name: 'requests-without-limit',
     bug: 'A node accepts atomic requests without a limit on those that wait.',
     breaks: ['I38'],
-    story: `
+    scenario: `
       cluster nodes=3 requests=4 storage=disk consistency=atomic
       at 0s slow-sync node2 400ms
       at 0.1s slow-sync node3 400ms
@@ -262,12 +262,12 @@ const storyRequestMutations: readonly StoryMutation[] = [
 ];
 
 /** Bugs in a change of the ring's size. */
-const storyResizeMutations: readonly StoryMutation[] = [
+const scenarioResizeMutations: readonly ScenarioMutation[] = [
   {
     name: 'resized-ring-served-too-early',
     bug: 'The resized ring serves as soon as it is decided, before the data has arrived.',
     breaks: ['I51'],
-    story: `
+    scenario: `
       cluster nodes=4 ring=16 storage=disk
       at 0s put 100 via node1 => 100 of 100
       at 1s node2: RKV.RESIZE 64 => Success
@@ -285,7 +285,7 @@ const storyResizeMutations: readonly StoryMutation[] = [
     name: 'writes-during-a-resize-not-copied',
     bug: 'Writes to a partition that is being copied to the resized ring are not copied.',
     breaks: ['I51', 'I43'],
-    story: `
+    scenario: `
       cluster nodes=4 ring=16 storage=disk sync=50
       at 0s put 100 via node1 => 100 of 100
       at 1s node2: RKV.RESIZE 64 => Success
@@ -302,7 +302,7 @@ const storyResizeMutations: readonly StoryMutation[] = [
     name: 'copies-of-a-resize-kept',
     bug: 'The copies made for a resize stay when it is cancelled.',
     breaks: ['I47'],
-    story: `
+    scenario: `
       cluster nodes=4 ring=16 storage=disk
       at 0s put 100 via node1 => 100 of 100
       at 1s node2: RKV.RESIZE 64 => Success
@@ -316,12 +316,12 @@ const storyResizeMutations: readonly StoryMutation[] = [
 ];
 
 /** Bugs in the comparison of hash trees. */
-const storyTreeMutations: readonly StoryMutation[] = [
+const scenarioTreeMutations: readonly ScenarioMutation[] = [
   {
     name: 'equal-digests-taken-for-different',
     bug: 'Equal digests are taken for different, so that every exchange finds something to repair.',
     breaks: ['I61'],
-    story: `
+    scenario: `
       cluster nodes=3 storage=disk
       at 0s put 20 via node1 => 20 of 20
       at 1s end => every invariant holds`,
@@ -329,12 +329,12 @@ const storyTreeMutations: readonly StoryMutation[] = [
   },
 ];
 
-export const storyMutations: readonly StoryMutation[] = [
-  ...storyMembershipMutations,
-  ...storyResizeMutations,
-  ...storyCoverageMutations,
-  ...storyTreeMutations,
-  ...storyRepairMutations,
-  ...storyRequestMutations,
-  ...storyAfterJoinMutations,
+export const scenarioMutations: readonly ScenarioMutation[] = [
+  ...scenarioMembershipMutations,
+  ...scenarioResizeMutations,
+  ...scenarioCoverageMutations,
+  ...scenarioTreeMutations,
+  ...scenarioRepairMutations,
+  ...scenarioRequestMutations,
+  ...scenarioAfterJoinMutations,
 ];

@@ -1,6 +1,6 @@
 /**
- * A simulated cluster with its checkers: applies faults, passes all events to the checkers, and collects the violations
- * that they report. A run ends (`isBroken`) at the first broken promise.
+ * A simulated cluster with its checkers. It applies faults, passes all events to the checkers and collects
+ * their violations. A run stops (`isBroken`) at the first violation of a guaranteed invariant.
  */
 
 import { readRepairLimitsDefault, requestLimitsDefault } from '../../../coordinator/index.js';
@@ -24,17 +24,17 @@ import { ProbeCounts, Probing, readFinally } from './probing.js';
 import type { Violation } from './run-result.js';
 import type { ClusterSettings } from './settings.js';
 
-/** How often the checkers that look at the state do so. */
+/** The interval at which checkers sample the cluster state. */
 const sampleMs = 100;
 const violationsMax = 200;
-/** As with the times of the product, a link is late when it could have been silent so often. */
+/** Keeps the same ratio between the late and suspect timeouts as the production defaults. */
 const lateSuspicions = linkTimesDefault.lateMs / linkTimesDefault.suspectMs;
-/** So short that tombstones are reaped in the midst of a run. */
+/** This is short enough that tombstones are reaped during a run. */
 const tombstoneGraceMs = 1000;
 
 interface CheckedClusterOptions {
   readonly settings: ClusterSettings;
-  /** Told of each event of a node's log, and of what checkers find. */
+  /** Receives node log events and checker findings. */
   readonly onLine?: (line: LogLine) => void;
   /** A node has stored a record. */
   readonly onStored?: (record: StoredRecord) => void;
@@ -65,11 +65,11 @@ export class CheckedCluster {
     hadRemovalByForce: false,
   };
   readonly #disturbances = new Disturbances(() => this.observation.tick());
-  /** A promise was broken: the run is over. */
+  /** Set when a guaranteed invariant is violated, which ends the run. */
   isBroken = false;
   readonly #options: CheckedClusterOptions;
   readonly #checkers: Checker[] = [];
-  /** Those of them that want to know of what happens often. */
+  /** The checkers that subscribe to each high-frequency event. */
   readonly #listeners: Record<'stored' | 'called' | 'returned', Checker[]> = {
     stored: [],
     called: [],
@@ -139,7 +139,7 @@ export class CheckedCluster {
     this.#sample();
   }
 
-  /** Lets time pass until then, or until a promise is broken. */
+  /** Advances simulated time to `untilMs` or to the first violation. */
   advanceTo(untilMs: number): void {
     while (!this.isBroken && this.cluster.nowMs < untilMs)
       this.#run(Math.min(sampleMs, untilMs - this.cluster.nowMs));
@@ -151,7 +151,7 @@ export class CheckedCluster {
     scheduler.after(fault.atMs - scheduler.nowMs, eventTag.nemesis, () => this.applyFault(fault));
   }
 
-  /** Takes note of what an action means for what is promised. */
+  /** Records how an action affects the guarantees. */
   #note({ verb, amount }: Action): void {
     const noted = this.circumstances;
     if (Object.hasOwn(operatorVerbs, verb)) return;
@@ -173,20 +173,20 @@ export class CheckedCluster {
     return true;
   }
 
-  /** Chance brings its faults again: long delays and syncs. */
+  /** Re-enables the random faults: tail delays and slow syncs. */
   disturb(): void {
     this.cluster.network.isCalm = false;
     this.#look();
   }
 
-  /** Ends all faults, those of chance as well, and starts what does not run. */
+  /** Ends all faults, including the random ones, and starts all stopped nodes. */
   heal(): void {
     const { cluster } = this;
     cluster.network.isCalm = true;
     cluster.heal();
     for (const disk of cluster.disks) {
       disk.isFull = false;
-      // A process does not go on with a disk that has failed.
+      // A process cannot continue with a failed disk.
       if (disk.hasFailed) cluster.crash(cluster.disks.indexOf(disk));
     }
     for (const machine of cluster.machines) {
@@ -216,7 +216,7 @@ export class CheckedCluster {
     for (const checker of this.#checkers) checker.dataLost?.(node);
   }
 
-  /** All primaries of each key hold the same of it. */
+  /** Whether all primaries of each key hold the same version. */
   get areReplicasEqual(): boolean {
     const { n } = this.#options.settings.quorum;
     return [...this.observation.keys.keys()].every(
@@ -263,25 +263,28 @@ export class CheckedCluster {
     this.#probing.ended(keys, this.#options.settings.quorum.n);
   }
 
-  /** `excuse` says why it is not promised here, where no checker knows. */
+  /**
+   * Reports a violation. `excuse` explains why the invariant is not guaranteed here, if no checker knows
+   * that.
+   */
   report(id: string, message: string, excuse?: string): void {
     const spec = checkerSpecs.find((checker) => checker.id === id);
     const { quorum, consistency } = this.#options.settings;
     const notPromised = excuse ?? spec?.notPromised(this.circumstances, quorum, consistency);
     const atMs = this.cluster.nowMs;
     this.#options.onLine?.({ atMs, node: undefined, event: id, details: { message } });
-    // The first of what is promised is always among them.
+    // The first violation of a guarantee is always recorded, even past the limit.
     const isFirst = notPromised === undefined && !this.isBroken;
     if (isFirst) {
       this.isBroken = true;
-      // What is broken may go on without end.
+      // A broken cluster might generate events forever.
       this.cluster.scheduler.stop();
     }
     if (isFirst || this.violations.length < violationsMax)
       this.violations.push({ id, message, atMs, notPromised });
   }
 
-  /** An exception that leaves a node would have ended its process. */
+  /** An uncaught exception in a node is a violation, because it would crash a real process. */
   #run(ms: number): void {
     try {
       this.cluster.run(ms);
@@ -308,7 +311,7 @@ export class CheckedCluster {
         this.#givenUp.set(name, new Set(cluster.names.keys()));
       }
     }
-    // A member that does not know of it goes on handing over the hints that it holds for the other.
+    // A member that has not heard of the removal keeps handing off its hints to the removed node.
     for (const [name, unheard] of this.#givenUp)
       if (cluster.truth.stateOf(node).members.get(name)?.status === 'invalid' && unheard.delete(node))
         this.#dataLost(cluster.names.indexOf(name));
@@ -318,7 +321,7 @@ export class CheckedCluster {
     if (this.#options.settings.storage === 'memory') this.#clusterSaved(node);
   }
 
-  /** Called once a node has saved the change: before, it sends it to nobody. */
+  /** Called once a node has saved a change. It sends the change to other nodes only after that. */
   #clusterSaved(node: number): void {
     for (const checker of this.#checkers) checker.clusterChanged?.(node);
   }
@@ -330,7 +333,7 @@ export class CheckedCluster {
       this.#probing.logged(node, event, details);
       if (event === 'cluster-changed') this.#clusterChanged(node);
     }
-    // Nodes begin, and say so, while the cluster is being made.
+    // Nodes log their start-up while the cluster is still being constructed.
     const atMs = (this.cluster as SimulatedCluster | undefined)?.nowMs ?? 0;
     this.#options.onLine?.({ atMs, node, event, details });
   }
@@ -380,7 +383,7 @@ export class CheckedCluster {
   }
 }
 
-/** Who is gone in the later state without having handed over. */
+/** Returns the members that were removed between two states without handing off their data. */
 function removedByForce(before: ClusterState, after: ClusterState): NodeName[] {
   if (ringEpoch(before.decision) === ringEpoch(after.decision)) return [];
   const couldOwn = ['valid', 'leaving', 'down'];

@@ -11,32 +11,35 @@ import type { RunSettings } from './settings.js';
 
 /** Simulated time within which fallbacks must have handed over their hints. */
 const drainLimitMs = 120_000;
-/** Added to it: so many times what the fullest fallback needs at its rate limit, since repairs share the rate. */
+/**
+ * The drain limit grows by this multiple of the fullest fallback's transfer time, since repairs share the
+ * rate limit.
+ */
 const rateShares = 2;
 /** Simulated time within which replicas must be equal again, with no tombstone left. */
 const quietLimitMs = 240_000;
-/** Added to it for each partition: a node compares one after the other, every 5 s. */
+/** The quiet limit grows by this much per partition, because a node compares one partition every 5 s. */
 const healLimitMs = 6000;
 /**
- * Load goes on for so long: longer than the clock of a node that began anew may be ahead of the others, who refuse
- * its versions until then.
+ * How long the load continues. This exceeds how far a restarted node's clock may be ahead, during which other
+ * nodes refuse its versions.
  */
 const afterwardsMs = 3000;
-/** Interval between two comparisons of all replicas, which take long. */
+/** The interval between comparisons of all replicas, which are expensive. */
 const lookMs = 500;
 
-/** Returns false if the run has ended early, and nothing more can be demanded. */
+/** Waits for the cluster to settle. Returns false if the run ended early, so no further checks apply. */
 export function comeToRest(
   checked: CheckedCluster,
   { seed, traits, handoff }: Pick<RunSettings, 'seed' | 'traits' | 'handoff'>,
   sessions: readonly Session[],
 ): boolean {
   const { cluster } = checked;
-  // A transfer that is slower than what is written meanwhile follows for ever.
+  // A transfer that is slower than the incoming writes would never finish.
   if ((handoff.bytesPerSecond ?? 0) > 0) for (const session of sessions) session.stop();
   if (!settleMembership(checked, seed % 2 === 0)) return false;
   for (const session of sessions) session.resume();
-  // Under load for a while, and then the last replies.
+  // Run under load for a while, then wait for the last replies.
   checked.advanceTo(cluster.nowMs + (sessions.length > 0 ? afterwardsMs : 0));
   for (const session of sessions) session.stop();
   const isWaiting = () => sessions.some((session) => session.waiting > 0);
@@ -60,7 +63,7 @@ export function comeToRest(
   return !checked.isBroken;
 }
 
-/** How long the node that holds most for others needs to hand it over, if a rate is set. */
+/** Returns how long the fullest fallback needs for its handoff under the rate limit, if there is one. */
 function handingOverMs({ survey, machines }: SimulatedCluster, bytesPerSecond = 0): number {
   if (bytesPerSecond === 0) return 0;
   const bytes = machines.map(() => 0);
@@ -77,17 +80,20 @@ function refilling({ truth, machines }: SimulatedCluster): number[] {
   });
 }
 
-/** Within this simulated time all must be settled, or another decision made: transfers may have a low rate limit. */
+/**
+ * The cluster must settle or make a new decision within this simulated time. Transfers may have a low rate
+ * limit.
+ */
 const settleLimitMs = 120_000;
-/** Whatever is decided meanwhile. */
+/** The overall limit, regardless of new decisions. */
 const settleMostMs = 5 * settleLimitMs;
-/** Between two looks of the operator. */
+/** The interval at which the simulated operator checks the cluster. */
 const membershipLookMs = 2000;
 
 /**
- * Does what operators do after all faults have ended, until all members agree: a member that has forgotten the cluster
- * joins anew, and staged changes are committed or cleared. Then rings must be equal, no transfer pending, and every
- * member valid (I27, and so I45). Returns false if the cluster does not settle, and nothing more can be demanded of it.
+ * Acts as an operator after all faults have ended: rejoins members that have forgotten the cluster, and
+ * commits or clears staged changes. The rings must then be equal, with no pending transfer and every member
+ * valid (I27, and therefore I45). Returns false if the cluster does not settle, so no further checks apply.
  */
 export function settleMembership(checked: CheckedCluster, commits: boolean): boolean {
   const { cluster } = checked;
@@ -107,7 +113,7 @@ export function settleMembership(checked: CheckedCluster, commits: boolean): boo
       return false;
     }
     if (cluster.nowMs >= lookAtMs) {
-      // What cannot be committed for so long is cleared.
+      // Clear the changes that could not be committed in time.
       operate(cluster, commits && cluster.nowMs < endMs - settleLimitMs / 2);
       lookAtMs = cluster.nowMs + membershipLookMs;
     }
@@ -115,19 +121,19 @@ export function settleMembership(checked: CheckedCluster, commits: boolean): boo
   }
 }
 
-/** No member is left: operators on two sides of a partition removed them all. */
+/** Whether no member is left, because operators on both sides of a network partition removed them all. */
 export function isDissolved(cluster: SimulatedCluster): boolean {
   return !cluster.truth.members().some((number) => cluster.truth.serves(number));
 }
 
 function excuseOf(cluster: SimulatedCluster): string | undefined {
   const { truth, hasLostRecord } = cluster;
-  if (hasLostRecord) return 'what no member can read is handed over to nobody';
+  if (hasLostRecord) return 'a record that no member can read cannot be handed off';
   // `rkv server --join` takes the size of the cluster's ring; operators here send a command to the running node.
   const isOfAnotherSize = (number: number) =>
     !truth.isIn(number) && truth.stateOf(number).ringSize !== truth.state.ringSize;
   if (truth.members().some(isOfAnotherSize))
-    return 'a member that has forgotten the cluster, whose ring was resized, is to be started to join it';
+    return 'a member that has forgotten a resized cluster must be restarted with --join';
   return undefined;
 }
 
@@ -152,11 +158,11 @@ function operate(cluster: SimulatedCluster, commits: boolean): void {
   }
 }
 
-/** What is not as it must be in the end, as the end of a sentence; undefined if all is. */
+/** Describes what has not settled yet, or returns undefined if everything has. */
 function unsettled(cluster: SimulatedCluster): string | undefined {
   const { truth, machines, names } = cluster;
   const { state } = truth;
-  // A command may take effect a moment later: nobody would commit or clear a join that is staged then.
+  // A pending command may still stage a join, which nobody would then commit or clear.
   if (cluster.operatorRequests.some(({ isOver }) => !isOver)) return 'an operator waits for a reply';
   for (const [name, { status }] of state.members)
     if (status !== 'valid' && status !== 'invalid') return `${name} is ${status}`;
@@ -170,7 +176,7 @@ function unsettled(cluster: SimulatedCluster): string | undefined {
     if (node === undefined) return `${names[number]} does not run`;
     if (!truth.isIn(number)) return `${names[number]} is a member, and does not know it`;
     if (coreDigest(node.clusterState) !== digest)
-      return `${names[number]} knows another state of the cluster`;
+      return `${names[number]} has a different cluster state`;
     if (!node.isReady) return `${names[number]} does not see all others, or is not sure of its data`;
   }
   return undefined;

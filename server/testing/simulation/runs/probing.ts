@@ -9,7 +9,7 @@ import type { ClusterSettings } from './settings.js';
 
 const stopping = new Set(['crash', 'crash-torn', 'kill', 'wipe', 'restart', 'pause']);
 
-/** What is looked at. */
+/** The parts of a run that the probes inspect. */
 interface ProbedCluster {
   readonly cluster: SimulatedCluster;
   readonly observation: Observation;
@@ -20,7 +20,7 @@ export class Probing {
   readonly #checked: ProbedCluster;
   readonly #settings: ClusterSettings;
   readonly #unknownValues = new Set<string>();
-  /** By node: when it last ended or was paused. */
+  /** When each node last exited or was paused. */
   readonly #stoppedMs: number[] = [];
   readonly #resumed = new ResumedHandoffs();
   #lastTerm = 1;
@@ -30,7 +30,7 @@ export class Probing {
     this.#settings = settings;
   }
 
-  /** Before the action: what it will hit. */
+  /** Records the situations that an action is about to interrupt. */
   beforeAction({ verb, nodes }: Fault): void {
     const { cluster, probes } = this.#checked;
     if (!stopping.has(verb)) return;
@@ -158,7 +158,7 @@ export const probes = {
   'crash-of-a-majority': 'More than half of the nodes were down at once.',
   'all-down': 'No node ran.',
   'restart-within-a-deadline': 'A node was back before requests that it had lost could have ended.',
-  'link-suspected': 'A member was taken for down because nothing was received from it.',
+  'link-suspected': 'A member was considered down because nothing was received from it.',
   'link-refused': 'A node refused a link: a frame that cannot be read, or a wrong hello.',
   'paused-past-suspicion': 'A node was paused for longer than it takes to be suspected.',
   'bytes-lost-in-a-cut': 'Bytes were on their way when the network was cut.',
@@ -170,28 +170,28 @@ export const probes = {
   'unknown-write-read': 'A write that was never acknowledged was read.',
   'delete-read-as-nothing': 'A deleted key was read, and found to be missing.',
   'skewed-version-refused': 'A node refused a version from too far in the future.',
-  'late-reply': 'A reply came when its request had ended.',
+  'late-reply': 'A reply arrived after its request had finished.',
   'sync-took-long': 'A disk took tens or hundreds of milliseconds to make something durable.',
   'tombstone-reaped': 'A primary removed a tombstone.',
-  'claimant-stops': 'The claimant ended or was paused.',
+  'claimant-stops': 'The claimant exited or was paused.',
   'claimant-stops-while-partitions-move':
-    'The claimant ended or was paused while partitions were handed over.',
-  'claimant-stops-with-staged-changes': 'The claimant ended or was paused while changes were staged.',
-  'sender-stops-in-a-handoff': 'A node ended or was paused while it sent a partition to its next owner.',
+    'The claimant exited or was paused while partitions were handed over.',
+  'claimant-stops-with-staged-changes': 'The claimant exited or was paused while changes were staged.',
+  'sender-stops-in-a-handoff': 'A node exited or was paused while it sent a partition to its next owner.',
   'receiver-stops-in-a-handoff':
-    'A node ended or was paused while it received a partition that will be its own.',
+    'A node exited or was paused while it received a partition that will be its own.',
   'sender-stops-between-arrival-and-commit':
-    'A node ended or was paused when all of a partition had arrived, and the ring did not say so yet.',
-  'receiver-stops-between-arrival-and-commit': 'The same of the node that had received it.',
+    'A node exited or was paused when all of a partition had arrived, and the ring did not say so yet.',
+  'receiver-stops-between-arrival-and-commit': 'The same happened to the receiver.',
   'handoff-resumed-after-a-restart-of-its-sender':
     'A partition arrived whose sender had ended midway, and what was there already was not sent again.',
-  'handoff-resumed-after-a-restart-of-its-receiver': 'The same, and the receiver had ended.',
-  'stops-in-a-repair': 'A node ended or was paused while it sent or received records for a repair.',
-  'stops-while-hints-move': 'A node ended or was paused while a fallback handed over what it took.',
+  'handoff-resumed-after-a-restart-of-its-receiver': 'The same happened after the receiver had exited.',
+  'stops-in-a-repair': 'A node exited or was paused while it sent or received records for a repair.',
+  'stops-while-hints-move': 'A node exited or was paused while a fallback handed over what it took.',
   'two-claimants': 'Two nodes thought that they were the claimant.',
   takeover: 'A member took over from a claimant.',
   'member-left': 'A member had handed everything over, and left.',
-  'member-hears-that-it-is-gone': 'A node learned that it is no member any more.',
+  'member-hears-that-it-is-gone': 'A node learned that it is no longer a member.',
   'member-hears-that-it-is-down': 'A node learned that it was marked as down.',
   'request-at-a-node-that-left': 'A client waited for a reply of a node that was removed meanwhile.',
   'partitions-move-while-a-member-is-down': 'Partitions were to be handed over while a member did not run.',
@@ -199,7 +199,7 @@ export const probes = {
   'commit-done': 'A commit was done.',
   'commit-uncertain': 'A reply said that a commit may or may not have been done.',
   'commit-while-a-node-is-down': 'A commit was requested while some node was down.',
-  'commit-refused-since-the-plan-changed': 'A commit was refused, since it would not have been the plan.',
+  'commit-refused-since-the-plan-changed': 'A commit was refused because the plan had changed.',
   'commit-without-a-plan': 'A commit was refused, since nothing was planned.',
   'operator-refused-since-the-ring-is-not-ready':
     'A plan or commit was refused, since not all members agreed.',
@@ -219,7 +219,7 @@ export class ProbeCounts {
     for (const [name, count] of other.counts) this.hit(name, count);
   }
 
-  /** Those that were never reached. */
+  /** Returns the situations that were never reached. */
   missing(): ProbeName[] {
     return (Object.keys(probes) as ProbeName[]).filter((name) => !this.counts.has(name));
   }
@@ -229,19 +229,19 @@ type HandoffSide = 'sender' | 'receiver';
 
 interface BrokenOff {
   readonly sides: Set<HandoffSide>;
-  /** Records that the sender knows to have arrived, of the transfer that was the last. */
+  /** The number of records that the sender knows were received in the last transfer. */
   arrived: number;
 }
 
 /**
- * Finds handoffs that were resumed: one of the two nodes ended during the transfer, and the next transfer sent fewer
+ * Detects resumed handoffs: one of the two nodes exited during the transfer, and the next transfer sent fewer
  * records than the new owner holds.
  */
 class ResumedHandoffs {
-  /** By partition and both members. */
+  /** Keyed by partition, sender and receiver. */
   readonly #brokenOff = new Map<string, BrokenOff>();
 
-  /** One of the two ends now, and something has come already. */
+  /** Records that one side exited after part of the partition had arrived. */
   ended(side: HandoffSide, partition: string, from: NodeName, to: NodeName): void {
     const name = `${partition} ${from} ${to}`;
     const known = this.#brokenOff.get(name) ?? { sides: new Set(), arrived: 0 };
@@ -250,7 +250,8 @@ class ResumedHandoffs {
   }
 
   /**
-   * A node says that it has sent, or received, the whole partition. Tells who had ended if the transfer was resumed.
+   * Handles a log event for a completed transfer. If the transfer was resumed, returns the sides that had
+   * exited.
    */
   logged(node: NodeName, event: string, details: Readonly<Record<string, unknown>>): Iterable<HandoffSide> {
     const isSender = event === 'handoff-sent';
@@ -274,21 +275,21 @@ interface FinalReadsOptions {
   /** The node that receives the gets. */
   readonly node: number;
   readonly requestTimeoutMs: number;
-  /** Lets time pass; returns false when the run is over. */
+  /** Advances simulated time. Returns false when the run is over. */
   run(ms: number): boolean;
 }
 
-/** A node that is busy, or had no reply of a member in time, gets the request again, up to this many times. */
+/** The maximum number of attempts when a node is busy or times out waiting for a member. */
 const triesMax = 20;
 
 interface FinalReads {
-  /** By key; error replies begin with a dash. Keys without a reply are left out. */
+  /** The reply for each key. Errors start with a dash, and keys without a reply are omitted. */
   readonly finalReads: ReadonlyMap<string, string | undefined>;
   /** The reply to KEYS. */
   readonly allKeys: string | undefined;
 }
 
-/** Reads every key once at the end of a run: what clients will find from then on. */
+/** Reads every key once at the end of a run. */
 export function readFinally(options: FinalReadsOptions): FinalReads {
   const { cluster, keys, node, requestTimeoutMs, run } = options;
   const reads = new Map<string, string | undefined>();
@@ -322,7 +323,7 @@ export function readFinally(options: FinalReadsOptions): FinalReads {
   return result();
 }
 
-// Functions, since the compiler does not see that `run` may have changed the variable.
+// These are functions because the compiler does not see that `run` may change the variable.
 function isAnswer(reply: { text: string | undefined } | undefined): reply is { text: string | undefined } {
   return reply !== undefined;
 }

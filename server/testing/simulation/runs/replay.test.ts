@@ -1,4 +1,4 @@
-/** A run that fails is made small, and can be repeated from what was printed of it. */
+/** A failing run is shrunk, and can be reproduced from its printed output. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { limitInlining } from '../../../../platform/v8-flags.js';
 import { seedMutations } from '../mutations/seed-mutations.js';
@@ -16,7 +16,7 @@ describe('a run that fails', () => {
   it('is shrunk, and its file fails in the same way', () => {
     const mutation = seedMutations.find(({ name }) => name === 'failed-sync-reported-as-done')!;
     restore = mutation.apply();
-    // Short, and with few tries: a run that does not fail has to settle at its end, which takes a second.
+    // Keep runs short and attempts few, because a passing run takes a second to settle.
     const shortMs = 4000;
     const drawn = drawSettings({ seed: 1, durationMs: shortMs });
     const settings = { ...drawn, ...mutation.settings(drawn) };
@@ -48,7 +48,7 @@ describe('a run that fails', () => {
     expect(simulate({ settings: small.settings, actions: parsed.actions }).hash).toBe(small.hash);
   }, 240_000);
 
-  it('is read from what was copied as it was printed, whole or from its first word on', () => {
+  it('is parsed from copied terminal output, with or without the first indentation', () => {
     const lines = [
       '# I1: why',
       'run {"seed":1,"minutes":1,"nodes":3,"sessions":1,"keys":1}',
@@ -61,12 +61,12 @@ describe('a run that fails', () => {
     expect(parseReplay([...lines, '    every invariant holds'].join('\n'))).toEqual(plain);
   });
 
-  it('says what is wrong with a file that is none', () => {
+  it('reports what is wrong with an invalid file', () => {
     expect(parseReplay('')).toMatch(/no line that begins with "run"/);
     expect(
       parseReplay('run {"seed":1,"minutes":1,"nodes":3,"sessions":1,"keys":1}\nat 1s crush node1'),
-    ).toMatch(/^Line 2: "crush" is no action; the actions are crash, /);
-    expect(parseReplay('at 1s slow node1')).toMatch(/ends with an amount in ms, for example 20ms/);
-    expect(parseReplay('run {')).toMatch(/no JSON/);
+    ).toMatch(/^Line 2: "crush" is not an action; the actions are crash, /);
+    expect(parseReplay('at 1s slow node1')).toMatch(/needs an amount in ms, for example 20ms/);
+    expect(parseReplay('run {')).toMatch(/not valid JSON/);
   });
 });

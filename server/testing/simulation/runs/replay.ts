@@ -1,6 +1,6 @@
 /**
- * A run as text: the command that repeats it, and a shrunk run as a file for `--replay`. The file has the seed, the
- * settings that differ from those that the seed draws, and the actions, one a line.
+ * Converts runs to and from text: the command that reproduces a run, and the `--replay` file of a shrunk run.
+ * The file holds the seed, the settings that differ from the generated ones, and one action per line.
  */
 import { type Fault, formatAction, parseAction } from '../faults/action.js';
 import { failuresOf, type RunResult } from './run-result.js';
@@ -28,14 +28,14 @@ export function replayText({ settings, actions, violations }: RunResult): string
 }
 
 /**
- * A story without the margin that it has where a failing run prints it. What came of its lines keeps its own: that
- * never begins with one of these words.
+ * Removes the indentation that a failing run adds when it prints a scenario. Output lines stay indented,
+ * because they never start with one of these keywords.
  */
 export function withoutMargin(text: string): string {
   return text.replaceAll(/^[ \t]+(?=#|(?:run|cluster|watch|at) )/gm, '');
 }
 
-/** Returns the run of such a file, or a sentence that says what is wrong with it. */
+/** Parses a replay file. Returns the run or an error message. */
 export function parseReplay(text: string): Candidate | string {
   let settings: RunSettings | undefined;
   const actions: Fault[] = [];
@@ -45,11 +45,11 @@ export function parseReplay(text: string): Candidate | string {
     const where = `Line ${index + 1}: `;
     if (line.startsWith('run ')) {
       settings = settingsOf(line.slice(4));
-      if (settings === undefined) return `${where}what follows "run" is no JSON of a run.`;
+      if (settings === undefined) return `${where}what follows "run" is not valid JSON for a run.`;
       continue;
     }
     const given = /^at ([0-9.]+)s (.+)$/.exec(line);
-    if (given === null) return `${where}"${line}" is no action; write for example "at 2.5s crash node2".`;
+    if (given === null) return `${where}"${line}" is not an action; write for example "at 2.5s crash node2".`;
     const action = parseAction(given[2]!);
     if (typeof action === 'string') return where + action;
     actions.push({ ...action, atMs: Math.round(Number(given[1]) * 1000) });
@@ -86,16 +86,16 @@ interface Candidate {
 
 interface ShrinkOptions {
   simulate(candidate: Candidate): RunResult;
-  /** Runs that may be tried. */
+  /** The maximum number of runs to try. */
   readonly triesMax: number;
-  /** Whether it has taken long enough: no other run is begun then. */
+  /** Returns true when the time budget is used up. No further run is started then. */
   readonly isOver?: (() => boolean) | undefined;
 }
 
 /**
- * Returns the smallest run that still breaks the invariant which the given run breaks first. Leaves out kinds of faults
- * one by one, then parts of the list of actions (delta debugging, Zeller 1999), then clients and keys. The list does
- * not depend on chance, so leaving out an action removes only its effects.
+ * Returns the smallest run that still violates the same first invariant. It removes fault kinds one by one,
+ * then parts of the action list (delta debugging, Zeller 1999), then clients and keys. The list is fixed, so
+ * removing an action removes only its own effects.
  */
 export function shrink(failed: RunResult, options: ShrinkOptions): RunResult {
   const id = failuresOf(failed)[0]!.id;
@@ -136,7 +136,7 @@ function withoutAmbient(current: () => Candidate, isStill: (candidate: Candidate
   isStill(withSettings(current(), { network }));
 }
 
-/** Leaves out ever smaller parts, as long as any can be left out. */
+/** Removes ever smaller chunks of actions until none can be removed. */
 function fewerActions(current: () => Candidate, isStill: (candidate: Candidate) => boolean): void {
   for (let parts = 2; ; ) {
     const { settings, actions } = current();
@@ -152,24 +152,24 @@ function fewerActions(current: () => Candidate, isStill: (candidate: Candidate) 
 }
 
 interface ExplainOptions extends Omit<ShrinkOptions, 'simulate'> {
-  /** Members at the start, if given and not drawn. */
+  /** The initial number of members, if it was given instead of generated. */
   readonly nodes?: number | undefined;
 }
 
 export interface FailureExplanation {
   readonly seed: number;
-  /** The broken promises, the first one first; a run ends with it. */
+  /** The violations in order. The first one ended the run. */
   readonly broken: readonly { readonly invariant: string; readonly message: string; readonly atMs: number }[];
-  /** The command that shows it again. */
+  /** The command that reproduces the failure. */
   readonly again: string;
-  /** Actions of the run as it failed. */
+  /** The number of actions in the original failing run. */
   readonly actions: number;
   /** The shrunk run; undefined if it was not requested. */
   readonly shrunk: { readonly actions: number; readonly story: string } | undefined;
 }
 
 /**
- * Explains a failed seed: the broken invariants, the command that repeats the run, and the shrunk run as a story. With
+ * Explains a failed seed: the broken invariants, the command that repeats the run, and the shrunk run as a scenario. With
  * `triesMax` 0 the run is not shrunk.
  */
 export function explainFailure(result: RunResult, { nodes, ...options }: ExplainOptions): FailureExplanation {
@@ -186,7 +186,7 @@ export function explainFailure(result: RunResult, { nodes, ...options }: Explain
   };
 }
 
-/** The same for a person, a line each. */
+/** Formats an explanation for the terminal. */
 export function explanationLines({ broken, again, actions, shrunk }: FailureExplanation): string[] {
   const lines = [
     ...broken.map(
@@ -196,10 +196,10 @@ export function explanationLines({ broken, again, actions, shrunk }: FailureExpl
   ];
   if (shrunk === undefined) return lines;
   const from = `shrunk from ${actions} to ${shrunk.actions} actions`;
-  const story = shrunk.story.trimEnd().split('\n');
+  const scenario = shrunk.story.trimEnd().split('\n');
   return [
     ...lines,
-    `${from}; a story for --replay, or for server/testing/simulation/stories:`,
-    ...story.map((line) => `  ${line}`),
+    `${from}; a scenario for --replay, or for server/testing/simulation/scenarios:`,
+    ...scenario.map((line) => `  ${line}`),
   ];
 }

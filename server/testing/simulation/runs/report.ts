@@ -1,4 +1,7 @@
-/** Sums up runs: how much was simulated, what befell it, what was checked, and what was never reached. */
+/**
+ * Summarizes runs: the simulated time, the faults, the checked operations, and the situations that were never
+ * reached.
+ */
 
 import { ProbeCounts, probes } from './probing.js';
 import type { FailureExplanation } from './replay.js';
@@ -7,14 +10,14 @@ import { failuresOf, type RunResult } from './run-result.js';
 export class Report {
   seeds = 0;
   failedSeeds: number[] = [];
-  /** Of each failed seed, why, and how to see it again. */
+  /** The cause of each failed seed, and how to reproduce it. */
   readonly failures: FailureExplanation[] = [];
   simulatedMs = 0;
   events = 0;
   operations = { ok: 0, failed: 0, unknown: 0, acknowledgedWrites: 0 };
   readonly faults = new Map<string, number>();
   readonly probes = new ProbeCounts();
-  /** By `id: why`: what was broken that is not promised. */
+  /** Counts the violations of invariants that were not guaranteed at the time, keyed by `id: reason`. */
   readonly notPromised = new Map<string, number>();
 
   add(result: RunResult): void {
@@ -36,7 +39,7 @@ export class Report {
     }
   }
 
-  /** For a person. `elapsedMs` is real time, `cpuMs` what the processor spent on it. */
+  /** Formats the report for the terminal. `elapsedMs` is wall-clock time and `cpuMs` is CPU time. */
   lines(elapsedMs: number, cpuMs: number): string[] {
     const hours = this.simulatedMs / 3_600_000;
     const { ok, failed, unknown, acknowledgedWrites } = this.operations;
@@ -45,13 +48,13 @@ export class Report {
     const missing = this.probes.missing();
     return [
       `${number(this.seeds)} seeds, ${hours.toFixed(2)} simulated hours in ${(elapsedMs / 1000).toFixed(1)} s ` +
-        `(${number(this.simulatedMs / cpuMs)} times the time of the processor), ${number(this.events)} events`,
-      `requests: ${number(ok)} ok, ${number(failed)} failed for certain, ${number(unknown)} unknown; ` +
+        `(${number(this.simulatedMs / cpuMs)} times the CPU time), ${number(this.events)} events`,
+      `requests: ${number(ok)} ok, ${number(failed)} definitely failed, ${number(unknown)} unknown; ` +
         `${number(acknowledgedWrites)} acknowledged writes checked`,
       `faults: ${byCount(this.faults).join(', ') || 'none'}`,
       `situations reached: ${byCount(this.probes.counts).join(', ') || 'none'}`,
       ...(missing.length === 0 ? [] : [`never reached: ${missing.join(', ')}`]),
-      ...byCount(this.notPromised).map((what) => `not promised, and seen broken: ${what} times`),
+      ...byCount(this.notPromised).map((what) => `violated while not guaranteed: ${what} times`),
       this.failedSeeds.length === 0
         ? 'no promise was broken'
         : `BROKEN in ${this.failedSeeds.length} of ${this.seeds} seeds: ${this.failedSeeds.slice(0, 20).join(' ')}`,

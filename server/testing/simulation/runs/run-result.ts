@@ -4,20 +4,22 @@ import type { ProbeCounts } from './probing.js';
 import type { RunSettings } from './settings.js';
 
 export interface Violation {
-  /** Of the invariant: `I41` and the like. */
+  /** The invariant id, such as `I41`. */
   readonly id: string;
   readonly message: string;
   readonly atMs: number;
-  /** Why the product does not promise it in these circumstances; undefined: it does, and the run has failed. */
+  /**
+   * Why the invariant is not guaranteed in these circumstances. If undefined, the violation fails the run.
+   */
   readonly notPromised: string | undefined;
 }
 
 export interface RunResult {
   readonly settings: RunSettings;
-  /** All that was done to the cluster, and all that was drawn to be done if the run ended early. */
+  /** All scheduled actions, including those that never ran because the run ended early. */
   readonly actions: readonly Fault[];
   readonly violations: readonly Violation[];
-  /** 16 hexadecimal digits: equal for two runs of one seed. */
+  /** The trace hash as 16 hexadecimal digits. Two runs of one seed have the same hash. */
   readonly hash: string;
   readonly events: number;
   readonly simulatedMs: number;

@@ -1,6 +1,6 @@
 /**
- * The settings of a run. All but the number of nodes and the duration are drawn from the seed, so these three repeat a
- * run; a shrunk run also has the settings that differ.
+ * The settings of a run. Everything except the node count and the duration is generated from the seed, so
+ * those three values reproduce a run. A shrunk run also records the settings that differ.
  */
 
 import { type Consistency, majority, type Quorum } from '../../../coordinator/index.js';
@@ -14,7 +14,7 @@ import type { SessionTraits } from '../workload/session.js';
 
 export interface ClusterSettings {
   readonly seed: number;
-  /** All of them; those beyond the members begin alone, and may join. */
+  /** The total number of nodes. Those that are not initial members start alone and may join later. */
   readonly nodes: number;
   readonly members: number;
   readonly ringSize: number;
@@ -25,22 +25,22 @@ export interface ClusterSettings {
   readonly requestsMax: number;
   readonly suspectMs: number;
   readonly storage: 'memory' | 'disk';
-  /** An engine that is tested in place of rkv's own in memory. */
+  /** A storage engine to test in place of rkv's in-memory engine. */
   readonly createMemory?: (partition: number, node: string) => Storage;
-  /** How long a sync takes, on average, and the share of those that take much longer. */
+  /** The mean sync duration, and the fraction of syncs that take much longer. */
   readonly syncMs: number;
   readonly syncTailShare: number;
   readonly handoff: Partial<HandoffLimits>;
 }
 
 export interface RunSettings extends ClusterSettings {
-  /** Kinds of faults that are on. */
+  /** The enabled kinds of faults. */
   readonly kinds: ReadonlySet<string>;
   readonly sessions: number;
   readonly traits: SessionTraits;
-  /** Between the beginnings of two faults, on average. */
+  /** The mean time between the starts of two faults. */
   readonly paceMs: number;
-  /** Simulated time with faults of one round. */
+  /** The simulated duration of each round's fault phase. */
   readonly roundMs: number;
   readonly rounds: number;
 }
@@ -49,7 +49,7 @@ interface RunRequest {
   readonly seed: number;
   /** Simulated time with faults, in all rounds together. */
   readonly durationMs: number;
-  /** Members at the start. */
+  /** The initial number of members. */
   readonly nodes?: number;
 }
 
@@ -110,7 +110,7 @@ export function drawSettings({ seed, durationMs, nodes }: RunRequest): RunSettin
     storage: random.pick(['memory', 'disk']),
     syncMs: random.pick([0.2, 2, 10]),
     syncTailShare: kinds.has('slow-sync-tail') ? 0.05 : 0,
-    // Small chunks and a slow rate make a transfer of a few records take its time.
+    // Small chunks and a low rate make even a transfer of a few records take a while.
     handoff: {
       ...random
         .fork('handoff')
@@ -129,7 +129,7 @@ function quorums(consistency: Consistency, drawn: Quorum): Quorum {
   return consistency === 'atomic' ? { n, r: majority(n), w: majority(n) } : drawn;
 }
 
-/** In a few words, for the report of a run. */
+/** Summarizes the settings for the report of a run. */
 export function describeSettings(settings: RunSettings): string {
   const {
     nodes,

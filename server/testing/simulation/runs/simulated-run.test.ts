@@ -12,7 +12,7 @@ const durationMs = 10_000;
 const fixedSeeds = 20;
 const slowTestMs = 300_000;
 
-/** Situations that the seeds of every day get into; the rarer ones are for longer runs. */
+/** The situations that the CI seeds must reach. Rarer ones need longer runs. */
 const everyDay: readonly ProbeName[] = [
   'crash-while-requests-wait',
   'crash-of-a-majority',
@@ -34,7 +34,7 @@ const everyDay: readonly ProbeName[] = [
   'member-hears-that-it-is-gone',
 ];
 
-/** By seed: what the last run of it came to. */
+/** The trace hash of the last run of each seed. */
 const hashes = new Map<number, string>();
 
 function run(seed: number) {
@@ -43,7 +43,7 @@ function run(seed: number) {
   return result;
 }
 
-/** What to type to see it again; empty if no promise is broken. */
+/** Returns each violation with the command that reproduces it. */
 function broken(seed: number, report: Report): string[] {
   const result = run(seed);
   report.add(result);
@@ -54,7 +54,7 @@ function broken(seed: number, report: Report): string[] {
 
 describe('a simulated run', () => {
   it(
-    'keeps every promise in the seeds of every day, and gets into most situations',
+    'keeps every invariant with the CI seeds, and reaches most situations',
     () => {
       const report = new Report();
       const seeds = Array.from({ length: fixedSeeds }, (_, i) => i + 1);
@@ -67,7 +67,7 @@ describe('a simulated run', () => {
   );
 
   it('is the same for the same seed, and another for another (I65)', () => {
-    // The first test has run them before this one, unless this one is run alone.
+    // Reuse the hashes from the first test, unless this test runs alone.
     const first = [3, 5, 8].map((seed) => hashes.get(seed) ?? run(seed).hash);
     expect([3, 5, 8].map((seed) => run(seed).hash)).toEqual(first);
     expect(new Set(first).size).toBe(3);

@@ -1,6 +1,6 @@
 /**
- * One run of a seed, in rounds. Each round injects faults under load, then ends all faults and demands progress, then
- * reads every key and runs the final checks. A run ends at the first broken promise.
+ * Runs one seed in rounds. Each round injects faults under load, ends all faults and requires progress, then
+ * reads every key and runs the final checks. The run stops at the first violation.
  */
 
 import { RandomStream } from '../cluster/random-stream.js';
@@ -14,7 +14,7 @@ import type { RunSettings } from './settings.js';
 
 interface SimulatedRunOptions {
   readonly settings: RunSettings;
-  /** Instead of what the seed draws: for a run that is being shrunk. */
+  /** Replaces the generated actions while a run is being shrunk. */
   readonly actions?: readonly Fault[];
   /** Ends the run at this simulated time, unless it is in the phase without faults by then: that is never cut short. */
   readonly untilMs?: number;

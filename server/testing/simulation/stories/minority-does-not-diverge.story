@@ -16,7 +16,7 @@ at 5s node1: SET k v3 => OK
     -> OK
 at 5.5s node2: GET k => v3
     -> v3
-at 6s mend
+at 6s reconnect
 at 9s node3: GET k => v3
     -> v3
 at 10s end => every invariant holds

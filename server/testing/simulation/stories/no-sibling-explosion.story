@@ -21,7 +21,7 @@ at 5s copies k
     node3 primary of partition 10: b2
     node3 fallback of partition 12: b2
     node4 primary of partition 11: b2
-at 6s mend
+at 6s reconnect
 at 15s node1: GET k => a3
     -> a3
 at 16s end => every invariant holds

@@ -7,13 +7,13 @@ import type { RegisterOperation } from '../../linearizable.js';
 export type OperationKind = 'put' | 'get' | 'delete';
 
 /**
- * - `ok`: acknowledged.
- * - `failed`: certainly not done, and never will be.
- * - `unknown`: the reply says so, or there was none.
+ * - `ok`: the operation was acknowledged.
+ * - `failed`: it definitely had no effect and never will.
+ * - `unknown`: the reply says that the outcome is uncertain, or there was no reply.
  */
 type OperationResult = 'waiting' | 'ok' | 'failed' | 'unknown';
 
-/** What reads and writes of a request promise; see the architecture's table of settings. */
+/** The consistency level of a request. */
 export type ConsistencyMode = 'sloppy' | 'strict' | 'atomic';
 
 export interface Operation {
@@ -31,9 +31,9 @@ export interface Operation {
   returnMs: number;
   returnedAt: number;
   result: OperationResult;
-  /** Of a get that is ok: what was read; undefined for nothing. */
+  /** The value that a successful get returned, or undefined if the key was missing. */
   read: string | undefined;
-  /** The reply as it came, or why there was none. */
+  /** The raw reply, or the reason why there was none. */
   reply: string;
 }
 
@@ -57,7 +57,7 @@ function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-/** The result that a reply means; undefined is a null. */
+/** Classifies a reply. `text` is undefined for a null reply. */
 export function resultOfReply(kind: OperationKind, text: string | undefined): OperationResult {
   if (text === undefined) return kind === 'get' ? 'ok' : 'unknown';
   if (!text.startsWith('-')) return 'ok';
@@ -65,7 +65,8 @@ export function resultOfReply(kind: OperationKind, text: string | undefined): Op
 }
 
 /**
- * An operation as one of a register. A read that failed says nothing; a write that failed for certain must not be seen.
+ * Converts an operation for the linearizability checker. Failed operations are dropped: a failed read carries
+ * no information, and a failed write must never be seen.
  */
 export function registerOperation(operation: Operation): RegisterOperation | undefined {
   const { kind, result, value, read, calledAt, returnedAt } = operation;

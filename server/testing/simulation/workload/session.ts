@@ -1,7 +1,7 @@
 /**
- * One client of the load: puts, gets and deletes, a few at a time, waits for the replies, thinks, and goes on;
- * when its node ends it goes to another. Every value that it writes is its own, so that a read names the write
- * that it saw. It records the replies, and nothing else.
+ * A simulated load client. It sends a few puts, gets and deletes, waits for the replies and a think time, and
+ * repeats. If its node exits, it switches to another. Every written value is unique, so a read identifies the
+ * write that it saw. The session only records replies and does not check them.
  */
 
 import { ClientConnection } from '../cluster/client-connection.js';
@@ -18,11 +18,11 @@ import {
 } from './operation.js';
 
 export interface SessionTraits {
-  /** Keys are `k0` and on; fewer make more contention. */
+  /** The number of keys, named `k0` and up. Fewer keys mean more contention. */
   readonly keys: number;
-  /** Commands sent together, at most. */
+  /** The maximum number of pipelined commands. */
   readonly pipelineMax: number;
-  /** Between replies and the next commands, drawn up to twice this. */
+  /** The mean think time between the replies and the next commands. */
   readonly thinkMs: number;
   readonly putShare: number;
   readonly deleteShare: number;
@@ -31,7 +31,7 @@ export interface SessionTraits {
   readonly paddingBytesMax: number;
   /** A client without a reply for this long closes the connection. */
   readonly giveUpMs: number;
-  /** The nodes that it goes to; default: all. */
+  /** The nodes that the client may use. Defaults to all. */
   readonly nodes?: readonly number[];
 }
 
@@ -50,11 +50,11 @@ interface SessionOptions {
 export class Session {
   readonly #options: SessionOptions;
   #connection: ClientConnection | undefined;
-  /** In the order in which their replies must come. */
+  /** In-flight operations, in the order in which their replies must arrive. */
   #waiting: Operation[] = [];
   #sequence = 0;
   #isStopped = false;
-  /** When it gives its connection up, unless all replies are there. */
+  /** When the client closes its connection if replies are still missing. */
   #giveUpAtMs = 0;
   #isWatching = false;
 
@@ -63,12 +63,12 @@ export class Session {
     this.#think();
   }
 
-  /** Operations without a reply. */
+  /** The number of in-flight operations. */
   get waiting(): number {
     return this.#waiting.length;
   }
 
-  /** Sends nothing new from now on. */
+  /** Stops sending new commands. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -125,7 +125,7 @@ export class Session {
 
   #connect(): ClientConnection | undefined {
     const { cluster, random, traits } = this.#options;
-    // Now and then to another node, though nothing is wrong.
+    // Occasionally switch nodes even when nothing is wrong.
     if (this.#connection !== undefined && random.chance(0.02)) {
       this.#connection.close();
       this.#connection = undefined;
@@ -188,7 +188,7 @@ export class Session {
     onReturn(operation);
   }
 
-  /** One event waits for each session, and not one for each of its requests. */
+  /** Uses one timer per session instead of one per request. */
   #watch(): void {
     this.#giveUpAtMs = this.#options.cluster.nowMs + this.#options.traits.giveUpMs;
     if (!this.#isWatching) this.#watchAgain();
