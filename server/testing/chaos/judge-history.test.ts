@@ -65,7 +65,9 @@ describe('at any consistency level and under any fault, the checker finds', () =
     expect(judgeKey([put('a', 1), get('a', 2, 3)])[0]).toMatch(/has two versions/);
     expect(judgeKey([put('a', 1, unknown), get('a', 1, 3), get('a', 2, 4)])[0]).toMatch(/has two versions/);
     expect(judgeKey([remove(1, unknown), get(null, 1, 3), get(null, 2, 4)])[0]).toMatch(/which nobody made/);
-    expect(judgeKey([put('a', 1), put('b', 2, { version: version(1000) })])[0]).toMatch(/have the same version/);
+    expect(judgeKey([put('a', 1), put('b', 2, { version: version(1000) })])[0]).toMatch(
+      /have the same version/,
+    );
   });
 });
 

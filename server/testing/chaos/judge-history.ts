@@ -90,7 +90,9 @@ class KnownWrites {
       if (write.kind === 'get') continue;
       if (write.kind === 'put') {
         if (this.#puts.has(write.value))
-          this.violations.push(`${JSON.stringify(write.value)} was written twice, so this history cannot be checked`);
+          this.violations.push(
+            `${JSON.stringify(write.value)} was written twice, so this history cannot be checked`,
+          );
         this.#puts.set(write.value, write);
       } else if (write.outcome === 'unknown') this.#unknownDeletes.push(write.callUs);
       if (write.version === undefined) continue;
@@ -106,8 +108,7 @@ class KnownWrites {
       return typeof read.version === 'string' ? this.#deleteMistake(read, read.version, when) : undefined;
     const put = this.#puts.get(read.value);
     if (put === undefined) return ['phantom', `${when} ${JSON.stringify(read.value)}, which nobody wrote`];
-    if (put.outcome === 'refused')
-      return ['refused', `${when} ${describe(put)}, which was refused`];
+    if (put.outcome === 'refused') return ['refused', `${when} ${describe(put)}, which was refused`];
     if (isBefore(read, put.callUs)) return ['early', `${when} ${describe(put)}, which started later`];
     return typeof read.version === 'string' ? this.#note(put, read.version) : undefined;
   }
@@ -134,7 +135,10 @@ class KnownWrites {
     this.#versions.set(write, before);
     this.#byVersion.set(version, owner);
     if (before !== version)
-      return ['version', `${describe(write)} has two versions, ${before} and ${version}: it was applied twice`];
+      return [
+        'version',
+        `${describe(write)} has two versions, ${before} and ${version}: it was applied twice`,
+      ];
     if (owner === write) return undefined;
     return ['version', `${describe(write)} and ${describe(owner)} have the same version, ${version}`];
   }

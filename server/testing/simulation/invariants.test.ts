@@ -6,8 +6,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { checkers } from './checkers/index.js';
+import { scenarioMutations } from './mutations/scenario-mutations.js';
 import { seedMutations } from './mutations/seed-mutations.js';
-import { scenarioMutations } from './mutations/story-mutations.js';
 
 const simulation = dirname(fileURLToPath(import.meta.url));
 const server = dirname(dirname(simulation));

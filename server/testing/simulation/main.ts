@@ -15,7 +15,7 @@ import { Report } from './runs/report.js';
 import { failuresOf, type RunResult } from './runs/run-result.js';
 import { describeSettings, drawSettings, type RunSettings } from './runs/settings.js';
 import { simulate } from './runs/simulated-run.js';
-import { runScenario, type ScenarioResult } from './story.js';
+import { runScenario, type ScenarioResult } from './scenario.js';
 
 const exit = { ok: 0, broken: 1, configuration: 3, interrupted: 130 } as const;
 const seedMax = 2 ** 47;
@@ -32,12 +32,16 @@ const given = await yargs(hideBin(process.argv))
   .example('npm run -s sim -- --soak 8h --json > report.json', 'new seeds for eight hours of real time')
   .option('seed', { type: 'number', describe: 'The seed; random by default' })
   .option('seeds', { type: 'string', describe: 'All seeds from A to B, as A..B' })
-  .option('soak', { type: 'string', describe: 'Run random seeds for this wall-clock duration, for example 90s, 30m, 8h' })
+  .option('soak', {
+    type: 'string',
+    describe: 'Run random seeds for this wall-clock duration, for example 90s, 30m, 8h',
+  })
   .option('minutes', { type: 'number', default: 1, describe: 'Simulated minutes of faults per seed' })
   .option('nodes', { type: 'number', describe: 'Number of nodes; derived from the seed by default' })
   .option('replay', {
     type: 'string',
-    describe: 'Run a scenario: a file of server/testing/simulation/scenarios, or one that a failing run printed',
+    describe:
+      'Run a scenario: a file of server/testing/simulation/scenarios, or one that a failing run printed',
   })
   .option('storage', {
     type: 'string',

@@ -233,7 +233,9 @@ export const noPhantom: CheckerSpec = {
         if (value === undefined) return;
         const put = puts.get(value);
         if (put !== undefined ? put.key !== key : !observation.versionOfValue.has(value))
-          report(`node${node + 1} stored a value under ${key} that was never written: "${value.slice(0, 40)}"`);
+          report(
+            `node${node + 1} stored a value under ${key} that was never written: "${value.slice(0, 40)}"`,
+          );
         else if (put?.result === 'failed')
           report(`node${node + 1} stored a write that definitely failed: ${describeOperation(put)}`);
       },

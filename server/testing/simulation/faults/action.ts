@@ -279,7 +279,8 @@ export function formatAction({ verb, nodes, amount }: Action): string {
 export function parseAction(text: string): Action | string {
   const [verb = '', ...words] = text.trim().split(/\s+/);
   const spec = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
-  if (spec === undefined) return `"${verb}" is not an action; the actions are ${Object.keys(verbs).join(', ')}.`;
+  if (spec === undefined)
+    return `"${verb}" is not an action; the actions are ${Object.keys(verbs).join(', ')}.`;
   let amount = 0;
   if (spec.unit !== undefined) {
     const given = new RegExp(`^(-?[0-9.]+)${spec.unit}$`).exec(words.pop() ?? '');

@@ -4,10 +4,10 @@ import { limitInlining } from '../../../../platform/v8-flags.js';
 import { failuresOf, type RunResult } from '../runs/run-result.js';
 import { drawSettings } from '../runs/settings.js';
 import { simulate } from '../runs/simulated-run.js';
-import { runScenario } from '../story.js';
-import type { SeedMutation, ScenarioMutation } from './mutation.js';
+import { runScenario } from '../scenario.js';
+import type { ScenarioMutation, SeedMutation } from './mutation.js';
+import { scenarioMutations } from './scenario-mutations.js';
 import { seedMutations } from './seed-mutations.js';
-import { scenarioMutations } from './story-mutations.js';
 
 limitInlining();
 const durationMs = 10_000;

@@ -175,8 +175,7 @@ function unsettled(cluster: SimulatedCluster): string | undefined {
     const { node } = machines[number]!;
     if (node === undefined) return `${names[number]} does not run`;
     if (!truth.isIn(number)) return `${names[number]} is a member, and does not know it`;
-    if (coreDigest(node.clusterState) !== digest)
-      return `${names[number]} has a different cluster state`;
+    if (coreDigest(node.clusterState) !== digest) return `${names[number]} has a different cluster state`;
     if (!node.isReady) return `${names[number]} does not see all others, or is not sure of its data`;
   }
   return undefined;

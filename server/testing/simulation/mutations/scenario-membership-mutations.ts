@@ -8,7 +8,13 @@ import * as plans from '../../../membership/plan.js';
 import * as futureRing from '../../../membership/resize.js';
 import { ClusterMembership } from '../../../node/cluster-membership.js';
 import { TrueCluster } from '../cluster/true-cluster.js';
-import { replaceExport, replaceGetter, replaceMethod, restoreAll, type ScenarioMutation } from './mutation.js';
+import {
+  replaceExport,
+  replaceGetter,
+  replaceMethod,
+  restoreAll,
+  type ScenarioMutation,
+} from './mutation.js';
 
 /** A fourth node joins. */
 const joining = `

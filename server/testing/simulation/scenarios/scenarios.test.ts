@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { runScenario } from '../story.js';
+import { runScenario } from '../scenario.js';
 
 const folder = dirname(fileURLToPath(import.meta.url));
 const scenarios = readdirSync(folder).filter((file) => file.endsWith('.scenario'));

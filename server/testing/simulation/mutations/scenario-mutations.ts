@@ -27,7 +27,7 @@ import {
   type ScenarioMutation,
   skipAvailablePrimary,
 } from './mutation.js';
-import { scenarioMembershipMutations } from './story-membership-mutations.js';
+import { scenarioMembershipMutations } from './scenario-membership-mutations.js';
 
 /** A member misses writes, which only anti-entropy finds: strict requests leave no hints at fallbacks. */
 const missed = `
