@@ -149,7 +149,20 @@ const tlsSettings = {
   serverName: name.optional(),
 };
 
+const storeSpec = z.string().min(1).max(10_000);
+
 const settings = {
+  /**
+   * The store to start for the run, as `[LABEL=]KIND|PATH|URL [ARGS...]`: `redis`, `io4=valkey --io-threads 4`. Only a
+   * sweep takes several. See docs/reference/stores.md.
+   */
+  store: listOrOne(storeSpec),
+  /** For `rkv bench sweep`: the stores to compare, the values of each varied setting, and the runs per point. */
+  stores: z.array(storeSpec).optional(),
+  vary: z.record(name, z.array(z.unknown()).min(1)).optional(),
+  repeats: count.optional(),
+  /** Pins a started store and the load generator to separate cores if there are enough (default true). */
+  pin: z.boolean().optional(),
   /** A built-in driver's name, or the path of a driver module (.ts, .js, .mjs). */
   driver: z.string().min(1).optional(),
   /**

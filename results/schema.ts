@@ -464,12 +464,55 @@ const generatorSchema = z.object({
   agents: z.array(agentReportSchema).optional(),
 });
 
+/** What the store spent in the measured phase. A field is omitted if neither the store nor its process reports it. */
+const storeTotalsSchema = z.object({
+  /** The time between the two readings that the counters below are the difference of. */
+  seconds: z.number(),
+  /** User and system CPU time. */
+  cpuUs: z.number().optional(),
+  /** Network traffic by the store's own counters, which include that of other clients. */
+  receivedBytes: z.number().optional(),
+  sentBytes: z.number().optional(),
+  evictions: z.number().optional(),
+  /** The number of keys at the end. */
+  keys: z.number().optional(),
+  /** The size of the data at the end, by the store's own count. */
+  dataBytes: z.number().optional(),
+  /** The same for the fresh server, before anything was written. Present only if rkv started the store. */
+  freshDataBytes: z.number().optional(),
+  /** Resident memory at the end. */
+  rssBytes: z.number().optional(),
+});
+export type StoreTotals = z.infer<typeof storeTotalsSchema>;
+
+const storeSchema = z.object({
+  /** The label from `--store`, or else the driver's name. */
+  label: z.string(),
+  /** Null if the store did not say. */
+  product: z.string().nullable(),
+  version: z.string().nullable(),
+  /** Those of `persistence`, `threads`, `memoryLimit` and `eviction` that the store reported, as text. */
+  settings: z.record(z.string(), z.string()),
+  /** Whether rkv started a fresh store for this run. */
+  started: z.boolean(),
+  /** The program and the user's arguments, redacted. Present only if rkv started that program. */
+  command: z.array(z.string()).optional(),
+  /** The CPUs that each side was restricted to, or null if they were not pinned. */
+  pinning: z.object({ store: z.string(), generator: z.string() }).nullable(),
+  totals: storeTotalsSchema.optional(),
+  /** Why the store's own statistics are missing or incomplete. */
+  problem: z.string().optional(),
+});
+export type StoreReport = z.infer<typeof storeSchema>;
+
 export const resultsSchema = z.object({
   schemaVersion: z.literal(1),
   run: runSchema,
   config: configSchema,
   /** The store under test: a readable description and its endpoints. */
   target: z.object({ description: z.string(), endpoints: z.array(z.string()) }),
+  /** What the store is, and what it spent. */
+  store: storeSchema.optional(),
   versions: z.object({
     rkv: z.string(),
     node: z.string(),

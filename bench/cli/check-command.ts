@@ -13,6 +13,7 @@ import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs, formatEndpoint } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
+import { commandWithoutSecrets } from '../output/index.js';
 import { checkWorkload, prepareRun } from '../run/prepare-run.js';
 import { prepareTests, testSeriesOf } from '../run/redis-benchmark-suite.js';
 import { RunFiles } from '../run/run-files.js';
@@ -118,7 +119,9 @@ function commandTexts(commands: BenchPlan['setup'] = []): string[] {
   return commands.map(({ written = '' }) => withoutSecretWords(written));
 }
 
-function describeStore({ cluster, endpoints }: BenchPlan): string {
+function describeStore({ cluster, endpoints, store }: BenchPlan): string {
+  if (store?.launch !== undefined)
+    return `starts ${[store.launch.program, ...commandWithoutSecrets(store.launch.args)].join(' ')}`;
   if (cluster === undefined) return endpoints.map(formatEndpoint).join(', ');
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = cluster;
   const data = dataDir === undefined ? 'data in memory' : `data in ${dataDir} (${durability})`;

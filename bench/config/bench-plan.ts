@@ -18,7 +18,7 @@ import { parseThreshold, type Threshold } from '../statistics/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
-import { faultContext, type PlannedCluster, readCluster } from './plan-cluster.js';
+import { faultContext, launchedFaultProblems, type PlannedCluster, readCluster } from './plan-cluster.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
@@ -32,6 +32,7 @@ import {
   waitProblems,
 } from './plan-operations.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
+import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
 import { belowUrl, mergedOptions } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
@@ -81,6 +82,8 @@ export interface BenchPlan extends PlannedData, PlannedConnections {
   workload: string | undefined;
   /** The bundled cluster to start. Undefined when the driver connects to another store. */
   cluster: PlannedCluster | undefined;
+  /** Omitted without `--store`, so the plan hash that `--resume` uses stays stable. */
+  store?: PlannedStore;
   /** Faults to inject, sorted by start time. */
   faults: readonly PlannedFault[];
   /** Undefined unless the run is verified. */
@@ -105,10 +108,12 @@ type Settings = Omit<BenchConfig, DefaultedSetting> & {
 /** Limits the number of rows in each CSV file. */
 const windowsMax = 1_000_000;
 
-/** Returns the driver that the layers select, by name or through a store URL. Later layers win. */
+/** Returns the driver that the layers select, by name, through a store or through a URL. Later layers win. */
 export function driverNameOf(...layers: (BenchConfigInput | undefined)[]): string {
   return layers.reduce<string>((name, layer) => {
     if (typeof layer?.driver === 'string') return layer.driver;
+    const [store] = [layer?.store ?? []].flat();
+    if (typeof store === 'string') return driverOfStore(store) ?? name;
     const [first] = [layer?.endpoints ?? layer?.endpoint ?? []].flat();
     return (typeof first === 'string' ? driverOfUrl(first) : undefined) ?? name;
   }, runFlags.driver.default);
@@ -119,11 +124,31 @@ export function driverNameOf(...layers: (BenchConfigInput | undefined)[]): strin
  * lists every problem.
  */
 export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | undefined)[]): BenchPlan {
+  return resolveStorePlan(driver, undefined, layers);
+}
+
+/** Whether rkv starts the store of this plan. */
+export function startsStore({ cluster, store }: Pick<BenchPlan, 'cluster' | 'store'>): boolean {
+  return cluster !== undefined || store?.launch !== undefined;
+}
+
+/** Like `resolveBenchPlan`, for the store that `--store` selected. */
+export function resolveStorePlan(
+  driver: Driver,
+  store: PlannedStore | undefined,
+  layers: readonly (BenchConfigInput | undefined)[],
+): BenchPlan {
   const problems: ConfigurationProblem[] = [];
   const settings = mergeLayers(driver, layers, problems);
+  for (const path of ['stores', 'vary', 'repeats'] as const)
+    if (settings[path] !== undefined) problems.push({ path, message: 'applies only to rkv bench sweep' });
+  // A launched store gets its port when it starts. Until then it has port 0, on which nothing can listen.
+  const isLaunched = store?.launch !== undefined;
   const operations = readOperations(settings, driver, problems);
-  const cluster = readCluster(settings, driver, problems);
-  const store = readEndpoints(settings.endpoints, driver, problems);
+  const cluster = readCluster(settings, isLaunched ? { ...driver, bundledCluster: false } : driver, problems);
+  const address = isLaunched
+    ? { endpoints: [{ host: '127.0.0.1', port: 0 }], settings: {} }
+    : readEndpoints(settings.endpoints, driver, problems);
   const plan: BenchPlan = {
     driver: driver.name,
     ...planLoad(settings, cluster !== undefined, problems),
@@ -136,17 +161,18 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     reportIntervalMs: settings.reportInterval,
     timeoutMs: settings.timeout,
     ...planConnections(settings.connections),
-    endpoints: store.endpoints,
+    endpoints: address.endpoints,
     // The tutorial draws its graphs from the raw samples.
     raw: settings.raw ?? cluster !== undefined,
     record: settings.record,
     thresholds: readThresholds(settings.thresholds, operations, problems),
     cluster,
+    ...(store && { store }),
     faults: [],
     preload: undefined,
     workload: settings.workload,
     verify: undefined,
-    driverOptions: mergedOptions(driver, store.settings, readDriverOptions(settings, driver, problems)),
+    driverOptions: mergedOptions(driver, address.settings, readDriverOptions(settings, driver, problems)),
     name: settings.name,
     tags: settings.tags,
     note: settings.note,
@@ -162,6 +188,7 @@ export function resolveBenchPlan(driver: Driver, ...layers: (BenchConfigInput | 
     ...orderProblems(plan.order, operations, driver),
     ...waitProblems(plan),
     ...agentsProblems(plan),
+    ...launchedFaultProblems(plan),
     ...connectionsProblems(plan, driver),
     ...recordProblems(plan),
     ...cleanUpProblems(plan, driver),
@@ -344,6 +371,10 @@ function agentsProblems(plan: BenchPlan): ConfigurationProblem[] {
   if (plan.cluster !== undefined)
     messages.push(
       'the bundled cluster can only be reached from this machine; set --endpoint to a store that all agents reach',
+    );
+  if (plan.store?.launch !== undefined)
+    messages.push(
+      'a store that rkv starts can only be reached from this machine; give the URL of one that all agents reach',
     );
   if (plan.concurrentWorkers < count)
     messages.push(

@@ -47,6 +47,17 @@ export const runFlags = {
     common: true,
     help: 'Configuration file (.ts, .js, .yaml, .json, or a basho_bench .config); flags override it',
   },
+  store: {
+    type: 'list',
+    group: 'store',
+    common: true,
+    help: 'Start a fresh store for the run: redis, valkey, memcached, etcd, postgres, mysql, rkv, or the path of a program or module. Takes a label and arguments, as in "io4=valkey --io-threads 4". A URL names a running store',
+  },
+  pin: {
+    type: 'switch',
+    group: 'store',
+    help: 'With --store and enough cores, pin the store and the load generator to separate ones (default: on; --no-pin turns it off)',
+  },
   driver: {
     type: 'text',
     group: 'store',

@@ -1,9 +1,11 @@
 // Plans the cluster that rkv starts for a run, and the faults that are injected during the run.
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
+import type { PlannedFault } from '../faults/index.js';
 import type { planFaults } from '../faults/plan-faults.js';
 import type { BenchConfig, consistencies, durabilities } from '../schema.js';
 import { runFlags } from './flags.js';
+import type { PlannedStore } from './plan-store.js';
 
 const nodesMax = 64;
 
@@ -54,22 +56,26 @@ function operationsHint(n = 0): string {
   return n > nodesMax ? `; for the number of operations, write --max-operations ${n}` : '';
 }
 
+interface FaultedPlan extends Record<'warmUpMs' | 'durationMs' | 'coolDownMs', number> {
+  cluster: PlannedCluster | undefined;
+  store?: PlannedStore;
+  faults: readonly PlannedFault[];
+}
+
 export function faultContext(
-  {
-    cluster,
-    warmUpMs,
-    durationMs,
-    coolDownMs,
-  }: { cluster: PlannedCluster | undefined } & Record<'warmUpMs' | 'durationMs' | 'coolDownMs', number>,
+  { cluster, store, warmUpMs, durationMs, coolDownMs }: FaultedPlan,
   driver: Driver,
 ): Parameters<typeof planFaults>[1] {
-  return {
-    cluster:
-      cluster === undefined
-        ? withoutCluster(driver)
-        : { nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined },
-    plannedMs: warmUpMs + durationMs + coolDownMs,
-  };
+  const plannedMs = warmUpMs + durationMs + coolDownMs;
+  if (store?.launch !== undefined) return { cluster: { nodes: 1, hasDataDir: true }, plannedMs };
+  if (cluster === undefined) return { cluster: withoutCluster(driver), plannedMs };
+  return { cluster: { nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined }, plannedMs };
+}
+
+/** A single server cannot grow. `planFaults` itself rejects leaving and partitioning it. */
+export function launchedFaultProblems({ store, faults }: FaultedPlan): ConfigurationProblem[] {
+  if (store?.launch === undefined || faults.every(({ kind }) => kind !== 'join')) return [];
+  return [{ path: 'faults', message: 'join works only on the bundled cluster; use kill, pause or restart' }];
 }
 
 /** Explains why this run has no bundled cluster. */

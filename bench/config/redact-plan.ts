@@ -57,7 +57,7 @@ export function configOf(plan: BenchPlan): Results['config'] {
 
 /** The plan as `bench check --json` prints it. */
 export function planWithoutSecrets(plan: BenchPlan): object {
-  const { preload, setup, teardown } = plan;
+  const { preload, setup, teardown, store } = plan;
   const storeCommand = (command: PlannedCommand) =>
     shownCommand(command, withoutSecretWords(command.written ?? ''));
   const operation = <T extends { command?: PlannedCommand }>(one: T) => ({
@@ -66,6 +66,9 @@ export function planWithoutSecrets(plan: BenchPlan): object {
   });
   return {
     ...plan,
+    ...(store?.launch && {
+      store: { ...store, launch: { ...store.launch, args: commandWithoutSecrets(store.launch.args) } },
+    }),
     operations: plan.operations.map(operation),
     preload: preload && operation(preload),
     setup: setup?.map(storeCommand),

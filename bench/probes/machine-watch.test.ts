@@ -5,7 +5,6 @@ import {
   type MachineReading,
   MachineWatch,
   machineLoad,
-  ProcessTimes,
   processorTimes,
 } from './machine-watch.js';
 
@@ -69,13 +68,4 @@ test('a watch reads this machine at its begin, between and at its end', async ()
   expect(readings.length).toBeGreaterThanOrEqual(3);
   expect(readings.every(({ workMs }) => workMs > 0)).toBe(true);
   expect(watch.stop()).toBe(readings);
-});
-
-test.runIf(process.platform === 'linux')('processes that have ended still count', () => {
-  const times = new ProcessTimes();
-  const own = times.cpuMs([process.pid])!;
-  expect(own).toBeGreaterThan(0);
-  expect(times.cpuMs([2 ** 30])).toBeGreaterThanOrEqual(own);
-  expect(new ProcessTimes().cpuMs([2 ** 30])).toBeNull();
-  expect(new ProcessTimes().cpuMs([])).toBe(0);
 });

@@ -221,26 +221,6 @@ function portableTimes(): ProcessorTimes {
   return sums;
 }
 
-/**
- * Tracks the CPU time of a set of processes, including those that have exited. The total is null without
- * /proc.
- */
-export class ProcessTimes {
-  readonly #last = new Map<number, number>();
-
-  cpuMs(pids: readonly number[]): number | null {
-    for (const pid of pids) {
-      // The program name in parentheses can contain any character.
-      const fields = readText(`/proc/${pid}/stat`)
-        ?.replace(/^.*\) /s, '')
-        .split(' ');
-      if (fields !== undefined) this.#last.set(pid, (Number(fields[11]) + Number(fields[12])) * tickMs);
-    }
-    if (pids.length > 0 && this.#last.size === 0) return null;
-    return [...this.#last.values()].reduce((sum, cpuMs) => sum + cpuMs, 0);
-  }
-}
-
 function microseconds(pattern: RegExp, path: string): number | null {
   const found = pattern.exec(readText(path) ?? '')?.[1];
   return found === undefined ? null : Number(found) / 1000;

@@ -16,10 +16,11 @@ import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
 import { recordedMax } from '../load/trace-recorder.js';
 import { type Measurement, type TraceFile, writeViolationsFile } from '../output/index.js';
 import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
+import { ServerUsage } from '../probes/process-usage.js';
 import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
 import { LiveSinks, type Sink } from '../sinks/index.js';
 import { withThresholds } from '../statistics/index.js';
-import type { BundledCluster } from '../stores/bundled-cluster.js';
+import type { StartedStore } from '../stores/started-store.js';
 import type { LiveView } from '../terminal/live-view.js';
 import { RunCollector } from './run-collector.js';
 import { RunFiles } from './run-files.js';
@@ -56,7 +57,8 @@ interface MeasuredRunOptions extends RunOptions {
   host: LoadHost;
   /** The workload hash. */
   hash: string;
-  cluster: BundledCluster | undefined;
+  /** Undefined unless rkv started the store. */
+  store: StartedStore | undefined;
   verification: RunVerification | undefined;
 }
 
@@ -95,9 +97,9 @@ export class MeasuredRun {
   readonly #stop = (): void => this.#threads.stop();
 
   constructor(options: MeasuredRunOptions) {
-    const { plan, found, host, cluster } = options;
+    const { plan, found, host, store } = options;
     this.#options = options;
-    this.#description = cluster?.description ?? describeTarget(plan);
+    this.#description = store?.description ?? describeTarget(plan);
     this.#verification = options.verification;
     const parts = this.#parts;
     this.#threads = new LoadThreads({
@@ -127,18 +129,22 @@ export class MeasuredRun {
   }
 
   async #prepare(): Promise<RunParts | undefined> {
-    const { plan, host, signal, note, sinks: own, watch, cluster } = this.#options;
+    const { plan, host, signal, note, sinks: own, watch, store } = this.#options;
     const parts = this.#parts;
     // This runs Git, which is slow in a large checkout, so it starts now and overlaps with the threads'
     // startup.
     const versions = versionFacts();
     const intervalMs = plan.reportIntervalMs;
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
+    const usage = new ServerUsage();
     // Create this first, so that its calculation is compiled before a slow load delays the optimizing
     // compiler.
     const machine = new MachineWatch({
       intervalMs: Math.min(Math.max(intervalMs, machineMsMin), machineMsMax),
-      serversCpuMs: () => (cluster === undefined ? 0 : cluster.cpuMs()),
+      serversCpuMs: () => {
+        const cpuUs = store === undefined ? 0 : usage.read(store.pids())?.cpuUs;
+        return cpuUs === undefined ? null : cpuUs / 1000;
+      },
       onSample,
     });
     const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
@@ -161,12 +167,12 @@ export class MeasuredRun {
   }
 
   #faultRunner(folder: string): FaultRunner {
-    const { plan, cluster, note, watch } = this.#options;
+    const { plan, store, note, watch } = this.#options;
     return new FaultRunner({
       faults: plan.faults,
       actions: {
         perform: (fault, number) =>
-          fault.kind === 'command' ? performCommand(fault, number, folder) : cluster!.perform(fault),
+          fault.kind === 'command' ? performCommand(fault, number, folder) : store!.perform(fault),
       },
       note,
       onChange: (outcomes) => watch?.faults(outcomes),
@@ -174,7 +180,7 @@ export class MeasuredRun {
   }
 
   async #measure({ files, collector, probe, machine, servers, faults }: RunParts): Promise<Measured> {
-    const { plan, host, signal, note, live, watch, cluster } = this.#options;
+    const { plan, host, signal, note, live, watch, store } = this.#options;
     note(`${describeLoad(plan)} on ${this.#description}, seed ${plan.randomSeed.join(',')}`);
     const ring = await followRing(plan, live);
     signal.addEventListener('abort', this.#stop, { once: true });
@@ -188,7 +194,7 @@ export class MeasuredRun {
     faults.begin(startedMs);
     files.begin(startedAtMs);
     collector.begin(startedMs);
-    const addFault = cluster && ((fault: PlannedFault): void => faults.add(fault));
+    const addFault = store && ((fault: PlannedFault): void => faults.add(fault));
     watch?.begin({ id: files.id, plan, store: this.#description, startedAtMs, addFault });
     live?.begin(() => collector.liveState());
     const judging = watch && setInterval(() => watch.verdict(this.#verdictSoFar()), judgedEveryMs);
@@ -206,26 +212,27 @@ export class MeasuredRun {
   }
 
   #verdictSoFar(): Verdict | null {
-    const { plan, cluster } = this.#options;
+    const { plan, store } = this.#options;
     const { collector, machine, faults } = this.#parts as RunParts;
     return verdictSoFar({
       plan,
       collector,
       machine: machine.readings,
-      serversLost: cluster?.lost ?? [],
+      serversLost: store?.lost ?? [],
       faultOutcomes: faults.outcomes,
     });
   }
 
   /** Reads the final values, stops the bundled cluster, and checks the history. */
   async #verify({ files, servers }: RunParts): Promise<Results['verification']> {
-    const { plan, found, host, signal, note, cluster, watch } = this.#options;
+    const { plan, found, host, signal, note, store, watch } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
       note('Verifying: reading the written keys again ...');
       await this.#verification.audit({ plan, found, host, signal, note });
     }
-    await cluster?.stop();
+    // Any other store must keep running for the teardown.
+    if (plan.cluster !== undefined) await store?.stop();
     servers.stop();
     if (this.#verification === undefined) return undefined;
     const { verification, violations } = this.#verification.finish();
@@ -238,7 +245,7 @@ export class MeasuredRun {
     measured: Measured,
     verification: Results['verification'],
   ): Promise<RunOutcome> {
-    const { plan, hash, signal, cluster, host } = this.#options;
+    const { plan, hash, signal, store, host } = this.#options;
     const found = resultsOf({
       ...measured,
       versions,
@@ -248,7 +255,7 @@ export class MeasuredRun {
       strict: this.#options.strict === true,
       isInterrupted: signal.aborted && collector.endMs < plannedMs(plan),
       description: this.#description,
-      serversLost: cluster?.lost ?? [],
+      serversLost: store?.lost ?? [],
       collector,
       agents: host.reports?.(),
       verification,

@@ -1,6 +1,6 @@
 // Turns a configuration and flags into a plan and its driver. All problems are reported together, before
 // anything starts.
-import { type BenchPlan, driverNameOf, resolveBenchPlan } from '../config/bench-plan.js';
+import { type BenchPlan, driverNameOf, resolveStorePlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
@@ -16,6 +16,7 @@ import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resou
 import { Workload } from '../load/workload.js';
 import type { BenchConfigInput } from '../schema.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
+import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
 
 export interface PreparedRun {
@@ -49,9 +50,16 @@ export async function prepareRun(
     async () => (typeof workload === 'string' ? workloadConfig(workload, keyPrefix) : undefined),
     problems,
   );
-  const layers: (BenchConfigInput | undefined)[] = [base, named, fromFile.config, fromFlags.config, above];
+  const given = [base, named, fromFile.config, fromFlags.config, above];
+  const selected = await collect(() => selectStore(given), problems);
+  // Without its store, the rest would be checked against the wrong driver.
+  if (selected === undefined) throw new ConfigurationError(problems);
+  const { store, layers } = selected;
   const found = await collect(() => findDriver(driver ?? driverNameOf(...layers)), problems);
-  const plan = await collect(async () => resolveBenchPlan(found?.driver ?? anyDriver, ...layers), problems);
+  const plan = await collect(
+    async () => resolveStorePlan(found?.driver ?? anyDriver, store, layers),
+    problems,
+  );
   problems.push(...(plan === undefined ? [] : networkProblems(plan)));
   if (found !== undefined && plan !== undefined) problems.push(...endpointProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)

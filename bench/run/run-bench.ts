@@ -2,12 +2,11 @@
 // to MeasuredRun. Servers that it started are always stopped.
 
 import type { RemoteAgents } from '../agents/index.js';
-import type { BenchPlan } from '../config/bench-plan.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
 import { StoreData } from '../store-data/store-data.js';
-import type { BundledCluster } from '../stores/bundled-cluster.js';
+import { type StartedStore, startStore } from '../stores/started-store.js';
 import { storeDataLines } from '../terminal/console-report.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
@@ -36,11 +35,12 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
   // Start the first load thread now, so that it loads its code while the store is being prepared.
   const hasWorkers = plan.agents === undefined && !('object' in found.reference);
   const endSpare = hasWorkers ? startSpareWorker() : undefined;
-  let cluster: BundledCluster | undefined;
+  let store: StartedStore | undefined;
   let agents: RemoteAgents | undefined;
   try {
-    cluster = await startCluster(plan, note, options.watch !== undefined).catch((error: unknown) => {
-      // Ctrl-C also reaches the servers, and kills those that are still starting.
+    const mayGetFaults = options.watch !== undefined;
+    store = await startStore({ plan, signal, note, mayGetFaults }).catch((error: unknown) => {
+      // Ctrl-C cancels the start.
       if (!signal.aborted) throw error;
       return undefined;
     });
@@ -52,13 +52,14 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
       if (agents === undefined) return undefined;
     }
     const host = agents ?? localHost;
-    const served = { ...plan, endpoints: cluster?.endpoints ?? plan.endpoints };
+    const served = { ...plan, endpoints: store?.endpoints ?? plan.endpoints };
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };
     const verification = plan.verify && new RunVerification(plan.verify);
     const data = new StoreData({
       ...unmeasured,
       found,
-      onWrites,
+      // A store that rkv started holds nobody's data.
+      onWrites: store === undefined ? onWrites : () => {},
       preload: verification?.preloadOptions(served),
     });
     // The warm-up is not recorded, so it must not overwrite the preloaded records that a verified run checks.
@@ -66,17 +67,17 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const outcome = await withStoreData(data, note, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
-      return new MeasuredRun({ ...options, plan: served, host, hash, cluster, verification }).run();
+      return new MeasuredRun({ ...options, plan: served, host, hash, store, verification }).run();
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);
     // Release the agents first: other runs may need them, and drawing would block replies to them.
     await agents?.dismiss();
-    if (options.charts) await Promise.all([cluster?.stop(), draw(outcome, signal, note)]);
+    if (options.charts) await Promise.all([store?.stop(), draw(outcome, signal, note)]);
     return outcome;
   } finally {
     await agents?.dismiss();
-    await cluster?.stop();
+    await store?.stop();
     await endSpare?.();
   }
 }
@@ -101,20 +102,6 @@ async function withStoreData(
     }
   }
   return outcome;
-}
-
-async function startCluster(
-  { cluster, faults }: BenchPlan,
-  note: (line: string) => void,
-  mayGetFaults: boolean,
-): Promise<BundledCluster | undefined> {
-  if (cluster === undefined) return undefined;
-  note(`Starting ${cluster.nodes === 1 ? '1 server' : `${cluster.nodes} servers`} ...`);
-  // Import on demand, so that other runs do not load the server's code.
-  const { startBundledCluster } = await import('../stores/bundled-cluster.js');
-  return startBundledCluster({ cluster, faults, mayGetFaults }, (name) =>
-    note(`Server ${name} has stopped unexpectedly.`),
-  );
 }
 
 /**

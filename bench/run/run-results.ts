@@ -12,10 +12,11 @@ import type {
   SteadyState,
   Verdict,
 } from '../../results/schema.js';
-import type { BenchPlan } from '../config/bench-plan.js';
+import { type BenchPlan, startsStore } from '../config/bench-plan.js';
 import { configOf, outcomeWithoutSecrets } from '../config/redact-plan.js';
-import { explainsSilence, faultAnnotations, faultReports } from '../faults/fault-report.js';
+import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
+import { faultReports } from '../faults/measure-faults.js';
 import { formatEndpoint } from '../formats.js';
 import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
@@ -108,7 +109,7 @@ function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): M
       windowSeconds: (series.stride * plan.reportIntervalMs) / 1000,
       isConstant: isConstantLoad(plan),
       // If rkv did not start the store, its CPU time cannot be told apart from that of other programs.
-      machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: plan.cluster !== undefined }),
+      machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: startsStore(plan) }),
     }),
     machineLoad: machineLoad(machine, plan.warmUpMs, endMs),
     errors: totals.errors.map((error) => ({ ...error, example: textWithoutSecrets(error.example) })),
@@ -244,7 +245,7 @@ function verdictInput(
     machineLoad,
     reportIntervalMs: plan.reportIntervalMs,
     agents,
-    isSteadyLoad: isConstantLoad(plan) && plan.faults.length === 0,
+    isSteadyLoad: isConstantLoad(plan) && plan.faults.length === 0 && faults.length === 0,
     steadyState,
     silences: unexplainedSilences(collector, plan, { faults, serviceP99Ms: serviceTimeMs?.p99 ?? 0 }),
     verification,

@@ -7,23 +7,8 @@ import { ServerError } from '../../server/server-error.js';
 import type { PlannedCluster } from '../config/bench-plan.js';
 import type { Undo } from '../faults/fault-runner.js';
 import { type ClusterFault, needOwnNetwork, type PlannedFault } from '../faults/index.js';
-import { ProcessTimes } from '../probes/machine-watch.js';
 import { cutOff } from './own-network.js';
-
-export interface BundledCluster {
-  endpoints: { host: string; port: number }[];
-  description: string;
-  /** Names of the servers that exited unexpectedly, as opposed to being stopped by a fault. */
-  readonly lost: readonly string[];
-  /** Total CPU time of all servers so far, or null if the system does not report it. */
-  cpuMs(): number | null;
-  stop(): Promise<void>;
-  /**
-   * Injects the fault and resolves with a function that undoes it. Rejects with the reason if it cannot be
-   * injected.
-   */
-  perform(fault: ClusterFault): Promise<Undo | undefined>;
-}
+import type { StartedStore } from './started-store.js';
 
 interface ClusterRequest {
   cluster: PlannedCluster;
@@ -35,7 +20,7 @@ interface ClusterRequest {
 export async function startBundledCluster(
   { cluster: plan, faults, mayGetFaults }: ClusterRequest,
   onLost: (name: string) => void,
-): Promise<BundledCluster> {
+): Promise<StartedStore> {
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = plan;
   const lost: string[] = [];
   /** Servers that a fault has killed. */
@@ -58,13 +43,13 @@ export async function startBundledCluster(
     ...(consistency === 'sloppy' ? [] : [consistency]),
     ...(dataDir === undefined ? [] : [`on disk (${durability})`]),
   ];
-  const times = new ProcessTimes();
   const size = nodes === 1 ? '1 node' : `${nodes} nodes`;
   return {
     endpoints: cluster.members.map(({ host, clientPort }) => ({ host, port: clientPort })),
     description: [`bundled cluster: ${size}, ring of ${ringSize}, n=${n} r=${r} w=${w}`, ...how].join(', '),
     lost,
-    cpuMs: () => times.cpuMs(cluster.members.map(({ pid }) => pid)),
+    product: 'rkv',
+    pids: () => cluster.members.map(({ pid }) => pid),
     stop: () => cluster.stop(),
     perform: (fault) => faultActions[fault.kind]({ cluster, killed }, fault),
   };

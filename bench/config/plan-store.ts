@@ -1,0 +1,111 @@
+// Parses the value of `--store`: `[LABEL=]KIND|PATH|URL [ARGS...]`. Nothing here looks at the disk, so
+// bench/stores/find-store.ts finds the program.
+import { basename, extname } from 'node:path';
+import { suggestion } from '../../platform/nearest-name.js';
+import { ConfigurationError } from '../configuration-error.js';
+import { textWithoutSecrets } from '../output/secret-texts.js';
+import { moduleExtensions } from './import-user-module.js';
+import { driverOfUrl, isStoreUrl, withoutPassword } from './store-url.js';
+
+/** The built-in kinds, each with its driver and the file names of its programs. */
+export const storeKinds = {
+  redis: { driver: 'redis', programs: /redis|keydb/i },
+  valkey: { driver: 'redis', programs: /valkey/i },
+  memcached: { driver: 'memcached', programs: /memcached/i },
+  etcd: { driver: 'etcd', programs: /etcd/i },
+  postgres: { driver: 'postgres', programs: /postgres/i },
+  mysql: { driver: 'mysql', programs: /mysqld|mariadbd/i },
+  rkv: { driver: 'rkv', programs: undefined },
+} as const;
+export type StoreKind = keyof typeof storeKinds;
+const kindNames = Object.keys(storeKinds) as StoreKind[];
+
+export type StoreSpec = { label: string; args: string[] } & (
+  | { type: 'kind'; kind: StoreKind; program: string | undefined }
+  | { type: 'module'; path: string }
+  | { type: 'url'; url: string }
+);
+
+/** The store that `--store` selected. It holds only data, because plans are hashed and sent to other threads. */
+export interface PlannedStore {
+  label: string;
+  /** Omitted for the bundled cluster and for a store that is already running. */
+  launch?: PlannedLaunch;
+}
+
+export interface PlannedLaunch {
+  /** A built-in kind, or the absolute path of a module made with `defineStore`. */
+  definition: string;
+  /** The absolute path of the server program. */
+  program: string;
+  args: readonly string[];
+  /** Whether to give the store and the load generator separate cores if there are enough. */
+  pin: boolean;
+}
+
+const labelLengthMax = 100;
+
+/**
+ * Parses a store specification. Throws a ConfigurationError if it is invalid.
+ *
+ * @example
+ * parseStoreSpec('io4=valkey --io-threads 4').label; // 'io4'
+ */
+export function parseStoreSpec(text: string): StoreSpec {
+  const refuse = (message: string): never => {
+    const found = textWithoutSecrets(withoutPassword(text));
+    throw new ConfigurationError([{ path: 'store', message, found }]);
+  };
+  if (/\p{Cc}/u.test(text.replace(/\s/g, ' '))) refuse('contains a control character');
+  const [, label, rest = ''] = /^\s*(?:([^\s=:/'"]+)=)?(.*)$/s.exec(text)!;
+  if (label !== undefined && label.length > labelLengthMax)
+    refuse(`has a label of more than ${labelLengthMax} characters; shorten it`);
+  const [target = '', ...args] = shellWords(rest) ?? refuse('has a quote that is not closed');
+  if (target === '') refuse(`names no store; write one of ${kindNames.join(', ')}, a path or a URL`);
+  if (Object.hasOwn(storeKinds, target))
+    return { type: 'kind', label: label ?? target, kind: target as StoreKind, program: undefined, args };
+  if (/^[a-z][\w+.-]*:/i.test(target)) {
+    if (!isStoreUrl(target)) refuse('needs a URL with a scheme, such as redis://127.0.0.1:6379');
+    if (args.length > 0) refuse('has arguments after a URL, but rkv does not start that store; remove them');
+    return { type: 'url', label: label ?? labelOfUrl(target), url: target, args };
+  }
+  const extension = extname(target);
+  if (moduleExtensions.includes(extension))
+    return { type: 'module', label: label ?? basename(target, extension), path: target, args };
+  if (!target.includes('/'))
+    refuse(
+      `unknown store "${target}"${suggestion(target, kindNames)} Known: ${kindNames.join(', ')}; or a path such as ./src/valkey-server, or a URL`,
+    );
+  const name = basename(target);
+  const kind =
+    kindNames.find((one) => storeKinds[one].programs?.test(name)) ??
+    refuse(
+      `cannot tell from its name which kind of store "${name}" is; rename it after the program it replaces, such as redis-server, or describe it with defineStore`,
+    );
+  return { type: 'kind', label: label ?? name, kind, program: target, args };
+}
+
+/** Returns the driver that a specification selects, or undefined if it is invalid or names a module. */
+export function driverOfStore(text: string): string | undefined {
+  try {
+    const spec = parseStoreSpec(text);
+    if (spec.type === 'url') return driverOfUrl(spec.url);
+    return spec.type === 'kind' ? storeKinds[spec.kind].driver : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Keeps only the scheme, host and port, because any other part may hold a secret. */
+function labelOfUrl(url: string): string {
+  const scheme = url.slice(0, url.indexOf(':'));
+  const host = /^[^/]*\/\/([\w.[\]:-]*?[\w\]](?::\d+)?)(?:[/?,]|$)/.exec(url.replace(/\/\/.*@/s, '//'))?.[1];
+  return host === undefined || !URL.canParse(`x://${host}`) ? scheme : `${scheme}://${host}`;
+}
+
+/** Splits at whitespace outside of quotes, and expands nothing. Returns undefined if a quote is not closed. */
+function shellWords(text: string): string[] | undefined {
+  const word = /(?:[^\s'"]|'[^']*'|"[^"]*")+/g;
+  if (text.replace(word, '').trim() !== '') return undefined;
+  return (text.match(word) ?? []).map((one) => one.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
+}

@@ -1,0 +1,93 @@
+// Reads the CPU time and memory of processes and their descendants from /proc. Other systems report nothing.
+import { readdirSync, readFileSync } from 'node:fs';
+
+export interface ProcessUsage {
+  cpuUs: number;
+  /** Resident memory. Shared memory counts once. */
+  rssBytes: number;
+}
+
+/** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
+const tickUs = 10_000;
+const attemptsMax = 3;
+
+/** Returns `pid`, followed by all of its descendants. */
+export function processTree(pid: number): number[] {
+  const children = ofThreads(pid, 'children').flatMap((text) => text.match(/\d+/g) ?? []);
+  return [pid, ...children.flatMap((child) => processTree(Number(child)))];
+}
+
+/** Sums the usage of servers. The CPU time of a server that has exited stays in the sum. */
+export class ServerUsage {
+  readonly #cpuUs = new Map<number, number>();
+
+  /** Returns undefined if the system does not report it. */
+  read(pids: readonly number[]): ProcessUsage | undefined {
+    let rssBytes = 0;
+    for (const pid of pids) {
+      const usage = treeUsage(pid);
+      if (usage === undefined) continue;
+      this.#cpuUs.set(pid, Math.max(usage.cpuUs, this.#cpuUs.get(pid) ?? 0));
+      rssBytes += usage.rssBytes;
+    }
+    if (this.#cpuUs.size === 0) return undefined;
+    return { cpuUs: [...this.#cpuUs.values()].reduce((sum, one) => sum + one, 0), rssBytes };
+  }
+}
+
+function treeUsage(root: number): ProcessUsage | undefined {
+  for (let attempt = 1; ; attempt++) {
+    const before = timesOf(root);
+    if (before === undefined) return undefined;
+    const pids = processTree(root);
+    const cpuUs = pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0);
+    // A child that exits meanwhile moves its time to its parent, and would be counted twice or not at all.
+    if (timesOf(root)?.childrenUs !== before.childrenUs && attempt < attemptsMax) continue;
+    const memory = pids.map(memoryOf);
+    const shared = Math.max(...memory.map(({ sharedBytes }) => sharedBytes));
+    return { cpuUs, rssBytes: memory.reduce((sum, { ownBytes }) => sum + ownBytes, shared) };
+  }
+}
+
+/** The scheduler's times are exact but omit threads that have exited. The process's total is rounded down to a tick. */
+function cpuUsOf(pid: number): number {
+  const { ownUs = 0, childrenUs = 0 } = timesOf(pid) ?? {};
+  const threadsNs = ofThreads(pid, 'schedstat').reduce(
+    (sum, text) => sum + (Number.parseFloat(text) || 0),
+    0,
+  );
+  return Math.max(ownUs, threadsNs / 1000) + childrenUs;
+}
+
+function timesOf(pid: number): { ownUs: number; childrenUs: number } | undefined {
+  // The program name in parentheses can contain any character.
+  const fields = readText(`/proc/${pid}/stat`)
+    .replace(/^.*\) /s, '')
+    .split(' ');
+  if (fields.length < 15) return undefined;
+  const sumUs = (at: number): number => (Number(fields[at]) + Number(fields[at + 1])) * tickUs;
+  return { ownUs: sumUs(11), childrenUs: sumUs(13) };
+}
+
+function memoryOf(pid: number): { ownBytes: number; sharedBytes: number } {
+  const status = readText(`/proc/${pid}/status`);
+  const bytesOf = (name: RegExp): number => Number(name.exec(status)?.[1] ?? 0) * 1024;
+  const ownBytes = bytesOf(/^RssAnon:\s+(\d+)/m);
+  return { ownBytes, sharedBytes: bytesOf(/^VmRSS:\s+(\d+)/m) - ownBytes };
+}
+
+function ofThreads(pid: number, file: string): string[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`).map((thread) => readText(`/proc/${pid}/task/${thread}/${file}`));
+  } catch {
+    return [];
+  }
+}
+
+function readText(path: string): string {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return '';
+  }
+}

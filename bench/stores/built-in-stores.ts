@@ -1,0 +1,150 @@
+// The stores that `--store` starts by name. Each keeps its program's defaults, except where a comment says why not.
+// The user's arguments come after rkv's tuning, so that they override it.
+import { execFile } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { totalmem } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { StoreKind } from '../config/plan-store.js';
+import type { StoreDefinition } from './store-definition.js';
+
+function redisLike(name: string, program: string, install: string): StoreDefinition {
+  return {
+    name,
+    program,
+    install,
+    driver: 'redis',
+    reservedFlags: ['--port', '--bind', '--dir', '--daemonize'],
+    args: ({ host, port, folder, args }) => {
+      const hasConfigFile = args[0]?.startsWith('-') === false;
+      // By default the server forks for a snapshot at some point, which would hit some runs and not others.
+      const noSnapshots = hasConfigFile || args.includes('--save') ? [] : ['--save', ''];
+      const place = ['--bind', host, '--port', `${port}`, '--dir', folder];
+      // A configuration file must be the first argument, and may ask for a daemon.
+      return [...args, ...noSnapshots, ...place, '--daemonize', 'no', '--pidfile', join(folder, 'pid')];
+    },
+  };
+}
+
+const memcached: StoreDefinition = {
+  name: 'memcached',
+  program: 'memcached',
+  install: '"apt install memcached" or "brew install memcached"',
+  driver: 'memcached',
+  reservedFlags: ['-p', '--port', '-l', '--listen', '-s', '--unix-socket', '-d', '--daemon'],
+  args: ({ host, port, args, connections }) => [
+    ...['-l', host, '-p', `${port}`, '-U', '0', '-c', `${Math.max(1024, connections + 100)}`],
+    // With its default of 64 MB, memcached would evict data that the other stores keep.
+    ...['-m', `${Math.floor(totalmem() / 2 ** 21)}`],
+    ...(process.getuid?.() === 0 ? ['-u', 'nobody'] : []),
+    ...args,
+  ],
+};
+
+const etcd: StoreDefinition = {
+  name: 'etcd',
+  program: 'etcd',
+  install: '"apt install etcd-server" or "brew install etcd"',
+  driver: 'etcd',
+  reservedFlags: ['--data-dir', '--listen-client-urls', '--listen-peer-urls', '--config-file'],
+  args: ({ host, port, peerPort, folder, args }) => {
+    const clients = `${args.includes('--cert-file') ? 'https' : 'http'}://${host}:${port}`;
+    const peers = `http://${host}:${peerPort}`;
+    return [
+      ...['--data-dir', join(folder, 'data'), '--initial-cluster', `default=${peers}`],
+      ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
+      ...['--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers],
+      ...args,
+    ];
+  },
+  // A member holds back every request until it has a leader, so any reply means that it is ready.
+  isReady: async ({ host, port, args }) => {
+    if (args.includes('--cert-file')) return true;
+    await (await fetch(`http://${host}:${port}/version`, { signal: AbortSignal.timeout(5000) })).text();
+    return true;
+  },
+};
+
+const postgres: StoreDefinition = {
+  name: 'PostgreSQL',
+  get program() {
+    // Debian and Ubuntu keep the server out of PATH.
+    const versions = '/usr/lib/postgresql';
+    const installed = existsSync(versions) ? readdirSync(versions).sort((a, b) => Number(b) - Number(a)) : [];
+    return ['postgres', ...installed.map((version) => join(versions, version, 'bin', 'postgres'))];
+  },
+  install: '"apt install postgresql" or "brew install postgresql"',
+  driver: 'postgres',
+  // The explicit values keep PGUSER, PGDATABASE and PGSSLMODE, which describe another server, from applying.
+  driverOptions: { user: 'postgres', database: 'postgres', tls: false },
+  reservedFlags: ['-D', '-p', '--port', '-h', '-k'],
+  refusesRoot: true,
+  // After SIGKILL, the shared memory segments would stay behind.
+  stopSignal: 'SIGQUIT',
+  initialize: ({ program, folder }) => [
+    join(dirname(realpathSync(program)), 'initdb'),
+    ...[
+      '-D',
+      join(folder, 'data'),
+      '-U',
+      'postgres',
+      '--auth=trust',
+      '--no-sync',
+      '--no-locale',
+      '-E',
+      'UTF8',
+    ],
+  ],
+  args: ({ host, port, folder, args, connections }) => [
+    ...['-D', join(folder, 'data'), '-h', host, '-p', `${port}`, '-k', folder],
+    ...['-c', `max_connections=${Math.max(100, connections)}`],
+    ...args,
+  ],
+  isReady: ({ folder }) => /^ready/m.test(readFileSync(join(folder, 'data', 'postmaster.pid'), 'utf8')),
+};
+
+const mysql: StoreDefinition = {
+  name: 'MySQL',
+  program: ['mysqld', 'mariadbd', '/usr/sbin/mysqld', '/usr/sbin/mariadbd'],
+  install: '"apt install mariadb-server" or "brew install mysql"',
+  driver: 'mysql',
+  driverOptions: { user: 'root' },
+  reservedFlags: ['--datadir', '--port', '-P', '--bind-address', '--socket', '--daemonize'],
+  refusesRoot: true,
+  initialize: async ({ program, folder, args }) => {
+    // InnoDB creates its files during initialization, so it needs their sizes now.
+    const data = [...mysqlData(folder), ...args.filter((flag) => /^--innodb.*=/.test(flag))];
+    // MariaDB also installs a `mysqld`.
+    const { stdout } = await promisify(execFile)(program, ['--version'], { timeout: 30_000 });
+    if (!stdout.includes('MariaDB')) return [program, ...data, '--initialize-insecure'];
+    const own = ['bin', 'scripts'].map((one) =>
+      join(realpathSync(program), '../..', one, 'mariadb-install-db'),
+    );
+    return [
+      own.find(existsSync) ?? 'mariadb-install-db',
+      ...data,
+      '--auth-root-authentication-method=normal',
+    ];
+  },
+  args: ({ host, port, folder, args, connections }) => [
+    ...mysqlData(folder),
+    ...[`--bind-address=${host}`, `--port=${port}`, `--socket=${join(folder, 'mysql.sock')}`],
+    // MySQL's X plugin would listen on a fixed port of every interface. MariaDB ignores a `loose` option.
+    ...['--loose-mysqlx=OFF', `--max-connections=${Math.max(151, connections)}`],
+    ...args,
+  ],
+};
+
+function mysqlData(folder: string): string[] {
+  return ['--no-defaults', `--datadir=${join(folder, 'data')}`];
+}
+
+/** The kind `rkv` is missing here because bundled-cluster.ts starts it. */
+export const builtInStores: Readonly<Record<Exclude<StoreKind, 'rkv'>, StoreDefinition>> = {
+  redis: redisLike('Redis', 'redis-server', '"apt install redis-server" or "brew install redis"'),
+  valkey: redisLike('Valkey', 'valkey-server', '"apt install valkey-server" or "brew install valkey"'),
+  memcached,
+  etcd,
+  postgres,
+  mysql,
+};

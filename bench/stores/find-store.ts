@@ -1,0 +1,123 @@
+// Resolves `--store` before anything runs: it finds the program or module, and selects the driver.
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { delimiter, dirname, resolve } from 'node:path';
+import * as z from 'zod';
+import { readFlags } from '../config/config-layer.js';
+import { dashed, flagNames, flagOf } from '../config/flags.js';
+import { importUserModule } from '../config/import-user-module.js';
+import { type PlannedStore, parseStoreSpec } from '../config/plan-store.js';
+import { ConfigurationError } from '../configuration-error.js';
+import type { BenchConfigInput } from '../schema.js';
+import { builtInStores } from './built-in-stores.js';
+import type { StoreDefinition } from './store-definition.js';
+
+export interface FoundStore {
+  store: PlannedStore;
+  /** The settings that the store implies. They rank just below the layer that names the store. */
+  layer: BenchConfigInput;
+  /** The driver options that the store needs. Configured ones override them. */
+  driverOptions?: StoreDefinition['driverOptions'];
+}
+
+/** Rejects with a ConfigurationError if the specification is invalid or its program is missing. */
+export async function findStore(text: string, pin: boolean): Promise<FoundStore> {
+  const spec = parseStoreSpec(text);
+  const { label } = spec;
+  if (spec.type === 'url') return { store: { label }, layer: { endpoints: [spec.url] } };
+  if (spec.type === 'kind' && spec.kind === 'rkv')
+    return { store: { label }, layer: { driver: 'rkv', endpoints: [], ...clusterSettings(spec.args) } };
+  const name = spec.type === 'kind' ? spec.kind : resolve(spec.path);
+  const definition = await loadStoreDefinition(name);
+  const base = spec.type === 'kind' ? '.' : dirname(name);
+  const given = spec.type === 'kind' ? spec.program : undefined;
+  const program = findProgram(given ?? definition.program, base) ?? refuse(missingProgram(definition, given));
+  const reserved = spec.args.find((word) => definition.reservedFlags?.includes(word.split('=')[0]!));
+  if (reserved !== undefined)
+    refuse(
+      `rkv chooses the address and folder of a store that it starts; remove ${reserved.split('=')[0]}, or start the store yourself and give its URL`,
+    );
+  const { driver, driverOptions } = definition;
+  return {
+    store: { label, launch: { definition: name, program, args: spec.args.map(withAbsolutePath), pin } },
+    layer: { driver: driver.startsWith('.') ? resolve(base, driver) : driver },
+    driverOptions,
+  };
+}
+
+const callback = z.custom((value) => typeof value === 'function', 'expected a function');
+const definitionSchema = z.strictObject({
+  name: z.string().min(1),
+  program: z.union([z.string().min(1), z.array(z.string().min(1)).min(1)]),
+  install: z.string().optional(),
+  driver: z.string().min(1),
+  driverOptions: z.record(z.string(), z.unknown()).optional(),
+  reservedFlags: z.array(z.string()).optional(),
+  refusesRoot: z.boolean().optional(),
+  stopSignal: z.enum(['SIGKILL', 'SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']).optional(),
+  initialize: callback.optional(),
+  args: callback,
+  isReady: callback.optional(),
+});
+
+/** `name` is a built-in kind or the absolute path of a module. */
+export async function loadStoreDefinition(name: string): Promise<StoreDefinition> {
+  if (Object.hasOwn(builtInStores, name)) return builtInStores[name as keyof typeof builtInStores];
+  if (!existsSync(name)) refuse(`there is no file "${name}"`);
+  const exported = await importUserModule(name, 'store');
+  const issue = definitionSchema.safeParse(exported).error?.issues[0];
+  if (issue === undefined) return exported as StoreDefinition;
+  return refuse(
+    `${name} does not export a store (${[...issue.path, issue.message].join(': ')}); write: export default defineStore({ name, program, driver, args })`,
+  );
+}
+
+/** Returns the absolute path of the first executable file. Names are looked up in PATH, and paths start at `base`. */
+export function findProgram(names: string | readonly string[], base = '.'): string | undefined {
+  const folders = (process.env.PATH ?? '').split(delimiter).filter(Boolean);
+  return [names]
+    .flat()
+    .flatMap((name) => (name.includes('/') ? [base] : folders).map((folder) => resolve(folder, name)))
+    .find(isExecutable);
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function missingProgram({ program, install }: StoreDefinition, given: string | undefined): string {
+  if (given !== undefined) return `"${given}" is not an executable file; check the path (${resolve(given)})`;
+  const advice =
+    install === undefined ? 'install it, or add its folder to PATH' : `install it with ${install}`;
+  return `${[program].flat()[0]} is not installed; ${advice}`;
+}
+
+/** The store runs in its temporary folder, but the user wrote `./redis.conf` relative to the current one. */
+function withAbsolutePath(word: string): string {
+  const [, flag = '', path] = /^(-[^=]*=)?(\.\.?\/.*)$/s.exec(word) ?? [];
+  return path === undefined ? word : `${flag}${resolve(path)}`;
+}
+
+/** Reads the arguments of `--store 'rkv --nodes 5'`, which are the flags of the bundled cluster. */
+function clusterSettings(args: readonly string[]): BenchConfigInput {
+  const known = flagNames.filter((name) => flagOf(name).group === 'cluster');
+  const words = args.flatMap((word) => /^(--[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);
+  const flags: Record<string, string> = {};
+  for (let at = 0; at < words.length; at += 2) {
+    const name =
+      known.find((one) => `--${dashed(one)}` === words[at]) ??
+      refuse(`rkv has no flag "${words[at]}"; use ${known.map((one) => `--${dashed(one)}`).join(', ')}`);
+    flags[name] = words[at + 1] ?? refuse(`${words[at]} needs a value`);
+  }
+  const { config, problems } = readFlags(flags);
+  if (problems.length > 0) throw new ConfigurationError(problems);
+  return config;
+}
+
+function refuse(message: string): never {
+  throw new ConfigurationError([{ path: 'store', message }]);
+}

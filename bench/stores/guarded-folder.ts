@@ -1,0 +1,181 @@
+// A temporary folder and the processes that run in it. Neither outlives rkv, even after `kill -9`: a small shell
+// process waits for its standard input to close, then kills the processes and deletes the folder.
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { chownSync, closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { RkvError, reasonOf } from '../../platform/rkv-error.js';
+import { processTree } from '../probes/process-usage.js';
+
+/** How long a process may take to handle its stop signal before it is killed. */
+const stopMsMax = 5000;
+const logBytesShown = 2000;
+const logLinesShown = 12;
+
+/** Each input line is the complete list of what to kill. $1 is the folder, and $2 is the stop signal. */
+const guardScript = `
+trap '' HUP INT TERM
+while read -r line; do targets=$line; done
+if [ -n "$targets" ]; then
+  kill -s "$2" -- $targets; kill -s CONT -- $targets
+  tries=0
+  while [ "$2" != KILL ] && [ $tries -lt ${stopMsMax / 100} ] && kill -s 0 -- $targets; do sleep 0.1; tries=$((tries + 1)); done
+  kill -s KILL -- $targets
+fi
+rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`;
+
+/** Holds the program back until the guard knows its process ID. If rkv dies first, the program never starts. */
+const gateScript = 'read -r _ && exec "$@" </dev/null';
+
+export interface GuardedProcess {
+  readonly pid: number;
+  readonly isRunning: boolean;
+  /** Resolves with how the process ended, such as `code 1` or `SIGKILL`. */
+  readonly exited: Promise<string>;
+  /** Signals the process and all of its descendants. */
+  signal(name: NodeJS.Signals): void;
+}
+
+interface GuardedFolderOptions {
+  refusesRoot?: boolean | undefined;
+  stopSignal?: NodeJS.Signals | undefined;
+}
+
+export class GuardedFolder {
+  readonly path = resolve(tmpdir(), `rkv-store-${randomBytes(8).toString('hex')}`);
+  /** Set if the programs run as another user. */
+  readonly owner: { uid: number; gid: number } | undefined;
+  readonly #stopSignal: NodeJS.Signals;
+  readonly #guard: ChildProcess;
+  readonly #guardExited: Promise<unknown>;
+  /** Each running process, with its paused descendants. Those may have left its process group, and cannot exit by themselves. */
+  readonly #running = new Map<GuardedProcess, readonly number[]>();
+  #removed: Promise<void> | undefined;
+
+  constructor({ refusesRoot, stopSignal = 'SIGKILL' }: GuardedFolderOptions = {}) {
+    this.#stopSignal = stopSignal;
+    this.owner = refusesRoot && process.getuid?.() === 0 ? idsOf('nobody') : undefined;
+    this.#guard = spawn('/bin/sh', ['-c', guardScript, 'rkv-guard', this.path, stopSignal.slice(3)], {
+      stdio: ['pipe', 'ignore', 'ignore'],
+      detached: true,
+    });
+    this.#guardExited = exitOf(this.#guard);
+    try {
+      mkdirSync(this.path, { mode: 0o700 });
+      if (this.owner !== undefined) chownSync(this.path, this.owner.uid, this.owner.gid);
+    } catch (error) {
+      this.#guard.stdin?.end();
+      throw new RkvError(
+        `cannot create a folder for the store (${reasonOf(error)}); set TMPDIR to a writable folder`,
+      );
+    }
+  }
+
+  /** Starts a program in its own process group, so that Ctrl-C does not reach it. Its output replaces the log. */
+  spawn(command: readonly string[]): GuardedProcess {
+    const log = openSync(this.#logPath, 'w');
+    const child = spawn('/bin/sh', ['-c', gateScript, 'rkv', ...command], {
+      ...this.owner,
+      cwd: this.path,
+      stdio: ['pipe', log, log],
+      detached: true,
+    });
+    closeSync(log);
+    const exited = exitOf(child);
+    const { pid } = child;
+    if (pid === undefined)
+      throw new RkvError(
+        `cannot start a process in ${this.path}; set TMPDIR to a folder that every user can enter`,
+      );
+    const running = this.#running;
+    const started: GuardedProcess = {
+      pid,
+      get isRunning() {
+        return running.has(started);
+      },
+      exited: exited.then((how) => {
+        // A wrapper script may have left children behind.
+        for (const target of [-pid, ...running.get(started)!]) trySignal(target, 'SIGKILL');
+        running.delete(started);
+        this.#tellGuard();
+        return how;
+      }),
+      signal: (name) => {
+        if (!running.has(started)) return;
+        const descendants = processTree(pid).slice(1);
+        running.set(started, name === 'SIGSTOP' ? descendants : []);
+        if (name === 'SIGSTOP') this.#tellGuard();
+        for (const target of [-pid, ...descendants]) trySignal(target, name);
+        this.#tellGuard();
+      },
+    };
+    running.set(started, []);
+    this.#tellGuard();
+    child.stdin?.end('\n');
+    return started;
+  }
+
+  /** Returns the last lines that the latest program wrote. */
+  logTail(): string {
+    const file = openSync(this.#logPath, 'r');
+    try {
+      const bytes = Buffer.alloc(logBytesShown);
+      const length = readSync(file, bytes, 0, bytes.length, Math.max(0, fstatSync(file).size - bytes.length));
+      return bytes.toString('utf8', 0, length).trim().split('\n').slice(-logLinesShown).join('\n');
+    } finally {
+      closeSync(file);
+    }
+  }
+
+  /** Stops the processes and deletes the folder. It can be called more than once. */
+  remove(): Promise<void> {
+    this.#removed ??= (async () => {
+      await Promise.all([...this.#running.keys()].map((one) => this.#stop(one)));
+      this.#guard.stdin?.end();
+      await this.#guardExited;
+      // This has work to do only if somebody killed the guard.
+      await rm(this.path, { recursive: true, force: true });
+    })();
+    return this.#removed;
+  }
+
+  async #stop(running: GuardedProcess): Promise<void> {
+    trySignal(-running.pid, this.#stopSignal);
+    running.signal('SIGCONT');
+    const timer = setTimeout(() => running.signal('SIGKILL'), stopMsMax);
+    await running.exited;
+    clearTimeout(timer);
+  }
+
+  get #logPath(): string {
+    return join(this.path, 'rkv-output.log');
+  }
+
+  #tellGuard(): void {
+    const targets = [...this.#running].flatMap(([{ pid }, paused]) => [-pid, ...paused]);
+    this.#guard.stdin?.write(`${targets.join(' ')}\n`);
+  }
+}
+
+function exitOf(child: ChildProcess): Promise<string> {
+  child.stdin?.on('error', () => {});
+  return new Promise((resolve) => {
+    child.once('error', (error) => resolve(error.message));
+    child.once('exit', (code, signal) => resolve(signal ?? `code ${code}`));
+  });
+}
+
+function trySignal(target: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(target, name);
+  } catch {
+    // It has already exited.
+  }
+}
+
+function idsOf(user: string): { uid: number; gid: number } {
+  const id = (flag: string): number => Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
+  return { uid: id('-u'), gid: id('-g') };
+}

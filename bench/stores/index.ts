@@ -1,0 +1,1 @@
+export { parseStoreSpec, type StoreSpec } from '../config/plan-store.js';

@@ -1,0 +1,68 @@
+// Gives a started store and the load generator separate cores, so that they do not take CPU time from each other.
+// It needs Linux and taskset. Hardware threads of one core always stay on the same side.
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+
+/** CPU numbers in taskset's list format. */
+export interface Pinning {
+  store: string;
+  generator: string;
+}
+
+export interface PinnedCores extends Pinning {
+  /** Lets this process use all of its CPUs again. */
+  release(): void;
+}
+
+/** A second run in the same process is not pinned, because the first one has divided the cores. */
+let isPinned = false;
+
+/**
+ * Splits the cores in half. Each core is the list of its CPUs. Returns undefined unless a half has a core for every
+ * load thread and one for the main thread.
+ */
+export function splitCores(cores: readonly (readonly number[])[], loadThreads: number): Pinning | undefined {
+  const half = cores.length >> 1;
+  if (half < loadThreads + 1) return undefined;
+  return { generator: cores.slice(0, half).flat().join(), store: cores.slice(half).flat().join() };
+}
+
+/** Pins this process to the generator's cores. Returns undefined if that is not possible. */
+export function pinGenerator(loadThreads: number, split = splitCores): PinnedCores | undefined {
+  const cores = isPinned ? [] : allowedCores();
+  const pinning = split(cores, loadThreads);
+  if (pinning === undefined) return undefined;
+  const release = (): void => {
+    setAffinity(cores.flat().join());
+    isPinned = false;
+  };
+  isPinned = setAffinity(pinning.generator);
+  if (isPinned) return { ...pinning, release };
+  // taskset may have moved some threads before it failed.
+  release();
+  return undefined;
+}
+
+function setAffinity(cpus: string): boolean {
+  return spawnSync('taskset', ['-a', '-p', '-c', cpus, `${process.pid}`], { stdio: 'ignore' }).status === 0;
+}
+
+function allowedCores(): number[][] {
+  const cores = new Map<string, number[]>();
+  try {
+    const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'latin1'))![1]!;
+    for (const range of list.split(',')) {
+      const [first = 0, last = first] = range.split('-').map(Number);
+      for (let cpu = first; cpu <= last; cpu++) {
+        const core = readFileSync(
+          `/sys/devices/system/cpu/cpu${cpu}/topology/thread_siblings_list`,
+          'latin1',
+        );
+        cores.set(core, [...(cores.get(core) ?? []), cpu]);
+      }
+    }
+  } catch {
+    return [];
+  }
+  return [...cores.values()];
+}
