@@ -1,4 +1,4 @@
-// What the server's documents and its version say must be what the code does.
+// The server's docs and reported version must match the code.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,8 +10,8 @@ import { type FailureCode, RequestOutcome } from './coordinator/index.js';
 
 const root = dirname(fileURLToPath(import.meta.url));
 
-describe('the docs of the server', () => {
-  it('name every command that is served, and no other', () => {
+describe('the server docs', () => {
+  it('list exactly the supported commands', () => {
     const reference = readFileSync(join(root, '../docs/reference/server-commands.md'), 'utf8');
     const table = reference.slice(
       reference.indexOf('| command | differences'),
@@ -27,7 +27,7 @@ describe('the docs of the server', () => {
     expect([...new Set(named)].sort()).toEqual(commandSpecs.map(({ name }) => name).sort());
   });
 
-  it('explain every error that a request can end with', () => {
+  it('explain every request error', () => {
     const reference = readFileSync(join(root, '../docs/reference/server-commands.md'), 'utf8');
     const codes = [
       'busy',
@@ -42,8 +42,8 @@ describe('the docs of the server', () => {
   });
 });
 
-describe('the version that the server tells', () => {
-  it('is that of the package', () => {
+describe('the reported server version', () => {
+  it('matches the package version', () => {
     const { version } = JSON.parse(readFileSync(join(root, '..', 'package.json'), 'utf8'));
     expect(productVersion).toBe(version);
   });

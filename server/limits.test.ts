@@ -1,4 +1,7 @@
-/** The limits of clients: the table of the docs is that of the code, and each limit is met, counted, and costs nobody else. */
+/**
+ * Client limits: the docs table matches the code, and each limit is enforced and counted without affecting
+ * other clients.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { rightsOf } from './commands/access.js';
@@ -8,8 +11,8 @@ import { SimulatedCluster } from './testing/simulation/cluster/simulated-cluster
 
 const readme = new URL('../docs/guides/operate-the-cluster.md', import.meta.url);
 
-describe('the table of limits', () => {
-  it('is in the docs as it is in the code (UPDATE=1 writes it)', () => {
+describe('the limits table', () => {
+  it('in the docs matches the code (UPDATE=1 regenerates it)', () => {
     const rows = serviceLimits.map(
       ({ name, default: value, meaning, reached, counter }) =>
         `| \`${name}\` | ${value} | ${meaning} | ${reached} | \`${counter}\` |`,
@@ -25,7 +28,7 @@ describe('the table of limits', () => {
     expect(readFileSync(readme, 'utf8')).toContain(`\n\n${table}\n\n`);
   });
 
-  it('reads what is right, and says what is wrong', () => {
+  it('parses valid values and reports invalid ones', () => {
     expect(readServiceLimits(['clients=5', 'request-ms=100', 'clients=6'])).toEqual({
       clientsMax: 6,
       node: { clientRequestMs: 100 },
@@ -40,7 +43,7 @@ describe('the table of limits', () => {
   });
 });
 
-/** One node with these limits, of which `told` gives a counter. */
+/** Creates one node with these limits, and a way to read its counters. */
 function oneNode(limits: object, more: object = {}) {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1, limits, ...more });
   const told = (name: string) => {
@@ -54,14 +57,14 @@ function oneNode(limits: object, more: object = {}) {
 }
 
 describe('a link between members', () => {
-  it('has room for all that one client may wait for', () => {
+  it('has capacity for all pending requests of one client', () => {
     const { linkOutputBytesMax, clientOutputBytesMax, valueBytesMax } = nodeLimitsDefault;
     expect(linkOutputBytesMax).toBeGreaterThan(2 * 3 * (clientOutputBytesMax / 2 + valueBytesMax));
   });
 });
 
-describe('a client that sends a byte a second', () => {
-  it('is closed after the time for a request, and nobody else notices', () => {
+describe('a client that sends one byte per second', () => {
+  it('is disconnected after the request timeout, without affecting others', () => {
     const { cluster, told } = oneNode({ clientRequestMs: 5000 });
     const [slow, quick] = [cluster.client(0), cluster.client(0)];
     let seconds = 0;
@@ -80,7 +83,7 @@ describe('a client that sends a byte a second', () => {
     expect(told('clients_slow_total')).toBe(1);
   });
 
-  it('is not closed as long as whole requests come, however they are cut', () => {
+  it('stays connected while complete requests arrive, however they are chunked', () => {
     const { cluster, told } = oneNode({ clientRequestMs: 5000 });
     const client = cluster.client(0);
     const ping = '*1\r\n$4\r\nPING\r\n';
@@ -97,8 +100,8 @@ describe('a client that sends a byte a second', () => {
   });
 });
 
-describe('a client that says nothing', () => {
-  it('may do so for ever, unless it may not', () => {
+describe('an idle client', () => {
+  it('stays connected unless an idle timeout is set', () => {
     const { cluster } = oneNode({});
     const client = cluster.client(0);
     cluster.run(600_000);
@@ -113,7 +116,7 @@ describe('a client that says nothing', () => {
     expect(limited.told('clients_idle_total')).toBe(1);
   });
 
-  it('is closed where it must log in and does not', () => {
+  it('is disconnected if it does not complete a required login', () => {
     const access = {
       verify: (_user: string, _password: Buffer, done: (result: never) => void) =>
         done({ kind: 'known', rights: rightsOf(['read']), account: 1 } as never),
@@ -134,8 +137,8 @@ describe('a client that says nothing', () => {
   });
 });
 
-describe('a client that asks for too much', () => {
-  it('is refused a request that is too large, and closed', () => {
+describe('a client that exceeds request limits', () => {
+  it('gets an error and is disconnected for an oversized request', () => {
     const { cluster, told } = oneNode({ clientRequestBytesMax: 2048 });
     const client = cluster.client(0);
     client.send('SET', 'k', 'x'.repeat(4096));
@@ -144,7 +147,7 @@ describe('a client that asks for too much', () => {
     expect(told('protocol_errors_total')).toBe(1);
   });
 
-  it('gets BUSY beyond the requests that may wait, and what waited ends by its deadline', () => {
+  it('gets BUSY beyond the pending limit, and pending requests end by their deadline', () => {
     const cluster = new SimulatedCluster({
       nodes: 3,
       seed: 1,
@@ -164,8 +167,8 @@ describe('a client that asks for too much', () => {
   });
 });
 
-describe('clients that hold much memory together', () => {
-  it('lose the one that holds the most, until the others fit', () => {
+describe('clients that exceed the shared memory limit', () => {
+  it('are disconnected largest first until the rest fit', () => {
     const { cluster, told } = oneNode({ clientsBytesMax: 4 << 20 });
     const begin = (bytes: number) => {
       const client = cluster.client(0);

@@ -7,8 +7,8 @@ const [one, two] = [nodeName('node1@127.0.0.1'), nodeName('node2@127.0.0.1')];
 const alone = (clusterId: string, name = one) => createClusterState({ clusterId, ringSize: 16, name });
 const context = { own: alone('mine'), self: one, n: 3, place: '127.0.0.1:7001' };
 
-describe('a node that wants to join', () => {
-  it('is told so when the cluster has one of its name that runs', () => {
+describe('a join request', () => {
+  it('is rejected if a running member has the same name', () => {
     for (const node of [one, two]) {
       const text = joinOfferText({ node, n: 3, up: [one, two] }, alone('theirs', node));
       expect(joinResult({ kind: 'offered', text }, context)).toEqual({
@@ -18,7 +18,7 @@ describe('a node that wants to join', () => {
     }
   });
 
-  it('is told what to do when its ring has another size', () => {
+  it('is rejected with a fix if the ring sizes differ', () => {
     const theirs = createClusterState({ clusterId: 'theirs', ringSize: 64, name: two });
     const text = joinOfferText({ node: two, n: 3, up: [two] }, theirs);
     expect(joinResult({ kind: 'offered', text }, context)).toEqual({
@@ -31,7 +31,7 @@ describe('a node that wants to join', () => {
     expect(started).toMatchObject({ kind: 'joined', state: { ringSize: 64 } });
   });
 
-  it('is told so when one of them encrypts links and the other does not', () => {
+  it('is rejected if only one side encrypts links', () => {
     for (const tls of [true, false]) {
       const text = joinOfferText({ node: two, n: 3, up: [two], tls }, alone('theirs', two));
       expect(joinResult({ kind: 'offered', text }, { ...context, linksUseTls: tls }).kind).toBe('joined');
@@ -41,7 +41,7 @@ describe('a node that wants to join', () => {
     }
   });
 
-  it('is told so when it asks itself', () => {
+  it('is rejected if the node tries to join itself', () => {
     const text = joinOfferText({ node: one, n: 3, up: [one] }, context.own);
     expect(joinResult({ kind: 'offered', text }, context)).toMatchObject({
       message: expect.stringContaining('join itself'),

@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { FrameWriter } from '../protocol/index.js';
 import { type PeerReply, PeerRequests } from './peer-requests.js';
 
-/** Requests to member 1, whose links are up or have been down for a time; `sent` counts the frames written to it. */
+/**
+ * Sets up requests to member 1, whose links are up or have been down for a while. `sent` counts the frames
+ * written.
+ */
 function requestsWith(downMs: number) {
   const at = { nowMs: 0, downMs, sent: 0 };
   const results: PeerReply[] = [];
@@ -27,7 +30,7 @@ function requestsWith(downMs: number) {
 const unreachable = { kind: 'failed', why: 'it cannot be reached', isSent: false };
 
 describe('a request to another member', () => {
-  it('waits for the links to open, since the reply comes by the other one', () => {
+  it('waits for both links to open, since the reply uses the inbound one', () => {
     const { at, requests, send, results, ref } = requestsWith(10);
     send();
     expect(at.sent).toBe(0);
@@ -42,7 +45,7 @@ describe('a request to another member', () => {
     expect(results).toEqual([{ kind: 'replied', text: 'answer' }]);
   });
 
-  it('is given up, unsent, when the links do not open in time, or have been down for longer already', () => {
+  it('fails unsent if the links do not open in time or have been down too long', () => {
     const { at, requests, send, results } = requestsWith(10);
     send();
     requests.tick(29);
@@ -56,7 +59,7 @@ describe('a request to another member', () => {
     expect(at.sent).toBe(0);
   });
 
-  it('may have been received when the link ends or the time is over', () => {
+  it('has an unknown outcome if the link closes or the request times out', () => {
     const { at, requests, send, results } = requestsWith(0);
     send();
     send();

@@ -1,4 +1,4 @@
-/** Replicas that differ are found by their Merkle trees, at little cost, and get the records that they lack. */
+/** Merkle trees find diverged replicas cheaply, and those replicas receive the missing records. */
 import { describe, expect, it } from 'vitest';
 import { KeyPlacement } from '../ring/index.js';
 import { HandoffNet, type HandoffNode } from '../testing/handoff-net.js';
@@ -10,7 +10,7 @@ const ringSize = 8;
 const placement = new KeyPlacement(ringSize);
 
 describe('anti-entropy', () => {
-  it('costs two small messages for each replica, where all are equal', () => {
+  it('costs two small messages per replica when all are in sync', () => {
     const { net } = cluster({ treeExchangeMs: 100 });
     put(net, 2000);
     net.run(500);
@@ -34,7 +34,7 @@ describe('anti-entropy', () => {
     for (const [replica, where] of replicas(net, positionOf('k8')))
       expect(replica.versionOf(where, 'k8')).toBe(5);
     expect(total(net, 'partitions_healed')).toBe(2);
-    // One lacked the first key, two had the second one older; a leaf has few neighbours.
+    // One replica lacked the first key and two had a stale second key. A leaf holds only a few other keys.
     expect(total(net, 'records_repaired')).toBe(3);
     const sent = net.nodes.flatMap(({ logs }) => logs.filter(({ event }) => event === 'handoff-sent'));
     expect(sent.reduce((sum, { details }) => sum + Number(details.records), 0)).toBeLessThan(40);
@@ -51,7 +51,7 @@ describe('anti-entropy', () => {
     expect(last.versionOf(position, key)).toBe(1);
   });
 
-  it('syncs nothing because of writes that are always on their way', () => {
+  it('does not sync because of in-flight writes', () => {
     const { net } = cluster({ treeExchangeMs: 20 });
     put(net, 100);
     let version = 2;
@@ -89,7 +89,7 @@ describe('anti-entropy', () => {
     expect(total(net, 'trees_wrong')).toBe(1);
   });
 
-  it('builds the trees of a node that begins with records, and compares them then', () => {
+  it('builds and compares the trees of a node that starts with existing records', () => {
     const { net } = cluster({ treeExchangeMs: 100 });
     put(net, 1000);
     const node = net.node(names[1]);
@@ -137,7 +137,7 @@ function total(net: HandoffNet, name: string): number {
   return net.nodes.reduce((sum, { handoff }) => sum + new Map(handoff.counters()).get(name)!, 0);
 }
 
-/** Counts messages about trees from now on. */
+/** Starts counting Merkle tree messages. */
 function treeBytes(net: HandoffNet): { messages: number; bytes: number } {
   const spy = { messages: 0, bytes: 0 };
   const deliver = net.deliver.bind(net);

@@ -1,4 +1,4 @@
-/** The expected number of records of a repair must be about right before it has read any. */
+/** A repair must estimate its record count reasonably well before reading any records. */
 import { expect, it } from 'vitest';
 import { KeyPlacement } from '../ring/index.js';
 import { emptyRecordView, MemoryStorage } from '../storage/index.js';
@@ -22,7 +22,7 @@ it.each([
   expect(Math.abs(source.expectedRecords / sent - 1)).toBeLessThan(0.15);
 });
 
-it('expects for some leaves no more than their share', () => {
+it('estimates a proportional count for a subset of leaves', () => {
   const leaves = new Set(Array.from({ length: leavesOfTree / 2 }, (_, leaf) => leaf));
   const source = sourceOf([8, 10, 11], { home: 9, leaves });
   const sent = countSent(source);
@@ -30,7 +30,7 @@ it('expects for some leaves no more than their share', () => {
   expect(Math.abs(source.expectedRecords / sent - 1)).toBeLessThan(0.15);
 });
 
-/** For the partition 9, from vnodes that hold all that belongs there of the same 8000 keys. */
+/** Estimates for partition 9, from vnodes that each hold their full share of the same 8000 keys. */
 function sourceOf(positions: readonly number[], part?: LeafPart): RepairSource {
   const vnodes = positions.map((position) => new Vnode(position, new MemoryStorage(), () => 0));
   for (let i = 0; i < 8000; i++) {

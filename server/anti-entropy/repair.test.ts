@@ -1,4 +1,6 @@
-/** A member that has lost a partition gets its records from all other members, and replies to no read before. */
+/**
+ * A member that lost a partition restores it from all other members and serves no reads from it until then.
+ */
 import { describe, expect, it } from 'vitest';
 import { KeyPlacement } from '../ring/index.js';
 import { emptyRecordView } from '../storage/index.js';
@@ -30,7 +32,7 @@ describe('a refill', () => {
   it('restores the newest record of each key', () => {
     const { net } = cluster();
     put(net, 50);
-    // Acknowledged by two of three: only one other member has it.
+    // Acknowledged by two of three, so only one other member has it.
     const key = 'k7';
     const home = positionOf(key);
     const others = replicas(net, home).filter(([node]) => node.name !== b);
@@ -52,7 +54,7 @@ describe('a refill', () => {
         expect((vnode.position - positionOf(key)) & (ringSize - 1)).toBeLessThan(3);
   });
 
-  it('replies to no read with a record that may be missing or old, and to every read of one written since', () => {
+  it('serves only keys written since the loss while records may be missing or stale', () => {
     const { net } = cluster();
     put(net, 50);
     const node = net.node(b);
@@ -68,7 +70,7 @@ describe('a refill', () => {
     expect(read(node, owned.position, 'old')).toBe(readFailed);
     net.heal(net.node(a));
     net.run(500);
-    // One of them may be the only other that has a write.
+    // Any of them may hold the only other copy of a write.
     expect(read(node, owned.position, 'anything')).toBe(readFailed);
     net.heal(net.node(c));
     net.run(2000);
@@ -76,8 +78,9 @@ describe('a refill', () => {
     expect(read(node, owned.position, 'old')).toBe(readFound);
   });
 
-  // Found by npm run sim -- --seed 4011 --minutes 0.17: those who had lost the partition waited for each other.
-  it('is not held up by a damaged record elsewhere', () => {
+  // Found by npm run sim -- --seed 4011 --minutes 0.17: members that had lost the partition waited for each
+  // other.
+  it('is not blocked by a corrupt record on another member', () => {
     const { net } = cluster([a, b, c, d]);
     put(net, 50);
     const before = held(net.node(b));
@@ -89,7 +92,7 @@ describe('a refill', () => {
     expect(net.node(a).logs.map(({ event }) => event)).toContain('damaged-records-not-sent');
   });
 
-  it('does not wait for a member that is down where all members acknowledge every write', () => {
+  it('does not wait for a down member if all members acknowledge every write', () => {
     const { net } = cluster([a, b, c, d], 3);
     put(net, 50);
     const node = net.node(b);
@@ -101,14 +104,14 @@ describe('a refill', () => {
     expect(node.logs.at(-1)?.event).toBe('refill-done');
   });
 
-  it('is done at once where no member has records', () => {
+  it('finishes immediately if no member has records', () => {
     const { net } = cluster();
     const node = net.node(b);
     expect(read(node, 1, 'k')).toBe(readMissing);
     expect(node.handoff.isSure).toBe(true);
   });
 
-  it('continues when a sending member dies and comes back', () => {
+  it('continues when a sending member crashes and restarts', () => {
     const { net } = cluster();
     put(net, 200);
     const before = held(net.node(b));
@@ -122,7 +125,7 @@ describe('a refill', () => {
     expect(net.node(b).logs.at(-1)?.event).toBe('refill-done');
   });
 
-  it('is needed for a partition whose owner was removed, and not for one that came by a transfer', () => {
+  it('is needed for a partition whose owner was removed, but not for a transferred one', () => {
     const { net } = cluster([a, b, c, d]);
     put(net, 200);
     const gone = net.node(d);
@@ -145,7 +148,7 @@ describe('a refill', () => {
         expect(replica.versionOf(position, `k${i}`)).toBe(1);
   });
 
-  it('comes before the partition goes to another owner', () => {
+  it('runs before the partition moves to another owner', () => {
     const { net } = cluster();
     put(net, 100);
     const position = net.owners.indexOf(net.node(b).name);
@@ -161,8 +164,8 @@ describe('a refill', () => {
   });
 });
 
-describe('a repair on request', () => {
-  it('completes a partition from the records of the others, while it replies to reads', () => {
+describe('a manual repair', () => {
+  it('restores a partition from the other members while serving reads', () => {
     const { net } = cluster();
     put(net, 200);
     const node = net.node(b);
@@ -178,12 +181,12 @@ describe('a repair on request', () => {
 });
 
 describe('a repair request', () => {
-  it('is dropped when the member does not own the partition any more', () => {
+  it('is dropped when the member no longer owns the partition', () => {
     const { net } = cluster([a, b, c, d]);
     put(net, 200);
     const position = net.owners.indexOf(net.node(b).name);
     net.node(b).handoff.repair([position]);
-    // The others have heard what it wants, and have sent nothing yet.
+    // The other members have received the request but have not sent anything yet.
     while (net.parcels.length > 0 && net.parcels[0]!.from.name === b) net.deliver();
     net.owners[position] = net.node(d).name;
     net.teach();
@@ -192,8 +195,8 @@ describe('a repair request', () => {
   });
 });
 
-describe('the comparison of replicas', () => {
-  it('finds one key that is missing, or older, at one replica, restores it, and then finds no difference', () => {
+describe('replica comparison', () => {
+  it('finds and restores a missing or stale key on one replica, then finds no difference', () => {
     for (const missing of [true, false]) {
       const { net } = cluster([a, b, c], 2, { treeExchangeMs: 500 });
       put(net, 200);
@@ -220,7 +223,7 @@ describe('the comparison of replicas', () => {
     }
   });
 
-  it('is reported on request, with differing partitions and those without a reply', () => {
+  it('reports diverged and unresponsive partitions on request', () => {
     const { net } = cluster();
     put(net, 200);
     net.run(5000);
@@ -243,7 +246,7 @@ describe('the comparison of replicas', () => {
     net.cut(net.node(c));
     node.handoff.verify();
     net.run(60_000);
-    // Of the third, where the ring wraps, both other copies are elsewhere.
+    // Where the ring wraps, both other copies of the third are on another member.
     expect(node.handoff.treeExchangeReport.unanswered).toEqual([1, 4]);
   });
 });
@@ -252,7 +255,7 @@ function healed(node: HandoffNode): number {
   return new Map(node.handoff.counters()).get('partitions_healed')!;
 }
 
-/** Members that own the partitions in turn, three copies of each key. */
+/** Creates members that own the partitions round-robin, with three copies of each key. */
 function cluster(names: readonly string[] = [a, b, c], w = 2, limits: Partial<HandoffLimits> = {}) {
   const owners = Array.from({ length: ringSize }, (_, i) => names[i % names.length]!);
   return { net: new HandoffNet({ names, owners, n: 3, w, limits: { treeExchangeMs: 0, ...limits } }) };
@@ -269,7 +272,7 @@ function replicas(net: HandoffNet, home: number): [node: HandoffNode, position: 
   });
 }
 
-/** Puts keys at all of their replicas, durably. */
+/** Writes keys durably to all their replicas. */
 function put(net: HandoffNet, count: number): string[] {
   const keys = Array.from({ length: count }, (_, i) => `k${i}`);
   for (const key of keys)
@@ -307,7 +310,7 @@ function read(node: HandoffNode, position: number, key: string): number {
   return node.vnodes.at(position).read(bytes, 0, bytes.length, emptyRecordView()) & 3;
 }
 
-/** With a version of a clock that runs as the net's does. */
+/** Uses a version from a clock that follows the simulated network's time. */
 function writeNow(net: HandoffNet, node: HandoffNode, position: number, key: string): void {
   const record = { ...emptyRecordView(), version: Buffer.alloc(16) };
   record.version.writeUIntBE(Math.floor(net.nowMs) + 1000, 0, 6);

@@ -6,7 +6,7 @@ import { keyOfFlag, serverFlags, settingsOf } from './server-flags.js';
 
 const published = new URL('rkv-server.schema.json', import.meta.url);
 
-/** The lines of the error, without the first, which names the file. */
+/** Returns the error's lines, except the first, which names the file. */
 function problemsIn(text: string): string[] {
   try {
     serverConfigOf(text, 'node1.yaml');
@@ -16,13 +16,13 @@ function problemsIn(text: string): string[] {
   return [];
 }
 
-test('the published JSON schema is that of the code (UPDATE=1 writes it)', () => {
+test('the published JSON schema matches the code (UPDATE=1 regenerates it)', () => {
   const text = `${JSON.stringify(serverJsonSchema(), null, 2)}\n`;
   if (process.env.UPDATE === '1') writeFileSync(published, text);
   expect(JSON.parse(readFileSync(published, 'utf8'))).toEqual(JSON.parse(text));
 });
 
-test('there is a key for each flag, and no other', () => {
+test('has exactly one key per flag', () => {
   const keys = Object.keys(serverFlags).map(keyOfFlag).sort();
   expect(Object.keys(serverConfigSchema.shape).sort()).toEqual(['$schema', ...keys]);
 });
@@ -44,7 +44,7 @@ describe('a configuration', () => {
     expect(serverConfigOf('# nothing\n', 'a')).toEqual({});
   });
 
-  it('is refused with all its problems: where, what was found and what is right', () => {
+  it('is rejected with the location, actual value and expected value of every problem', () => {
     const text = `
 prot: 7001
 linkPort: "8001"
@@ -77,7 +77,7 @@ qqqqqqqqqqqqqqqq: 1
     );
   });
 
-  it('that is something else is refused', () => {
+  it('is rejected if it has another format', () => {
     expect(problemsIn('7001')).toEqual([
       'the file: found 7001, expected keys and values, for example port: 7001',
     ]);
@@ -86,7 +86,7 @@ qqqqqqqqqqqqqqqq: 1
     expect(problemsIn('port: [\n')[0]).toMatch(/^line \d+: /);
   });
 
-  it('never shows what may be a secret', () => {
+  it('never prints possible secrets', () => {
     const text = 'clusterSecretFile: { is: hunter2 }\ntlsKey: [hunter2]\npassword: hunter2\n';
     const problems = problemsIn(text);
     expect(problems).toHaveLength(3);
@@ -110,7 +110,7 @@ describe('settings', () => {
     expect(settingsOf({ tlsCluster: false }, { tlsCluster: true }).tlsCluster).toBe(false);
   });
 
-  it('are shown as a file that has the same effect, without secrets', () => {
+  it('print as an equivalent config file, without secrets', () => {
     const environment = { RKV_PASSWORD: 'hunter2', RKV_CLUSTER_SECRET: 'hunter2' };
     const settings = settingsOf({ port: 7006, limit: ['clients=3', 'clients=4'] }, { dataDir: 'd' });
     const text = settingsText(settings, environment);

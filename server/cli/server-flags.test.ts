@@ -2,14 +2,14 @@ import { describe, expect, it, test } from 'vitest';
 import { shutdownDelayMsOf, transferLimitsOf } from './server-flags.js';
 
 describe('--transfer-rate', () => {
-  it('is megabytes per second, and 0 for no limit', () => {
+  it('is in megabytes per second, with 0 for no limit', () => {
     expect(limitsOf({ transferRate: 20 })).toEqual({ bytesPerSecond: 20_000_000 });
     expect(limitsOf({ transferRate: 0.5 })).toEqual({ bytesPerSecond: 500_000 });
     expect(limitsOf({ transferRate: 0 })).toEqual({ bytesPerSecond: 0 });
     expect(limitsOf({ transferRate: undefined })).toEqual({});
   });
 
-  it('is refused with what is right if it is anything else', () => {
+  it('rejects other values and says what is expected', () => {
     for (const transferRate of [Number.NaN, -1, 1e9])
       expect(() => limitsOf({ transferRate })).toThrow(
         'expected megabytes per second from 0 to 100000, for example 20',
@@ -26,7 +26,7 @@ describe('--transfer-limit', () => {
     });
   });
 
-  it('is refused with what is right if it is anything else', () => {
+  it('rejects other values and says what is expected', () => {
     for (const transferLimit of [Number.NaN, -1, 1.5, 1025])
       expect(() => limitsOf({ transferLimit })).toThrow(
         'expected a whole number of transfers from 0 to 1024',
@@ -34,7 +34,7 @@ describe('--transfer-limit', () => {
   });
 });
 
-test('--shutdown-delay is in seconds, and refused with what is right if it is anything else', () => {
+test('--shutdown-delay takes seconds and rejects other values', () => {
   expect(shutdownDelayMsOf({ shutdownDelay: 1.5 })).toBe(1500);
   expect(shutdownDelayMsOf({ shutdownDelay: undefined })).toBeUndefined();
   for (const shutdownDelay of [Number.NaN, -1, 3601])

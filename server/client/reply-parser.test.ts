@@ -26,8 +26,8 @@ const { reply: anyReply } = fc.letrec<{ reply: Reply }>((tie) => ({
   ),
 }));
 
-describe('the parser of replies', () => {
-  it('reads what the server writes, however it is cut', () => {
+describe('the reply parser', () => {
+  it('parses server output, however it is chunked', () => {
     fc.assert(
       fc.property(fc.array(anyReply, { maxLength: 8 }), fc.array(fc.nat(60)), (replies, cuts) => {
         const writer = new ReplyWriter();
@@ -47,13 +47,13 @@ describe('the parser of replies', () => {
     );
   });
 
-  it('gives integers that a number does not hold as text', () => {
+  it('returns unsafe integers as strings', () => {
     const parser = new ReplyParser();
     parser.push(Buffer.from(':9223372036854775807\r\n:-5\r\n'));
     expect([parser.next(), parser.next()]).toEqual(['9223372036854775807', -5]);
   });
 
-  it('reads what the server writes in RESP3', () => {
+  it('parses RESP3 server output', () => {
     const writer = new ReplyWriter();
     writer.protocol = 3;
     writer.map(1);
@@ -70,7 +70,7 @@ describe('the parser of replies', () => {
     expect(parser.next()).toBeUndefined();
   });
 
-  it('refuses what is no reply', () => {
+  it('rejects malformed replies', () => {
     const parser = new ReplyParser();
     parser.push(Buffer.from('HTTP/1.1 400 Bad Request\r\n'));
     expect(() => parser.next()).toThrow('not valid Redis protocol: "HTTP/1.1 400 Bad Request"');

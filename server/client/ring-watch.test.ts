@@ -10,8 +10,8 @@ afterEach(() => {
   for (const close of closing.splice(0)) close();
 });
 
-describe('who watches a ring', () => {
-  it('is told of newer ones of its cluster, and asks another member when one has left or is gone', async () => {
+describe('a ring watcher', () => {
+  it('receives newer rings and switches members when one leaves or goes down', async () => {
     const [a, b] = [await member(first), await member(first)];
     const seen: number[] = [];
     const view = viewOf(first, [a.port, b.port]);
@@ -30,11 +30,11 @@ describe('who watches a ring', () => {
     expect(seen).toEqual([]);
     tell(a, { ...first, epoch: 3 });
     await until(() => seen.length === 1);
-    // It has left: its own cluster may have seen more changes than that which is watched.
+    // This member has left. Its own cluster may have a higher epoch than the watched one.
     tell(a, { ...first, clusterId: 'two', epoch: 9 });
     tell(b, { ...first, epoch: 4 });
     await until(() => seen.length === 2);
-    // It knows less than is known here, and then it is gone.
+    // This member has an older ring, and then goes down.
     tell(b, { ...first, epoch: 2 });
     tell(a, { ...first, epoch: 5 });
     await until(() => seen.length === 3);
@@ -45,7 +45,7 @@ describe('who watches a ring', () => {
   });
 });
 
-/** Answers every command with its text. */
+/** Replies to every command with a fixed text. */
 async function member(ring: Ring) {
   const sockets = new Set<{ destroy(): void }>();
   const state = { port: 0, text: textOf(ring, [1, 1]), asked: 0, close: () => {} };

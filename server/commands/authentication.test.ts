@@ -10,8 +10,8 @@ const wrongPassword = 'WRONGPASS invalid username-password pair or user is disab
 type Rights = Record<string, readonly UserRight[]>;
 
 /**
- * Users whose password is their name, and logins that are answered when the test says so. They are read again from
- * the object that was given.
+ * Users whose password equals their name. The test decides when logins complete. A reload reads the given
+ * object again.
  */
 function usersWith(rights: Readonly<Rights>): Access & { answer(): void } {
   const waiting: (() => void)[] = [];
@@ -50,8 +50,8 @@ function oneNode(rights: Readonly<Rights>) {
 
 const everything = ['read', 'write', 'admin'] as const;
 
-describe('a client that has not logged in', () => {
-  it('may do nothing but AUTH, HELLO, QUIT and RESET', () => {
+describe('an unauthenticated client', () => {
+  it('may only run AUTH, HELLO, QUIT and RESET', () => {
     const { cluster } = oneNode({ default: everything });
     const served = commandSpecs
       .filter(({ name, arity }) => {
@@ -63,7 +63,7 @@ describe('a client that has not logged in', () => {
     expect(served.sort()).toEqual(['auth', 'hello', 'quit', 'reset']);
   });
 
-  it('is told what Redis tells, in the same order of checks', () => {
+  it('gets the same errors as from Redis, in the same order of checks', () => {
     const { cluster } = oneNode({ default: everything });
     const client = cluster.client(0);
     for (const words of [['PING'], ['NOSUCH'], ['GET'], ['AUTH'], ['AUTH', 'a', 'b', 'c'], ['HELLO', '3']])
@@ -78,7 +78,7 @@ describe('a client that has not logged in', () => {
     ]);
   });
 
-  it('is not read on when it sends what no login needs', () => {
+  it('is no longer read after it sends more than a login needs', () => {
     for (const [bytes, error] of [
       ['*11\r\n', 'ERR Protocol error: unauthenticated multibulk length'],
       ['*2\r\n$4\r\nAUTH\r\n$16385\r\n', 'ERR Protocol error: unauthenticated bulk length'],
@@ -91,7 +91,7 @@ describe('a client that has not logged in', () => {
     }
   });
 
-  it('makes the node keep no more than a piece of output, however much it sends unread', () => {
+  it('has bounded buffered output, however much it sends without reading', () => {
     const { cluster } = oneNode({ default: everything });
     const client = cluster.client(0);
     client.isReading = false;
@@ -103,7 +103,7 @@ describe('a client that has not logged in', () => {
 });
 
 describe('logging in', () => {
-  it('lets the next commands wait, and answers in order', () => {
+  it('delays later commands and replies in order', () => {
     const { cluster, access } = oneNode({ default: everything });
     const client = cluster.client(0);
     client.send('AUTH', 'default');
@@ -116,14 +116,14 @@ describe('logging in', () => {
     expect(client.replies).toEqual(['OK', 'OK', 'v']);
   });
 
-  it('fails for a wrong password and for a user that is none with the same words', () => {
+  it('fails with the same error for a wrong password and an unknown user', () => {
     const { login } = oneNode({ default: everything });
     expect(login('AUTH', 'wrong').replies).toEqual([wrongPassword]);
     expect(login('AUTH', 'nobody', 'nobody').replies).toEqual([wrongPassword]);
     expect(login('HELLO', '3', 'AUTH', 'default', 'wrong').replies).toEqual([wrongPassword]);
   });
 
-  it('keeps who it was when a second login fails, as Redis does, and forgets it with RESET', () => {
+  it('keeps the current user when a second login fails, as Redis does, until RESET', () => {
     const { login, access, cluster } = oneNode({ default: everything });
     const client = login('AUTH', 'default');
     client.send('AUTH', 'wrong');
@@ -136,7 +136,7 @@ describe('logging in', () => {
     expect(client.replies).toEqual(['OK', wrongPassword, 'PONG', 'RESET', notLoggedIn]);
   });
 
-  it('works with HELLO, and takes over its other options', () => {
+  it('works with HELLO and applies its other options', () => {
     const { login } = oneNode({ default: everything });
     const client = login('HELLO', '2', 'AUTH', 'default', 'default', 'SETNAME', 'me');
     expect(client.replies[0]).toContain('proto 2');
@@ -144,7 +144,7 @@ describe('logging in', () => {
     expect(client.replies[1]).toBe('me');
   });
 
-  it('reads large commands afterwards, of the same chunk too', () => {
+  it('allows large commands afterwards, even in the same chunk', () => {
     const { cluster, access } = oneNode({ default: everything });
     const client = cluster.client(0);
     const value = 'x'.repeat(20_000);
@@ -156,7 +156,7 @@ describe('logging in', () => {
     expect(client.replies).toEqual(['OK', 'OK']);
   });
 
-  it('of a client that has gone meanwhile is nobody’s', () => {
+  it('is discarded if the client has disconnected', () => {
     const { cluster, access } = oneNode({ default: everything });
     const client = cluster.client(0);
     client.send('AUTH', 'default');
@@ -194,7 +194,7 @@ describe('rights', () => {
     expect(permitted(rights)).toEqual(expected);
   });
 
-  it('to write alone do not tell what was there', () => {
+  it('for writing only do not reveal the previous value', () => {
     const { login } = oneNode({ writer: ['write'] });
     const client = login('AUTH', 'writer', 'writer');
     client.send('SET', 'k', 'secret');
@@ -219,7 +219,7 @@ describe('rights', () => {
     expect(client.replies.at(-1)).toBe('OK');
   });
 
-  it('are refused with the words of Redis', () => {
+  it('are denied with the same errors as Redis', () => {
     const { login } = oneNode({ reader: ['read'] });
     const client = login('AUTH', 'reader', 'reader');
     client.send('SET', 'k', 'v');
@@ -238,7 +238,7 @@ describe('rights', () => {
 });
 
 describe('a node without users', () => {
-  it('answers AUTH as a Redis without a password does', () => {
+  it('replies to AUTH like Redis without a password', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const client = cluster.client(0);
     client.send('AUTH', 'x');
@@ -265,7 +265,7 @@ describe('a wrong password', () => {
 });
 
 describe('ACL', () => {
-  it('says who one is, and to an administrator who there is', () => {
+  it('reports the current user, and lists all users for an administrator', () => {
     const { login } = oneNode({ default: everything, bob: ['read'] });
     const bob = login('AUTH', 'bob', 'bob');
     for (const words of [['WHOAMI'], ['USERS'], ['LOAD'], ['SETUSER', 'x'], ['NOSUCH'], ['WHOAMI', 'x']])
@@ -284,7 +284,7 @@ describe('ACL', () => {
     expect(admin.replies).toEqual(['OK', 'bob default']);
   });
 
-  it('takes new users at once: rights change, and who would not get in is shut out', () => {
+  it('applies reloaded users immediately: updates permissions and disconnects invalid logins', () => {
     const rights: Rights = { default: everything, bob: ['read'], eve: everything };
     const { cluster, access, login } = oneNode(rights);
     const [admin, bob, eve] = [

@@ -1,4 +1,4 @@
-// COMMAND DOCS and the HELP of subcommands: what redis-cli shows while one types, and what it says on `help`.
+// COMMAND DOCS and subcommand HELP, which redis-cli uses for hints and for `help`.
 import { describe, expect, it } from 'vitest';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 import { argumentsIn, docOf, subcommandsOf } from './command-docs.js';
@@ -10,12 +10,12 @@ function ask(...words: string[]): string {
   return client.replies.join();
 }
 
-/** How many words an argument is at least. */
+/** Returns the minimum number of words in an argument. */
 const wordsOf = ({ isOptional = false, token, name }: ReturnType<typeof argumentsIn>[number]) =>
   isOptional ? 0 : token === undefined || token === name ? 1 : 2;
 
-describe('the usage of a command', () => {
-  it('has as many words as the command needs', () => {
+describe('a command usage string', () => {
+  it('matches the arity of the command', () => {
     for (const { name, arity } of commandSpecs.filter(({ arity }) => arity !== -1)) {
       const described = argumentsIn(docOf(name)![0]);
       const words = described.reduce((sum, argument) => sum + wordsOf(argument), 1);
@@ -27,7 +27,7 @@ describe('the usage of a command', () => {
     }
   });
 
-  it('is read into arguments, words to type and choices', () => {
+  it('parses into arguments, tokens and choices', () => {
     expect(argumentsIn('key [EX seconds | KEEPTTL] (ON | OFF)')).toEqual([
       { name: 'key', type: 'string' },
       {
@@ -53,7 +53,7 @@ describe('the usage of a command', () => {
 });
 
 describe('COMMAND DOCS', () => {
-  it('tells what a command does and takes', () => {
+  it('describes a command and its arguments', () => {
     expect(ask('COMMAND', 'DOCS', 'getdel')).toBe(
       'getdel summary Deletes a key, and returns its value group string arguments name key type string',
     );

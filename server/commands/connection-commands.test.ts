@@ -1,8 +1,8 @@
-// What CLIENT tells about a connection.
+// Connection details reported by CLIENT.
 import { expect, it } from 'vitest';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
-it('CLIENT INFO names the library of a client, and says how long it was silent', () => {
+it('CLIENT INFO reports the client library and idle time', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
   const [client, other] = [cluster.client(0), cluster.client(0)];
   client.send('CLIENT', 'SETINFO', 'lib-name', 'ioredis(x)');
@@ -22,7 +22,7 @@ it('CLIENT INFO names the library of a client, and says how long it was silent',
   expect(second).toMatch(/ idle=0 .* lib-name= lib-ver=$/);
 });
 
-it('CLIENT tells whether tracking is on', () => {
+it('CLIENT reports whether tracking is on', () => {
   const client = new SimulatedCluster({ nodes: 1, seed: 1 }).client(0);
   for (const words of ['GETREDIR', 'TRACKING on', 'GETREDIR', 'TRACKINGINFO', 'TRACKING off', 'TRACKINGINFO'])
     client.send('CLIENT', ...words.split(' '));

@@ -9,7 +9,7 @@ function info(cluster: SimulatedCluster, ...sections: string[]): Map<string, str
   return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)]));
 }
 
-it('counts what clients do, under the names of Redis', () => {
+it('counts client activity under the Redis field names', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
   const client = cluster.client(0);
   client.send('MSET', 'a', '1', 'b', '2', 'c', '3');
@@ -32,7 +32,7 @@ it('counts what clients do, under the names of Redis', () => {
     expect(first.get(name), name).toMatch(/^[0-9.]+$/);
 });
 
-it('claims that no key expires only where that is so', () => {
+it('reports zero expiring keys only when that is true', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
   const client = cluster.client(0);
   client.send('SET', 'a', '1');
@@ -41,7 +41,7 @@ it('claims that no key expires only where that is so', () => {
   expect(info(cluster).get('db0')).toBe('keys=2,avg_ttl=0');
 });
 
-it('tells how many commands there are in a second', () => {
+it('reports commands per second', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
   const client = cluster.client(0);
   cluster.run(3000);

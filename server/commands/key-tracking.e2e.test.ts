@@ -1,4 +1,4 @@
-// A Redis client that keeps values in a cache of its own, unmodified, against one node.
+// An unmodified Redis client with client-side caching, against one node.
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { BasicClientSideCache, createClient } from 'redis';
@@ -23,7 +23,7 @@ async function until(what: string, isSo: () => Promise<boolean>): Promise<void> 
   }
 }
 
-it('node-redis reads from its cache, and reads again what others have written', async () => {
+it('node-redis reads from its cache and refetches keys that others wrote', async () => {
   const url = `redis://127.0.0.1:${cluster.members[0]!.clientPort}`;
   const cache = new BasicClientSideCache({ maxEntries: 100 });
   const reader = createClient({ url, RESP: 3, clientSideCache: cache });

@@ -1,4 +1,4 @@
-// CLIENT TRACKING: who is told of which change, and that a cache that listens never keeps an old value.
+// CLIENT TRACKING: which clients get invalidations, and that a tracking cache never keeps a stale value.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import counter from '../../bin/templates/vnode.js';
@@ -8,11 +8,11 @@ import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluste
 
 const vnodeCommands = checkedVnode(counter, 'templates/vnode.ts');
 
-/** One node, a client that has sent these words after HELLO 3, and another client. */
+/** Creates one node, a client that has sent these arguments after HELLO 3, and a second client. */
 function oneNode(...tracking: string[]) {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1, vnodeCommands });
   const [client, other] = [cluster.client(0), cluster.client(0)];
-  /** The replies to a command and what comes with them, to either client. */
+  /** Returns the replies and push messages that either client gets for a command. */
   const heard = (from: SimulatedClient, command: string) => {
     const before = client.replies.length;
     from.send(...command.split(' '));
@@ -25,7 +25,7 @@ function oneNode(...tracking: string[]) {
 }
 
 describe('a client that tracks keys', () => {
-  it('is told once of a change, and again after it has read the key again', () => {
+  it('is notified once per change, and again after rereading the key', () => {
     const { client, other, heard } = oneNode('CLIENT TRACKING ON');
     expect(heard(other, 'SET k 1')).toEqual([]);
     expect(heard(client, 'GET k')).toEqual(['1']);
@@ -39,7 +39,7 @@ describe('a client that tracks keys', () => {
     expect(heard(other, 'SET k 5')).toEqual([]);
   });
 
-  it('is told of its own changes behind their replies, or not at all with NOLOOP', () => {
+  it('is notified of its own changes after their replies, or never with NOLOOP', () => {
     const { client, heard } = oneNode('CLIENT TRACKING ON');
     heard(client, 'GET k');
     expect(heard(client, 'SET k 1')).toEqual(['OK', 'invalidate k']);
@@ -93,7 +93,7 @@ describe('a client that tracks keys', () => {
     },
   );
 
-  it('is told when a value has expired', () => {
+  it('is notified when a value expires', () => {
     const { cluster, client, other, heard } = oneNode('CLIENT TRACKING ON');
     heard(other, 'SET k 1 PX 500');
     expect(heard(client, 'GET k')).toEqual(['1']);
@@ -104,7 +104,7 @@ describe('a client that tracks keys', () => {
     expect(heard(client, 'GET k')).toEqual(['nil']);
   });
 
-  it('is told that everything has changed when all keys are deleted', () => {
+  it('gets a full invalidation when all keys are deleted', () => {
     const { client, other, heard } = oneNode('CLIENT TRACKING ON');
     heard(other, 'MSET a 1 b 2');
     heard(client, 'GET a');
@@ -112,7 +112,7 @@ describe('a client that tracks keys', () => {
     expect(heard(other, 'SET a 2')).toEqual([]);
   });
 
-  it('costs nothing when it has left', () => {
+  it('uses no resources after it disconnects', () => {
     const { client, other, heard } = oneNode('CLIENT TRACKING ON');
     heard(client, 'GET a');
     const told = (name: string) => {
@@ -125,8 +125,8 @@ describe('a client that tracks keys', () => {
   });
 });
 
-describe('the options of CLIENT TRACKING', () => {
-  it('BCAST tells of all keys with a prefix, read or not', () => {
+describe('CLIENT TRACKING options', () => {
+  it('BCAST notifies for all keys with a prefix, read or not', () => {
     const { cluster, client, other, heard } = oneNode('CLIENT TRACKING ON BCAST PREFIX a: PREFIX b:');
     expect(heard(other, 'MSET a:1 1 b:1 1 c:1 1')).toEqual(['invalidate a:1 b:1']);
     heard(other, 'SET a:2 1 PX 300');
@@ -140,7 +140,7 @@ describe('the options of CLIENT TRACKING', () => {
     );
   });
 
-  it('OPTIN notes keys only after CLIENT CACHING YES', () => {
+  it('OPTIN tracks keys only after CLIENT CACHING YES', () => {
     const { client, other, heard } = oneNode('CLIENT TRACKING ON OPTIN');
     heard(client, 'GET a');
     heard(client, 'CLIENT CACHING YES');
@@ -150,7 +150,7 @@ describe('the options of CLIENT TRACKING', () => {
     expect(heard(other, 'MSET a 1 b 1 c 1')).toEqual(['invalidate b']);
   });
 
-  it('OPTOUT notes all but those after CLIENT CACHING NO', () => {
+  it('OPTOUT tracks all keys except after CLIENT CACHING NO', () => {
     const { client, other, heard } = oneNode('CLIENT TRACKING ON OPTOUT');
     heard(client, 'GET a');
     heard(client, 'CLIENT CACHING NO');
@@ -159,7 +159,7 @@ describe('the options of CLIENT TRACKING', () => {
     expect(heard(other, 'MSET a 1 b 1 c 1')).toEqual(['invalidate a c']);
   });
 
-  it('REDIRECT tells another connection, and this one when that has left', () => {
+  it('REDIRECT notifies another connection, and this one when the target disconnects', () => {
     const { cluster, client, other, heard } = oneNode();
     const reader = cluster.client(0);
     const ask = (...words: string[]) => {
@@ -195,14 +195,14 @@ describe('the options of CLIENT TRACKING', () => {
   });
 });
 
-it('the prefixes of a node have a limit, since each write is compared with them', () => {
+it('limits prefixes per node, since each write is compared with them', () => {
   const { heard, client } = oneNode();
   const prefixes = Array.from({ length: 101 }, (_, i) => ` PREFIX ${i + 100}`).join('');
   expect(heard(client, `CLIENT TRACKING ON BCAST${prefixes}`)[0]).toContain('the limit is 100 per node');
 });
 
-describe('a cluster of several members', () => {
-  it('refuses tracking, except where Redis would tell nothing either', () => {
+describe('a multi-member cluster', () => {
+  it('rejects tracking, except where Redis would send no notifications either', () => {
     const cluster = new SimulatedCluster({ nodes: 2, seed: 1 });
     cluster.form();
     const client = cluster.client(0);
@@ -217,7 +217,7 @@ describe('a cluster of several members', () => {
     expect(again).toBe(refused);
   });
 
-  it('ends tracking when its second member comes, before a write can go through that one', () => {
+  it('ends tracking when a second member joins, before that member can accept a write', () => {
     const cluster = new SimulatedCluster({ nodes: 2, seed: 1, areAlone: true });
     const [client, plain] = [cluster.client(0), cluster.client(0)];
     client.send('HELLO', '3');
@@ -235,7 +235,7 @@ describe('a cluster of several members', () => {
   });
 });
 
-/** A client that keeps what it reads until it is told that it has changed. */
+/** A client that caches what it reads until it gets an invalidation. */
 class CachingClient {
   readonly cache = new Map<string, string>();
   readonly #client: SimulatedClient;
@@ -253,7 +253,7 @@ class CachingClient {
     this.#client.send(...words);
   }
 
-  /** Takes what has come; returns whether all commands have their replies. */
+  /** Processes received data. Returns whether all commands have been answered. */
   listen(): boolean {
     const { replies } = this.#client;
     for (; this.#read < replies.length; this.#read++) {

@@ -1,4 +1,4 @@
-/** Commands with many keys and replies with many bytes: as one command, and in slices. */
+/** Commands with many keys and large replies behave as one command but run in slices. */
 import { describe, expect, it } from 'vitest';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
@@ -21,7 +21,7 @@ describe('a command with thousands of keys', () => {
     expect(client.replies).toEqual(['OK', 'vk4999', '5000', values, '5000', '0']);
   });
 
-  it('lets others in between', () => {
+  it('lets other clients run in between', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const [greedy, other] = [cluster.client(0), cluster.client(0)];
     const keys = Array.from({ length: 20_000 }, (_, i) => `k${i}`);
@@ -32,7 +32,7 @@ describe('a command with thousands of keys', () => {
     expect(greedy.replies).toEqual(['0']);
   });
 
-  it('has no effect on the commands behind it, wherever its bytes are cut', () => {
+  it('does not affect later commands, however it is chunked', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const keys = Array.from({ length: 600 }, (_, i) => `$2\r\nk${i % 10}\r\n`).join('');
     const bytes = `*601\r\n$6\r\nEXISTS\r\n${keys}*2\r\n$4\r\nECHO\r\n$1\r\na\r\n`.repeat(2);
@@ -47,7 +47,7 @@ describe('a command with thousands of keys', () => {
 });
 
 describe('a reply of many megabytes', () => {
-  it('is sent whole, before the next one', () => {
+  it('is sent in full before the next reply', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1, limits: { clientOutputBytesMax: 1 << 20 } });
     const client = cluster.client(0);
     const value = 'x'.repeat(300_000);
@@ -62,15 +62,15 @@ describe('a reply of many megabytes', () => {
   });
 });
 
-describe('a client that asks for many large values at once', () => {
-  it('gets them as it reads them, and is not closed', () => {
+describe('a client that requests many large values at once', () => {
+  it('gets them as fast as it reads and is not disconnected', () => {
     const limits = { clientOutputBytesMax: 4 << 20, valueBytesMax: 1 << 20 };
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, quorum: { n: 1, r: 1, w: 1 }, limits });
     cluster.form();
     const client = cluster.client(0);
     const keys = Array.from({ length: 60 }, (_, i) => `k${i}`);
     for (const key of keys) client.send('SET', key, key.repeat(150_000));
-    // Small ones as well, so that the node does not know what comes.
+    // Mix in small values so the node cannot predict the reply size.
     for (let i = 0; i < 3; i++) client.send('GET', 'none');
     cluster.runUntil('all are stored', () => client.replies.length === 63);
     client.isReading = false;
@@ -93,7 +93,7 @@ describe('a client that asks for many large values at once', () => {
 });
 
 describe('a command that cannot be served', () => {
-  it('with a value that is too large, is skipped, and the error says how large a value may be', () => {
+  it('is skipped if its value is too large, with the size limit in the error', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const client = cluster.client(0);
     client.sendBytes('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$20000000\r\n');
@@ -106,7 +106,7 @@ describe('a command that cannot be served', () => {
     expect(client.isClosed).toBe(false);
   });
 
-  it('that Redis has and rkv has not, says why', () => {
+  it('explains why if Redis supports it and rkv does not', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const client = cluster.client(0);
     const names = ['EVAL', 'multi', 'HSET', 'SUBSCRIBE', 'CLUSTER', 'JSON.SET', 'nonsense'];

@@ -4,7 +4,7 @@ import { immediateTicket } from '../coordinator/index.js';
 import { ReplyQueue } from './reply-queue.js';
 
 describe('the reply queue', () => {
-  it('keeps the order of commands, in whatever order their replies become ready', () => {
+  it('keeps command order, whatever order the replies complete in', () => {
     const step = fc.record({ isImmediate: fc.boolean(), readyNext: fc.array(fc.nat(), { maxLength: 3 }) });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -33,7 +33,7 @@ describe('the reply queue', () => {
     );
   });
 
-  it('makes one reply of several requests: their sum, or the first error', () => {
+  it('combines several requests into one reply: their sum or the first error', () => {
     const queue = new ReplyQueue();
     const [sum, broken] = [queue.reserveSum(2, 'count'), queue.reserveSum(2, 'count')];
     queue.addToSum(broken, 0, 'ERR first');
@@ -43,7 +43,7 @@ describe('the reply queue', () => {
     expect(queue.output.take()?.toString()).toBe(':2\r\n-ERR first\r\n');
   });
 
-  it('tells each command in the protocol that was spoken when it came', () => {
+  it('replies in the protocol that was active when the command arrived', () => {
     const queue = new ReplyQueue();
     const before = queue.reserve();
     queue.protocol = 3;

@@ -1,9 +1,9 @@
-// The table of the keys that clients have read: its limit, and the keys that expire.
+// The table of keys that clients have read: its size limit and key expiry.
 import { expect, it } from 'vitest';
 import { neverExpires } from '../storage/index.js';
 import { TrackedKeys } from './tracked-keys.js';
 
-it('forgets a key when it is taken, and counts what is there', () => {
+it('removes a key when it is taken, and counts the rest', () => {
   const keys = new TrackedKeys();
   for (const client of [1, 2, 2]) keys.add('k', client, neverExpires);
   keys.add('other', 1, neverExpires);
@@ -13,7 +13,7 @@ it('forgets a key when it is taken, and counts what is there', () => {
   expect([keys.size, keys.readers]).toEqual([1, 1]);
 });
 
-it('gives up the oldest keys when it is too large, long keys as well as many', () => {
+it('evicts the oldest keys when keys are too long or too many', () => {
   const keys = new TrackedKeys(100_000);
   const given: string[] = [];
   const add = (key: string) => {
@@ -32,7 +32,7 @@ it('gives up the oldest keys when it is too large, long keys as well as many', (
   expect(keys.size).toBe(0);
 });
 
-it('names the keys that have expired, within a tenth of a second', () => {
+it('reports expired keys within 100 ms', () => {
   const keys = new TrackedKeys();
   keys.add('a', 1, 1001);
   keys.add('b', 1, 1002);

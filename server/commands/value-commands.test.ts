@@ -17,7 +17,7 @@ function ask(cluster: SimulatedCluster, node: number, command: string): string {
 }
 
 describe('counters', () => {
-  it('count each increment once, through whatever nodes they come', () => {
+  it('count each increment once, through any node', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = three(seed);
       const clients = Array.from({ length: 30 }, (_, i) => cluster.client(i % 3));
@@ -29,7 +29,7 @@ describe('counters', () => {
     }
   });
 
-  it('have 64 bits, and say what is no number', () => {
+  it('are 64-bit and reject non-numeric values', () => {
     const cluster = three(1);
     const told = (command: string) => ask(cluster, 1, command);
     expect(told('SET n 9223372036854775806')).toBe('OK');
@@ -46,7 +46,7 @@ describe('counters', () => {
 });
 
 describe('an expiry', () => {
-  it('is set, changed and removed, and no other change of the value touches it', () => {
+  it('can be set, changed and removed, and survives other changes to the value', () => {
     const cluster = three(2);
     const told = (command: string) => ask(cluster, 2, command);
     expect(told('EXPIRE k 10')).toBe('0');
@@ -59,7 +59,7 @@ describe('an expiry', () => {
     expect([told('GET k'), told('EXPIRETIME k')]).toEqual(['nil', '-2']);
   });
 
-  it('that is past deletes the key', () => {
+  it('in the past deletes the key', () => {
     const cluster = three(3);
     for (const command of ['EXPIRE k -1', 'EXPIREAT k 0', 'PEXPIREAT k 1']) {
       ask(cluster, 0, 'SET k v');
@@ -68,7 +68,7 @@ describe('an expiry', () => {
   });
 });
 
-describe('parts of values', () => {
+describe('value ranges', () => {
   it('are read and written', () => {
     const cluster = three(4);
     const told = (command: string) => ask(cluster, 0, command);
@@ -82,7 +82,7 @@ describe('parts of values', () => {
     expect([told('GETDEL k'), told('GETDEL k'), told('GET k')]).toEqual(['Hallo', 'nil', 'nil']);
   });
 
-  it('may not make a value too large, and the error says how large it may be', () => {
+  it('cannot exceed the value size limit, which the error states', () => {
     const cluster = three(5);
     const tooLarge = 'ERR string exceeds maximum allowed size (proto-max-bulk-len): at most 8388608 bytes';
     expect(ask(cluster, 0, 'SETRANGE k 8388608 x')).toBe(tooLarge);
@@ -93,7 +93,7 @@ describe('parts of values', () => {
 });
 
 describe('an atomic cluster', () => {
-  it('refuses what depends on the old value', () => {
+  it('rejects commands that depend on the old value', () => {
     const cluster = three(6, 'atomic');
     expect(ask(cluster, 0, 'INCR n')).toMatch(/^ERR not supported with atomic consistency: /);
     expect(ask(cluster, 0, 'SETEX k 10 v')).toBe('OK');

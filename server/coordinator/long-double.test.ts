@@ -5,7 +5,7 @@ import { addFloats, readFloat } from './long-double.js';
 const sum = (a: string, b: string) => addFloats(readFloat(a)!, readFloat(b)!);
 
 describe('the sum of two long doubles', () => {
-  it('is what Redis prints', () => {
+  it('matches Redis output', () => {
     // Each of these was taken from Redis 7.0.15 on x86-64.
     const sums = [
       ['0.1', '0.2', '0.3'],
@@ -20,7 +20,7 @@ describe('the sum of two long doubles', () => {
     for (const [a, b, total] of sums) expect(sum(a, b), `${a} + ${b}`).toBe(total);
   });
 
-  it('is exact for integers of 63 bits', () => {
+  it('is exact for 63-bit integers', () => {
     const integer = fc.bigInt(-(2n ** 62n), 2n ** 62n);
     fc.assert(
       fc.property(integer, integer, (a, b) => {
@@ -30,13 +30,13 @@ describe('the sum of two long doubles', () => {
     );
   });
 
-  it('is undefined where it is infinite', () => {
+  it('is undefined if it is infinite', () => {
     expect(sum('inf', '1')).toBeUndefined();
     expect(sum('1.1e4932', '1.1e4932')).toBeUndefined();
   });
 });
 
-describe('a text that is no number', () => {
+describe('a non-numeric string', () => {
   it('is refused', () => {
     for (const text of [
       '',

@@ -9,12 +9,12 @@ import { RequestTable } from './request-table.js';
 interface Options {
   needed: number;
   isWrite: boolean;
-  /** The vnodes that get the request, as member and partition. */
+  /** The vnodes that receive the request, as member and partition. */
   vnodes: [member: number, partition: number][];
   capacity?: number;
 }
 
-/** One request of client `c` that waits, and the outcomes so far. */
+/** Creates one pending request for client `c` and collects the outcomes. */
 function start({ needed, isWrite, vnodes, capacity = 4 }: Options) {
   const outcomes: string[] = [];
   const clock = { nowMs: 0 };
@@ -75,7 +75,7 @@ const three: [number, number][] = [
   [2, 7],
 ];
 
-describe('a get that lingers', () => {
+describe('a lingering get', () => {
   const lingering = () => {
     const request = start({ needed: 2, isWrite: false, vnodes: three });
     request.pending.onGetReply(0, request.ref, 5, true, record(2, 'new'));
@@ -101,7 +101,7 @@ describe('a get that lingers', () => {
     }
   });
 
-  it('lingers for its time, or until all have replied', () => {
+  it('lingers until its timeout or until all replicas have replied', () => {
     const waiting = lingering();
     waiting.clock.nowMs = 100;
     waiting.pending.tick(100);
@@ -111,7 +111,7 @@ describe('a get that lingers', () => {
     expect([alone.table.count, alone.outcomes.length]).toEqual([0, 1]);
   });
 
-  it('repairs a difference between the first replies, and a value behind a missing one', () => {
+  it('repairs a mismatch among the first replies, and a value that follows a not-found', () => {
     const { pending, ref, repaired, outcomes } = start({ needed: 2, isWrite: false, vnodes: three });
     pending.onGetReply(0, ref, 5, false, record(0, ''));
     pending.onGetReply(1, ref, 6, false, record(0, ''));
@@ -130,8 +130,8 @@ describe('a get that lingers', () => {
   });
 });
 
-describe('a request that waits', () => {
-  it('ends with the second of two acknowledgements, once', () => {
+describe('a pending request', () => {
+  it('completes once, on the second of two acknowledgements', () => {
     const { pending, outcomes, ref } = start({ needed: 2, isWrite: true, vnodes: three });
     pending.onPutAck(1, ref, 6, true, false);
     expect(outcomes).toEqual([]);
@@ -143,7 +143,7 @@ describe('a request that waits', () => {
     expect(pending.lateReplies).toBe(1);
   });
 
-  it('counts a member once, whether it replies twice or has two copies', () => {
+  it('counts a member once, even if it replies twice or holds two copies', () => {
     const { pending, outcomes, ref } = start({
       needed: 2,
       isWrite: true,
@@ -161,7 +161,7 @@ describe('a request that waits', () => {
     expect(outcomes).toEqual(['c 7 stored 1']);
   });
 
-  it('never counts an error, and fails when too many others failed, a write as uncertain', () => {
+  it('never counts an error, and fails after too many errors (as uncertain for a write)', () => {
     const { pending, outcomes, ref } = start({ needed: 2, isWrite: true, vnodes: three });
     pending.onPutAck(0, ref, 5, true, false);
     pending.onPutAck(1, ref, 6, false, false);
@@ -170,7 +170,7 @@ describe('a request that waits', () => {
     expect(outcomes).toEqual(['c 7 failed uncertain']);
   });
 
-  it('fails at its deadline, a get as definite', () => {
+  it('fails at its deadline (as definite for a get)', () => {
     const { pending, outcomes, clock } = start({ needed: 1, isWrite: false, vnodes: three });
     pending.tick(999);
     expect(outcomes).toEqual([]);
@@ -179,7 +179,7 @@ describe('a request that waits', () => {
     expect(outcomes).toEqual(['c 7 failed unavailable']);
   });
 
-  it('gets the newest record, whichever member replies first', () => {
+  it('returns the newest record, whichever member replies first', () => {
     const orders = [
       [0, 1, 2],
       [0, 2, 1],
@@ -197,14 +197,14 @@ describe('a request that waits', () => {
     }
   });
 
-  it('finds nothing where the newest record is a tombstone', () => {
+  it('finds nothing if the newest record is a tombstone', () => {
     const { pending, outcomes, ref } = start({ needed: 2, isWrite: false, vnodes: three });
     pending.onGetReply(0, ref, 5, true, record(1, 'old'));
     pending.onGetReply(1, ref, 6, true, record(2, '', true));
     expect(outcomes).toEqual(['c 7 ended 1']);
   });
 
-  it('ignores replies to a former request in its slot, and those of the other kind', () => {
+  it('ignores replies of the wrong type or for an earlier request in the same slot', () => {
     const { pending, outcomes, ref, table } = start({ needed: 1, isWrite: true, vnodes: three });
     pending.onPutAck(0, { slot: ref.slot, generation: ref.generation - 1 }, 5, true, false);
     pending.onPutAck(0, { slot: 99, generation: ref.generation }, 5, true, false);
@@ -228,7 +228,7 @@ describe('a request that waits', () => {
 });
 
 describe('a quorum', () => {
-  it('is checked, and each problem has its sentence', () => {
+  it('is validated, with a message for each problem', () => {
     expect(quorumProblem({ n: 3, r: 2, w: 2 })).toBeUndefined();
     expect(quorumProblem({ n: 0, r: 1, w: 1 })).toMatch(/^n is 0/);
     expect(quorumProblem({ n: 3, r: 4, w: 2 })).toMatch(/^r is 4.*which is 3/);
@@ -240,7 +240,7 @@ describe('a quorum', () => {
     expect([...distinctOwners(owners, 3)]).toEqual([3, 3, 3, 3, 3, 2, 1, 2]);
   });
 
-  it('reaches both members of two wherever the configured copies do', () => {
+  it('reaches both members of a two-member cluster wherever the configured copies do', () => {
     const owners = Int16Array.from([0, 1, 1, 0, 0, 0, 0, 1]);
     const spans = primarySpans(owners, 2, 3);
     expect([...spans]).toEqual([2, 3, 2, 2, 2, 3, 2, 2]);
@@ -248,7 +248,7 @@ describe('a quorum', () => {
   });
 });
 
-describe('a get of a value that expires', () => {
+describe('a get of an expiring value', () => {
   const get = (expiresMs: number) => {
     const { pending, outcomes, ref } = start({ needed: 2, isWrite: false, vnodes: three });
     pending.onGetReply(0, ref, 5, true, { ...record(2, 'newest'), expiresMs });
@@ -256,11 +256,11 @@ describe('a get of a value that expires', () => {
     return outcomes;
   };
 
-  it('finds it before that, by the clock of the coordinator', () => {
+  it("finds it before expiry, by the coordinator's clock", () => {
     expect(get(1001)).toEqual(['c 7 found newest 0']);
   });
 
-  it('finds nothing from then on, and no older value', () => {
+  it('finds nothing after expiry, not even an older value', () => {
     expect(get(1000)).toEqual(['c 7 ended 0']);
   });
 });

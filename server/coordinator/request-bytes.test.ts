@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { emptyRange, rangeOf } from '../byte-range.js';
 import { RequestBytes } from './fallback-retries.js';
 
-it('returns kept bytes until they are written over, and never others', () => {
+it('returns the stored bytes until they are overwritten, and never wrong bytes', () => {
   const capacity = 256 * 1024;
   const lengths = fc.tuple(fc.nat(60), fc.nat(9000));
   fc.assert(
@@ -32,7 +32,7 @@ it('returns kept bytes until they are written over, and never others', () => {
   );
 });
 
-it('does not keep a request of more than an eighth of its size', () => {
+it('does not store a request larger than an eighth of its size', () => {
   const bytes = new RequestBytes(1024);
   expect(bytes.keep(rangeOf(Buffer.alloc(100)), Buffer.alloc(29), 0, 29)).toBe(-1);
   expect(bytes.view(-1, 0, 0, emptyRange())).toBe(false);

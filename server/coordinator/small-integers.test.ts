@@ -1,4 +1,4 @@
-/** Places in tables and buffers must stay small integers to V8: see testing/is-small-integer.ts. */
+/** Offsets into tables and buffers must stay V8 small integers (Smis). See testing/is-small-integer.ts. */
 import { expect, it } from 'vitest';
 import { emptyRange, rangeOf } from '../byte-range.js';
 import { createClusterState, decodeState, encodeState } from '../membership/index.js';
@@ -13,11 +13,11 @@ import { RequestTable } from './request-table.js';
 
 const key = rangeOf(Buffer.from('some key'));
 
-it('tells a small integer from a fraction that is whole', () => {
+it('distinguishes a Smi from an integer-valued double', () => {
   expect([isSmallInteger(7), isSmallInteger(Float64Array.of(7)[0]!)]).toEqual([true, false]);
 });
 
-it('keeps the places of kept requests, though they are counted in numbers of any size', () => {
+it('keeps offsets of stored requests as Smis, though their counter is unbounded', () => {
   const bytes = new RequestBytes(1 << 20);
   bytes.keep(key, key.bytes, 0, 0);
   const places = Float64Array.of(bytes.keep(key, key.bytes, 0, 0));
@@ -26,7 +26,7 @@ it('keeps the places of kept requests, though they are counted in numbers of any
   expect([found.start, found.end].map(isSmallInteger)).toEqual([true, true]);
 });
 
-it('keeps the places of a write that is sent to a fallback', () => {
+it('keeps offsets as Smis for a write sent to a fallback', () => {
   const table = new RequestTable<string>(4, () => 0.5);
   const places: number[] = [];
   const current = { lists: new PreferenceLists(Int16Array.of(0, 1, 2, 3)), placement: new KeyPlacement(8) };
@@ -56,7 +56,7 @@ it('keeps the places of a write that is sent to a fallback', () => {
   expect(places.map(isSmallInteger)).toEqual([true, true, true, true]);
 });
 
-it('keeps the positions of partitions, though epochs stand beside them', () => {
+it('keeps partition positions as Smis, though they are stored next to epochs', () => {
   const [one, two] = [nodeName('node1@127.0.0.1'), nodeName('node2@127.0.0.1')];
   const alone = createClusterState({ clusterId: 'one', ringSize: 16, name: one });
   const transition = { position: 5, owner: one, nextOwner: two, since: 2 ** 33 };
@@ -66,7 +66,7 @@ it('keeps the positions of partitions, though epochs stand beside them', () => {
   expect([read!.position, isSmallInteger(read!.position)]).toEqual([5, true]);
 });
 
-it('keeps the slots of requests, though other messages have an incarnation in their place', () => {
+it('keeps request slots as Smis, though other messages use that field for an incarnation', () => {
   const message = new LinkMessage();
   for (const slot of [0xfedcba98, 5]) {
     const frames = new FrameWriter(() => 0);

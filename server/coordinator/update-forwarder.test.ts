@@ -1,4 +1,6 @@
-/** Updates between members, where one of them may run an older version that knows fewer kinds of updates. */
+/**
+ * Forwarding updates between members, one of which may be an older version that supports fewer update types.
+ */
 import { describe, expect, it } from 'vitest';
 import { rangeOf } from '../byte-range.js';
 import { type FrameWriter, LinkMessage, type RequestRef } from '../protocol/index.js';
@@ -14,7 +16,7 @@ interface Sent {
   content?: Buffer;
 }
 
-/** A forwarder, and what it has sent; `run` runs the updates of others. */
+/** Creates a forwarder and records what it sends. `run` executes updates from other members. */
 function forwarder(run: (update: ConditionalUpdate) => UpdateOutcome) {
   const sent: Sent[] = [];
   const observed: Buffer[] = [];
@@ -41,7 +43,7 @@ const key = rangeOf(Buffer.from('k'));
 const increment = updateOf({ kind: changeKind.increment, operand: rangeOf(Buffer.from('5')) });
 const neverRun = () => expect.fail('nothing runs here');
 
-/** A message with these fields, as it is read from a frame. */
+/** Builds a message with these fields, as if read from a frame. */
 function message(kind: number, { ref, flags, record, content }: Sent): LinkMessage {
   const read = Object.assign(new LinkMessage(), { kind, flags, ...ref });
   if (record !== undefined) Object.assign(read.record, record);
@@ -52,14 +54,14 @@ function message(kind: number, { ref, flags, record, content }: Sent): LinkMessa
 const [update, updateReply] = [19, 20];
 
 describe('an update that computes the new value', () => {
-  it('tells its version, so that the next write through the node that forwarded it is newer', () => {
+  it('returns its version, so the next write through the forwarding node is newer', () => {
     const version = Buffer.alloc(16, 7);
     const here = forwarder(neverRun);
     const there = forwarder(() => ({ kind: 'done', isStored: true, returned: Buffer.from('6'), version }));
     const outcomes: UpdateOutcome[] = [];
     here.forwarder.forward(1, key, increment, (outcome) => outcomes.push(outcome));
     const sent = message(update, here.sent[0]!);
-    // As frame-writer.ts writes it; older nodes write 0, and get no version.
+    // Encoded as in frame-writer.ts. Older nodes write 0 and get no version.
     sent.partition = 1;
     there.forwarder.onMessage(0, sent);
     here.forwarder.onMessage(1, message(updateReply, there.sent[0]!));
@@ -67,7 +69,7 @@ describe('an update that computes the new value', () => {
     expect(outcomes).toEqual([{ kind: 'done', isStored: true, returned: Buffer.from('6') }]);
   });
 
-  it('is run by the member that coordinates the key, and its result comes back', () => {
+  it('runs on the member that coordinates the key, which returns the result', () => {
     const here = forwarder(neverRun);
     const there = forwarder((received) => {
       expect(received.change).toBe(changeKind.increment);
@@ -80,7 +82,7 @@ describe('an update that computes the new value', () => {
     expect(outcomes).toEqual([{ kind: 'done', isStored: true, returned: Buffer.from('6') }]);
   });
 
-  it('changes nothing at a member that does not know such updates, and is refused', () => {
+  it('is rejected without effect by a member that does not support computed updates', () => {
     const here = forwarder(neverRun);
     const outcomes: UpdateOutcome[] = [];
     here.forwarder.forward(1, key, increment, (outcome) => outcomes.push(outcome));
@@ -93,7 +95,7 @@ describe('an update that computes the new value', () => {
     expect(outcomes).toMatchObject([{ message: expect.stringContaining('Upgrade all members first') }]);
   });
 
-  it('is refused by a member that does not know its kind', () => {
+  it('is rejected by a member that does not support its type', () => {
     const here = forwarder(neverRun);
     const there = forwarder(neverRun);
     const outcomes: UpdateOutcome[] = [];

@@ -8,7 +8,7 @@ import {
 /** Small windows and slices, so that few keys go through every branch. */
 const tight = { sliceRecords: 7, windowKeysMax: 5, windowsMax: 3, pageVisitedMax: 4, windowIdleMs: 50 };
 
-/** A cluster with these keys, written through its first node. */
+/** Creates a cluster with these keys, written through its first node. */
 function clusterWith(keys: readonly string[], options: Partial<SimulatedClusterOptions> = {}) {
   const cluster = new SimulatedCluster({ nodes: 3, seed: 1, coverageLimits: tight, ...options });
   cluster.form();
@@ -26,7 +26,7 @@ function ask(cluster: SimulatedCluster, client: SimulatedClient, ...words: strin
   return client.replies.at(-1)!;
 }
 
-/** All keys that SCAN returns from the first cursor to the last, in the order in which they come. */
+/** Returns all keys of a complete SCAN, in order. */
 function scanAll(
   cluster: SimulatedCluster,
   clientOf: (round: number) => SimulatedClient,
@@ -73,7 +73,7 @@ describe('all keys of a cluster', () => {
     }
   });
 
-  it('are returned once by a SCAN that goes from node to node, while others come and go', () => {
+  it('are returned once by a SCAN that switches nodes while other keys are added and removed', () => {
     for (let seed = 1; seed <= 4; seed++) {
       const cluster = clusterWith(names, { seed });
       const clients = [0, 1, 2].map((node) => cluster.client(node));
@@ -94,7 +94,7 @@ describe('all keys of a cluster', () => {
     }
   });
 
-  it('do not include the deleted, wherever a replica missed the delete', () => {
+  it('exclude deleted keys, even if a replica missed the delete', () => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = clusterWith(names, { seed });
       cluster.cut(0, 2);
@@ -116,7 +116,7 @@ describe('all keys of a cluster', () => {
     }
   });
 
-  it('are all there when a member came back empty', () => {
+  it('are all returned after a member restarts empty', () => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = clusterWith(names, { seed });
       cluster.crash(1);
@@ -131,7 +131,7 @@ describe('all keys of a cluster', () => {
     }
   });
 
-  it('are all there while one of three is down, and refused while two are', () => {
+  it('are all returned with one of three members down, and rejected with two down', () => {
     const cluster = clusterWith(names, { seed: 3 });
     const client = cluster.client(0);
     cluster.crash(1);
@@ -145,7 +145,7 @@ describe('all keys of a cluster', () => {
     expect(ask(cluster, client, 'FLUSHALL')).toMatch(/^UNCERTAIN .*UNAVAILABLE/);
   });
 
-  it('are refused, not returned in part, when the only copies are away', () => {
+  it('are rejected, not partially returned, when the only copies are unreachable', () => {
     const cluster = clusterWith(names, { quorum: { n: 1, r: 1, w: 1 } });
     const client = cluster.client(0);
     cluster.crash(1);
@@ -163,7 +163,7 @@ describe('all keys of a cluster', () => {
     expect(sorted(ask(cluster, client, 'KEYS', '*'))).toEqual([...names].sort());
   });
 
-  it('are gone for good after FLUSHALL, at every node', () => {
+  it('are permanently removed from every node by FLUSHALL', () => {
     for (const quorum of [
       { n: 1, r: 1, w: 1 },
       { n: 3, r: 2, w: 2 },
@@ -181,7 +181,7 @@ describe('all keys of a cluster', () => {
     }
   });
 
-  it('are returned in the order of a pipeline, which waits for them', () => {
+  it('are returned in pipeline order', () => {
     const cluster = clusterWith([]);
     const client = cluster.client(0);
     for (const words of [
@@ -198,7 +198,7 @@ describe('all keys of a cluster', () => {
     expect(client.replies).toEqual(['OK', 'a', 'OK', '2', 'OK', '0', 'nil']);
   });
 
-  it('are read by so many commands at once, and no more', () => {
+  it('are read by a limited number of concurrent commands', () => {
     const cluster = clusterWith(names, { coverageLimits: { ...tight, readsMax: 2 } });
     const clients = [0, 0, 0].map((node) => cluster.client(node));
     for (const client of clients) client.send('KEYS', '*');

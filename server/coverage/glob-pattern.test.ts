@@ -8,7 +8,7 @@ function isMatch(pattern: string, key: string): boolean {
   return found === match;
 }
 
-/** The meaning of stars and question marks, as plainly as can be. */
+/** A naive reference matcher for `*` and `?`. */
 function plainMatch(pattern: string, key: string): boolean {
   if (pattern === '') return key === '';
   if (pattern[0] === '*')
@@ -44,7 +44,7 @@ describe('a glob pattern', () => {
     expect(isMatch(pattern, key)).toBe(expected);
   });
 
-  it('takes stars anywhere, as their meaning says', () => {
+  it('matches stars in any position like the reference matcher', () => {
     const text = (letters: string) => fc.string({ unit: fc.constantFrom(...letters), maxLength: 9 });
     fc.assert(
       fc.property(text('ab*?'), text('ab'), (pattern, key) => {
@@ -55,7 +55,7 @@ describe('a glob pattern', () => {
     );
   });
 
-  it('never fails, whatever its bytes', () => {
+  it('never throws, whatever its bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 20 }), fc.uint8Array({ maxLength: 20 }), (pattern, key) => {
         new GlobPattern(Buffer.from(pattern)).matches(Buffer.from(key));
@@ -63,13 +63,13 @@ describe('a glob pattern', () => {
     );
   });
 
-  it('needs few steps for the patterns that need many in a recursive matcher', () => {
+  it('needs few steps for patterns that are slow in a recursive matcher', () => {
     const pattern = new GlobPattern(Buffer.from(`${'a*'.repeat(2000)}b`));
     expect(pattern.matches(Buffer.from('a'.repeat(10_000)))).toBe(noMatch);
     expect(pattern.steps).toBeLessThan(50_000);
   });
 
-  it('reports when it has reached its limit of steps', () => {
+  it('reports when it reaches its step limit', () => {
     const pattern = new GlobPattern(Buffer.from(`*${'a'.repeat(2000)}b`), 100_000);
     expect(pattern.matches(Buffer.from('a'.repeat(60_000)))).toBe(tooCostly);
     expect(pattern.steps).toBe(100_001);

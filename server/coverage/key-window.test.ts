@@ -6,7 +6,7 @@ import { KeyWindow, patternTooCostly } from './key-window.js';
 const limits = { keysMax: 4, bytesMax: 1000 };
 const wide = { to: 1000, visitedMax: 3, bytesMax: 1000, stepsMax: 1000 };
 
-/** Keys are named after their points here: `17a`, `17b`. */
+/** Keys are named after their ring points: `17a`, `17b`. */
 const pointOf = (key: string) => Number.parseInt(key, 10);
 
 function storageOf(keys: Iterable<string>): MemoryStorage {
@@ -19,7 +19,7 @@ function put(storage: MemoryStorage, key: string): void {
   storage.put(Buffer.from(key), 0, key.length, emptyRecordView());
 }
 
-/** All pages of a window, and where the last one ended. */
+/** Returns all pages of a window and where the last one ended. */
 function read(window: KeyWindow, storage: MemoryStorage): { keys: string[]; covered: number } {
   const keys: string[] = [];
   let covered = window.from - 1;
@@ -36,7 +36,7 @@ function read(window: KeyWindow, storage: MemoryStorage): { keys: string[]; cove
 const key = fc.tuple(fc.nat(30), fc.constantFrom('a', 'b', 'c')).map(([point, name]) => `${point}${name}`);
 
 describe('a window', () => {
-  it('returns each key that it covers once, in order, with those added and without those removed', () => {
+  it('returns each covered key once, in order, reflecting additions and removals', () => {
     fc.assert(
       fc.property(
         fc.array(key, { maxLength: 40 }),
@@ -60,7 +60,8 @@ describe('a window', () => {
           for (const name of removed) {
             if (there.delete(name)) storage.delete(Buffer.from(name), 0, name.length);
           }
-          // Found by npm run sim -- --seed 300142 --minutes 0.5: what had gone and come back was told twice.
+          // Found by npm run sim -- --seed 300142 --minutes 0.5: a key that was removed and re-added was
+          // returned twice.
           for (const name of removed.slice(0, 3)) add(name);
           const { keys, covered } = read(window, storage);
           expect([...keys].sort()).toEqual(
@@ -72,7 +73,7 @@ describe('a window', () => {
     );
   });
 
-  it('covers less rather than keep too many keys, and never separates the keys of one point', () => {
+  it('shrinks rather than hold too many keys, and never splits the keys of one point', () => {
     const window = new KeyWindow(0, 1000, limits);
     const names = Array.from({ length: 20 }, (_, i) => `${Math.floor(i / 3)}${'abc'[i % 3]}`);
     for (const name of names) window.offer(pointOf(name), Buffer.from(name));

@@ -1,9 +1,7 @@
 /**
- * One of three real nodes is killed, or stopped, under load: what its clients and those of the others notice. From the
- * compiled output, as the other end-to-end tests.
- *
- * The other two nodes are in this process, and share its event loop: a busy machine can delay them, but it cannot separate
- * them, so neither takes the other for down. Requests have a long timeout for the same reason.
+ * Kills or stops one of three real nodes under load and checks what clients see. Runs the compiled output. ¶
+ * The other two nodes share this process's event loop. A busy machine can delay them but not separate them,
+ * so neither marks the other as down. Requests have a long timeout for the same reason.
  */
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -32,9 +30,11 @@ afterEach(async () => {
 
 interface ThreeNodes {
   readonly members: readonly ServerMember[];
-  /** The process of the third. */
+  /** The third node's process. */
   readonly third: InstanceType<typeof ChildServer>;
-  /** How many of the first two have noticed `event`, of their link to the third, since they were formed. */
+  /**
+   * How many of the first two nodes have seen `event` on their link to the third since the cluster formed.
+   */
   noticed(event: 'link-down' | 'link-up'): number;
 }
 
@@ -77,15 +77,15 @@ async function threeNodes(): Promise<ThreeNodes> {
 }
 
 interface Load {
-  /** Failed requests: the node, and the error. */
+  /** Failed requests, with node and error. */
   readonly failures: { readonly node: number; readonly why: string }[];
-  /** Reads that did not return the write of the same client that was acknowledged just before. */
+  /** Reads that missed the same client's previous acknowledged write. */
   readonly wrongReads: string[];
   readonly counts: { done: number };
   stop(): Promise<void>;
 }
 
-/** Some clients of each node write and read keys of their own, and go to the next node when theirs fails. */
+/** Runs clients on each node that write and read their own keys, and fail over to the next node. */
 function startLoad(members: readonly ServerMember[], clientsPerNode: number): Load {
   const failures: Load['failures'] = [];
   const wrongReads: string[] = [];
@@ -127,8 +127,8 @@ async function untilDone({ counts }: Load, more: number): Promise<void> {
   await until(`${more} requests are done`, () => counts.done >= from + more, deadlineMs);
 }
 
-describe('kill -9 of one of three under load', () => {
-  it('fails nothing but what its own clients had under way, and what is written is read', async () => {
+describe('kill -9 of one of three nodes under load', () => {
+  it('fails only its own in-flight requests, and loses no writes', async () => {
     const { members, third, noticed } = await threeNodes();
     const clients = startLoad(members, 3);
     await untilDone(clients, 500);
@@ -139,14 +139,14 @@ describe('kill -9 of one of three under load', () => {
     await untilDone(clients, 1500);
     await clients.stop();
     expect(clients.failures.filter(({ node }) => node !== 2)).toEqual([]);
-    // One for each of its clients: the request that was under way; then they are elsewhere.
+    // One in-flight request per client. After that, the clients use another node.
     expect(clients.failures.length).toBeLessThanOrEqual(3);
     expect(clients.wrongReads).toEqual([]);
   });
 });
 
-describe('a stopped process among three under load', () => {
-  it('fails nothing at the others, before and after it is suspected, nor when it goes on', async () => {
+describe('one of three nodes stopped under load', () => {
+  it('fails no requests on the others, before or after it is suspected or when it resumes', async () => {
     const { members, third, noticed } = await threeNodes();
     const clients = startLoad(members.slice(0, 2), 3);
     await untilDone(clients, 500);

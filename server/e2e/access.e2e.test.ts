@@ -1,6 +1,6 @@
 /**
- * Who may reach a server, on real processes: users, and what a server refuses to do unprotected. Runs the
- * compiled output; every wait is for a condition with a deadline, and every process that is started is ended.
+ * Access control on real processes: users, and what an unprotected server refuses to do. Runs the compiled
+ * output. Every wait has a deadline and every process is cleaned up.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,7 +26,7 @@ interface Ran {
   err: string;
 }
 
-/** Runs rkv to its end; `input` goes to its standard input. */
+/** Runs rkv to completion with `input` on stdin. */
 function rkv(args: readonly string[], variables: Variables = {}, input = ''): Promise<Ran> {
   return new Promise((resolve) => {
     const env = { ...process.env, ...variables };
@@ -44,7 +44,7 @@ interface Started {
   exit: Promise<number | null>;
 }
 
-/** Starts a server on free ports, and waits until it serves. */
+/** Starts a server on free ports and waits until it is ready. */
 async function startServer(args: readonly string[] = [], variables: Variables = {}): Promise<Started> {
   const env = { ...process.env, ...variables };
   const child = spawn(process.execPath, [main, 'server', '--port', '0', '--ring-size', '16', ...args], {
@@ -88,7 +88,7 @@ async function connected(port: number, user: string, password: string): Promise<
 }
 
 describe('a server with users', () => {
-  it('serves each what the file says, by the hashes that rkv password makes', async () => {
+  it('enforces the users file, with hashes from rkv password', async () => {
     const [alice, bob] = await Promise.all(
       ['alice’s', 'bob’s'].map(async (word) => (await rkv(['password'], {}, `${word}\n`)).out.trim()),
     );
@@ -113,7 +113,7 @@ describe('a server with users', () => {
     expect(written()).not.toContain('alice’s');
   });
 
-  it('takes one password from the environment, as the command line does', async () => {
+  it('reads a single password from the environment, as the CLI does', async () => {
     const { port } = await startServer([], { RKV_PASSWORD: 'open sesame' });
     const put = ['put', 'k', 'v', '--port', String(port)];
     const refused = await rkv(put);
@@ -128,7 +128,7 @@ describe('a server with users', () => {
     expect(await rkv([...put, '--user', 'default', '--password-file', file])).toMatchObject({ code: 0 });
   });
 
-  it('says everything that is wrong with the file at once, and shows no hash', async () => {
+  it('reports all problems in the file at once, without printing hashes', async () => {
     const file = join(temporaryFolder(), 'users.json');
     writeFileSync(
       file,
@@ -143,7 +143,7 @@ describe('a server with users', () => {
   });
 });
 
-describe('a server that others could reach', () => {
+describe('a server reachable from other hosts', () => {
   it.each(['0.0.0.0', '::', '192.0.2.1'])('does not begin on %s without protection', async (host) => {
     const { code, err } = await rkv(['server', '--port', '0', '--host', host]);
     expect(code).toBe(3);

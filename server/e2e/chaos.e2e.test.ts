@@ -1,7 +1,7 @@
 /**
- * Real servers under a real load and faults of all kinds, one close behind the other; `npm run chaos` takes as long as
- * one likes. Whatever clients were told is judged, and judged again as if one write had been lost. And the same without
- * a flush to the disk, when all lose their power: then it must find what is lost.
+ * A short chaos run: real servers under load with faults in quick succession. Use `npm run chaos` for longer
+ * runs. The history is checked, then checked again with one write lost. A run without disk syncs must report
+ * lost writes after a cluster-wide power loss.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -31,7 +31,7 @@ function chaos(...flags: string[]): Promise<Told> {
     const child = execFile(
       process.execPath,
       [main, '--json', ...flags],
-      // A run that finds something keeps its files there, and one of these is meant to.
+      // A run that finds a violation keeps its files here, and one of these runs is meant to find one.
       { timeout: 900_000, env: { ...process.env, TMPDIR: folder } },
       (_, out, err) => {
         const report = out === '' ? undefined : JSON.parse(out);
@@ -41,10 +41,10 @@ function chaos(...flags: string[]): Promise<Told> {
   });
 }
 
-describe('five real nodes under load, killed, stopped, cut off and filled up', () => {
+describe('five real nodes under load, with kills, stops, partitions and full disks', () => {
   const history = join(folder, 'history.jsonl');
 
-  // The next one begins meanwhile: both wait most of the time.
+  // The next run starts concurrently, since both spend most of their time waiting.
   it.concurrent('keep what they promised to every client, and answer every request', async () => {
     const load = ['--minutes', '0.5', '--seed', '11', '--pace', '0.8', '--clients', '16', '--writes', '500'];
     const { code, report, progress } = await chaos(...load, '--history', history);
@@ -68,7 +68,7 @@ describe('five real nodes under load, killed, stopped, cut off and filled up', (
     600_000,
   );
 
-  it('would be found out if they had lost a single write', async () => {
+  it('would fail the check if a single write were lost', async () => {
     writeFileSync(history, withLostWrite(readFileSync(history, 'utf8')));
     const { code, report } = await chaos('--judge', history);
     expect([code, report.violations]).toEqual([
@@ -78,7 +78,7 @@ describe('five real nodes under load, killed, stopped, cut off and filled up', (
   });
 });
 
-it('judges what was done so far after Ctrl-C, and blames no server', async () => {
+it('checks the partial history after Ctrl-C and reports no server failure', async () => {
   const flags = [
     '--json',
     '--nodes',
@@ -96,7 +96,7 @@ it('judges what was done so far after Ctrl-C, and blames no server', async () =>
     detached: true,
     env: { ...process.env, TMPDIR: folder },
   });
-  // A terminal signals the whole group of processes.
+  // A terminal signals the whole process group.
   const interrupt = () => void (child.exitCode === null && process.kill(-child.pid!, 'SIGINT'));
   onTestFinished(interrupt);
   const ended = Promise.all([text(child.stdout), once(child, 'exit')]);
@@ -110,7 +110,7 @@ it('judges what was done so far after Ctrl-C, and blames no server', async () =>
   expect([code, JSON.parse(report).violations], progress).toEqual([130, []]);
 });
 
-/** The last look at one key shows the first value that was ever put there. */
+/** Makes the last read of one key return the first value ever written to it. */
 function withLostWrite(history: string): string {
   const lines = history.trimEnd().split('\n');
   const operations = lines.slice(0, -1).map((line) => JSON.parse(line) as HistoryOperation);

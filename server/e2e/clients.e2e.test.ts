@@ -1,4 +1,7 @@
-/** Hostile clients on real sockets: too many, ones that never read, ones that never finish; others do not notice. */
+/**
+ * Misbehaving clients on real sockets (too many, never reading, never finishing) must not affect other
+ * clients.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -30,7 +33,7 @@ async function raw({ clientPort }: TestServer): Promise<Socket> {
   return socket;
 }
 
-/** However it ends: `once` of node:events would reject where the other end resets the connection. */
+/** Resolves on any close. `once` from node:events would reject if the peer resets the connection. */
 function closed(socket: Socket): Promise<void> {
   return new Promise((done) => socket.once('close', () => done()));
 }
@@ -38,8 +41,8 @@ function closed(socket: Socket): Promise<void> {
 const told = async (client: RkvClient, name: string) =>
   Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.send('INFO')))?.[1]);
 
-describe('more clients than may be connected', () => {
-  it("are told so in Redis' words, and those that are in go on", async () => {
+describe('clients beyond the connection limit', () => {
+  it('get the Redis error, while existing clients keep working', async () => {
     const server = await started({ clientsMax: 3 });
     const clients = await Promise.all([connected(server), connected(server), connected(server)]);
     await Promise.all(clients.map((client) => client.send('PING')));
@@ -63,7 +66,7 @@ describe('more clients than may be connected', () => {
 });
 
 describe('a client that never reads its replies', () => {
-  it('is not read on, keeps what it asked for small, and costs others nothing', async () => {
+  it('is paused, uses little memory and does not slow others', async () => {
     const server = await started({});
     const other = await connected(server);
     await other.put('big', Buffer.alloc(1 << 20, 1));
@@ -74,14 +77,14 @@ describe('a client that never reads its replies', () => {
     await until('it is held', async () => (await told(other, 'clients_held_total')) > 0);
     const list = String(await other.send('CLIENT', 'LIST'));
     const unread = [...list.matchAll(/omem=(\d+)/g)].map(([, bytes]) => Number(bytes));
-    // Half a gigabyte was asked for; what the kernel and one reply hold is all that there is.
+    // The client requested 500 MB, but only the kernel buffers and one reply are held.
     expect(Math.max(...unread)).toBeLessThan(4 << 20);
     expect((await other.get('big')).value?.length).toBe(1 << 20);
   });
 });
 
-describe('a client that asks for much, and leaves', () => {
-  it('has no more of it read', async () => {
+describe('a client that requests a lot of data and disconnects', () => {
+  it('causes no further reads', async () => {
     const server = await started({});
     const other = await connected(server);
     await other.put('big', Buffer.alloc(4 << 20, 1));
@@ -96,7 +99,7 @@ describe('a client that asks for much, and leaves', () => {
   });
 });
 
-describe('a client that asks for values of 64 MiB together, and reads them', () => {
+describe('a client that requests 64 MiB of values and reads them', () => {
   it('gets them', async () => {
     const server = await started({});
     const other = await connected(server);
@@ -108,8 +111,8 @@ describe('a client that asks for values of 64 MiB together, and reads them', () 
   });
 });
 
-describe('a client that sends a request and never ends it', () => {
-  it('is closed when its time is over, and others are served meanwhile', async () => {
+describe('a client that never finishes its request', () => {
+  it('is disconnected after the timeout, while others are served', async () => {
     const server = await started({ cluster: { limits: { clientRequestMs: 500 } } });
     const other = await connected(server);
     const slow = await raw(server);

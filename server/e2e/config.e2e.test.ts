@@ -1,6 +1,6 @@
 /**
- * `rkv server --config FILE` on real processes: what is in the file has its effect, flags count more, and problems
- * are told before anything is started. Runs the compiled output; every wait has a deadline.
+ * `rkv server --config FILE` on real processes: the file is applied, flags override it, and problems are
+ * reported before startup. Runs the compiled output. Every wait has a deadline.
  */
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ function fileOf(name: string, text: string): string {
   return path;
 }
 
-/** Runs rkv server to its end. */
+/** Runs rkv server to completion. */
 function server(
   args: readonly string[],
   variables: Readonly<Record<string, string>> = {},
@@ -45,7 +45,7 @@ function server(
 }
 
 describe('rkv server --config', () => {
-  it('starts the server that the file describes, but for what a flag says', async () => {
+  it('starts the server that the file describes, with flags taking precedence', async () => {
     const directory = join(folder, 'data');
     const config = fileOf(
       'node.json',
@@ -79,7 +79,7 @@ describe('rkv server --config', () => {
     expect(await exit).toBe(0);
   });
 
-  it('checks without starting anything, and shows what it comes to, but no secret', async () => {
+  it('validates without starting, and prints the effective settings without secrets', async () => {
     const directory = join(folder, 'data');
     const config = fileOf('node.yaml', `port: 7005\ndataDir: ${directory}\nn: 1\nlimit: { clients: 10 }\n`);
     const args = ['--config', config, '--limit', 'requests=20', '--check-config'];
@@ -101,7 +101,7 @@ describe('rkv server --config', () => {
     expect(await server(['--config', fileOf('same.yaml', out), '--check-config'])).toMatchObject({ code: 0 });
   });
 
-  it('reads files as editors on Windows save them', async () => {
+  it('reads files saved by Windows editors', async () => {
     const secret = fileOf('secret', '\ufeffhunter2hunter2hunter2\r\n');
     const text = `\ufeffport: 7005\r\nshutdownDelay: 5\r\nclusterSecretFile: ${secret}\r\n`;
     const { code, out, err } = await server(['--config', fileOf('windows.yaml', text), '--check-config']);
@@ -109,7 +109,7 @@ describe('rkv server --config', () => {
     expect(parse(out)).toMatchObject({ port: 7005, shutdownDelay: 5 });
   });
 
-  it('tells all problems of a file, and ends with 3', async () => {
+  it('reports all problems in a file and exits with 3', async () => {
     const config = fileOf('node.yaml', 'prot: 7001\nringSize: 63\nlogLevel: warm\n');
     expect(await server(['--config', config])).toEqual({
       code: 3,
@@ -128,7 +128,7 @@ describe('rkv server --config', () => {
     expect(err).toMatch(/^rkv: The configuration \S+none\.yaml cannot be read: ENOENT[^\n]*\n$/);
   });
 
-  it('tells all that is wrong with the settings and the files that they name', async () => {
+  it('reports all problems in the settings and the files they refer to', async () => {
     const config = fileOf(
       'node.yaml',
       `users: ${join(folder, 'no-users')}\nclusterSecretFile: ${fileOf('secret', 'short')}\nr: 4\nmember: ["a@b=b:1/2"]\n`,

@@ -1,4 +1,4 @@
-/** Servers with data directories, as processes that are killed and started again, from the compiled output. */
+/** Kills and restarts server processes that have data directories. Runs the compiled output. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,7 +33,7 @@ async function start(nodes: number, directory: string) {
   return { cluster, client };
 }
 
-/** Runs `rkv server` where it cannot start. */
+/** Runs `rkv server` when it is expected to fail at startup. */
 function refusal(...flags: string[]): Promise<{ code: unknown; told: string }> {
   return new Promise((resolve) => {
     const args = [main, 'server', '--port', '0', ...flags];
@@ -44,7 +44,7 @@ function refusal(...flags: string[]): Promise<{ code: unknown; told: string }> {
 }
 
 describe('servers with data directories', () => {
-  it('have what they acknowledged when all of them were killed', async () => {
+  it('keep acknowledged writes when all of them are killed', async () => {
     const directory = folder();
     const first = await start(2, directory);
     await Promise.all(Array.from({ length: 200 }, (_, i) => first.client.put(`key${i}`, `value${i}`)));
@@ -58,7 +58,7 @@ describe('servers with data directories', () => {
     expect((await client.get('key7')).value?.toString()).toBe('again');
   });
 
-  it('serve without a member that joined them and was not started', async () => {
+  it('serve requests when a member that joined is not restarted', async () => {
     const directory = folder();
     const first = await start(2, directory);
     await first.cluster.join();
@@ -69,7 +69,7 @@ describe('servers with data directories', () => {
     expect((await client.get('key')).value?.toString()).toBe('value');
   });
 
-  it('refuse a directory that is not theirs, in a sentence', async () => {
+  it("reject another node's directory with a one-line error", async () => {
     const directory = folder();
     const { cluster } = await start(1, directory);
     const own = join(directory, 'node1');

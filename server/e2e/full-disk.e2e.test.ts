@@ -1,4 +1,4 @@
-/** A server whose disk is full, on a small one in memory, which only root may mount. */
+/** A server on a full disk. Uses a small tmpfs, which only root can mount. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const end of endings.splice(0).reverse()) await end();
 });
 
-/** Where a small disk is mounted until the test ends; undefined if none may be. */
+/** Mounts a small disk until the test ends. Returns its path, or undefined if mounting is not permitted. */
 function smallDisk(sizeBytes: number): string | undefined {
   const path = mkdtempSync(join(tmpdir(), 'rkv-full-disk-'));
   const isMounted =
@@ -86,7 +86,7 @@ describe('a server on a full disk', () => {
     if (disk === undefined) context.skip('mounting a tmpfs is not permitted here');
     const { client, server } = await start(join(disk!, 'data'));
     const value = 'v'.repeat(10_000);
-    // Few enough to be still in the log, and too many for the table once the disk is full.
+    // Few enough to still be in the log, but too many for the table once the disk is full.
     const stored = Array.from({ length: 400 }, (_, i) => `key${i}`);
     await Promise.all(stored.map((key) => client.put(key, value)));
     expect(() => writeFileSync(join(disk!, 'filler'), Buffer.alloc(sizeBytes))).toThrow('ENOSPC');
@@ -99,7 +99,7 @@ describe('a server on a full disk', () => {
     expect([events[0], events.at(-1)]).toEqual(['disk-full', 'disk-has-space']);
   });
 
-  it('starts and serves what it has, and takes writes as soon as there is room', async (context) => {
+  it('starts, serves existing data, and accepts writes as soon as there is space', async (context) => {
     const disk = smallDisk(sizeBytes);
     if (disk === undefined) context.skip('no disk in memory may be mounted here');
     const directory = join(disk!, 'data');

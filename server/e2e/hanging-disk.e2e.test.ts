@@ -1,6 +1,6 @@
 /**
- * Servers whose disk hangs: a file system of the test's own, which is frozen, so that whoever writes to it waits. Only root
- * may mount and freeze one. The servers are processes of the compiled output.
+ * Servers on a hanging disk: the test freezes its own file system so that writes block. Only root can mount
+ * and freeze one. Runs the compiled output.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -21,14 +21,14 @@ afterEach(async () => {
 });
 
 const missing = loopDiskMissing();
-/** So large that a few of them are more than the log has room for. */
+/** Large enough that a few values exceed the log's preallocated space. */
 const large = 'v'.repeat(110_000);
-/** Longer than what a server has reserved for its clock, and than it waits for the next reservation. */
+/** Longer than the server's clock reservation, and than its wait for the next reservation. */
 const beyondClockMs = 6000;
-/** A server that waited for its disk would not answer before the end of the test. */
+/** A server that blocked on its disk would not reply before the test ends. */
 const timeoutMs = 60_000;
 
-/** Servers of which the first has its data on a disk that can hang; `connect` gives clients of that one. */
+/** Starts servers, the first on a disk that can hang. `connect` returns clients for that server. */
 async function start(nodes: number) {
   const disk = new LoopDisk();
   endings.push(() => disk.remove());
@@ -54,9 +54,9 @@ async function start(nodes: number) {
 describe.skipIf(missing !== undefined)(
   `a disk that hangs${missing === undefined ? '' : ` (skipped: ${missing})`}`,
   () => {
-    it('holds up the writes of a server that is alone, which is told, and no reads', async () => {
+    it('blocks writes but not reads on a single server, and is reported', async () => {
       const { connect, freeze } = await start(1);
-      // Replies of one connection keep their order, so the writer has its own.
+      // Replies on one connection are ordered, so the writer needs its own connection.
       const [client, writer] = [await connect(), await connect()];
       for (let i = 0; i < 9; i++) await client.put(`key${i}`, large);
       expect(freeze('--freeze')).toBe(0);
@@ -68,7 +68,7 @@ describe.skipIf(missing !== undefined)(
         expect((await client.get(`key${reads % 9}`)).value?.length).toBe(large.length);
       for (const write of await writes)
         expect(write).toMatchObject({ reason: { message: expect.stringContaining('UNCERTAIN') } });
-      // By now the clock has nothing reserved any more.
+      // By now the clock's reservation has run out.
       await expect(writer.put('later', large)).rejects.toThrow('UNCERTAIN');
       expect(freeze('--unfreeze')).toBe(0);
       await writer.put('last', large);
@@ -76,8 +76,8 @@ describe.skipIf(missing !== undefined)(
         expect((await client.get(key)).value?.length).toBe(large.length);
     });
 
-    it('holds up nothing where the other members have what a write needs', async () => {
-      // Four share a ring evenly, so that no key has two of its copies with the member whose disk hangs.
+    it('blocks nothing if the other members can form a write quorum', async () => {
+      // Four members split the ring evenly, so no key has two copies on the hanging disk.
       const { connect, freeze } = await start(4);
       const client = await connect();
       await client.put('key', 'before');

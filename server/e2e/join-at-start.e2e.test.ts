@@ -1,4 +1,7 @@
-/** Servers that are started to join a cluster, on real sockets: let in by plan and commit, and back after a loss. */
+/**
+ * Servers that join a cluster at startup, on real sockets: admitted by plan and commit, and rejoining after
+ * data loss.
+ */
 import { afterEach, describe, expect, it } from 'vitest';
 import { transferLimitsOf } from '../cli/server-flags.js';
 import { RkvClient } from '../client/index.js';
@@ -23,12 +26,12 @@ async function clientOf({ clientPort }: TestServer): Promise<RkvClient> {
   return client;
 }
 
-describe('a server that is started to join a cluster', () => {
-  it('serves when it is let in, and is that member again when it comes back with nothing', async () => {
+describe('a server that joins at startup', () => {
+  it('serves once admitted, and rejoins as the same member after losing its data', async () => {
     const first = await started(1, {});
     const atFirst = await clientOf(first);
     for (let i = 0; i < 50; i++) await atFirst.send('SET', `k${i}`, `v${i}`);
-    // Nobody listens on the first of the places, and the size of the ring is the cluster's.
+    // Nothing listens on the first address. The ring size comes from the cluster.
     const join = [1, first.clientPort].map((port) => ({ host: '127.0.0.1', port }));
     const second = await started(2, { join, ringSize: undefined });
     const atSecond = await clientOf(second);
@@ -49,7 +52,7 @@ describe('a server that is started to join a cluster', () => {
     expect((await reader.administer('member-status')).text).toContain('Valid:2 / Leaving:0');
   });
 
-  it('gets its partitions no faster than --transfer-rate allows', async () => {
+  it('receives partitions no faster than --transfer-rate allows', async () => {
     const megabytesPerSecond = 0.2;
     const handoffLimits = transferLimitsOf({ transferRate: megabytesPerSecond, transferLimit: undefined });
     const first = await started(1, { handoffLimits });
@@ -63,9 +66,9 @@ describe('a server that is started to join a cluster', () => {
       first.log
         .filter(({ event }) => event === 'handoff-sent')
         .reduce((sum, { bytes }) => sum + Number(bytes), 0);
-    // A copy of each key.
+    // One copy of each key.
     await until('all is sent', () => sentBytes() >= 800_000);
-    // What it may send at once, before it waits, is a tenth of a second's and a chunk.
+    // The initial burst is 100 ms worth of data plus one chunk.
     const leastMs = (sentBytes() - 100_000) / (megabytesPerSecond * 1000);
     expect(performance.now() - begunMs).toBeGreaterThan(leastMs);
   });

@@ -1,4 +1,4 @@
-/** Logins on real sockets: who joins a cluster with users, and users that change. */
+/** Logins on real sockets: joining a cluster that has users, and reloading users. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ function temporaryFolder(): string {
 }
 
 describe('a cluster with users', () => {
-  it('is joined by who logs in there, and others are told why not', async () => {
+  it('accepts a join with valid credentials and explains other rejections', async () => {
     const users = [await userWithPassword('open sesame')];
     const [first, second] = await Promise.all([
       started({ users }),
@@ -62,7 +62,7 @@ describe('a cluster with users', () => {
     expect(JSON.stringify([first.log, second.log])).not.toContain('open sesame');
   });
 
-  it('takes another users file, and keeps the old one when it is broken', async () => {
+  it('reloads the users file, and keeps the old users if it is invalid', async () => {
     const file = join(temporaryFolder(), 'users.json');
     const password = await hashPassword(Buffer.from('pw'));
     const write = (...names: string[]) => {
@@ -86,7 +86,7 @@ describe('a cluster with users', () => {
     expect(await alice.send('ACL', 'USERS')).toEqual([Buffer.from('alice')]);
   });
 
-  it('without a users file has nothing to read again, and says so', async () => {
+  it('reports that there is nothing to reload without a users file', async () => {
     const server = await started({ users: [await userWithPassword('pw')] });
     const client = await connected(server, 'default', 'pw');
     await expect(client.send('ACL', 'LOAD')).rejects.toThrow(

@@ -1,7 +1,7 @@
 /**
- * The tutorial's cluster on real processes, from three nodes with keys of their own to one that was killed and
- * came back. Runs the compiled output: `dist`, or what RKV_DIST names. Every wait has a deadline, and every process
- * that is started is ended by its own id.
+ * The tutorial's cluster on real processes: three nodes with their own keys join, get killed and restart.
+ * Runs the compiled output in `dist` or RKV_DIST. Every wait has a deadline, and every process is killed by
+ * its PID.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -27,7 +27,7 @@ afterEach(async () => {
 
 const nameOf = (number: number) => `node${number}@127.0.0.1`;
 
-/** One server, which can be killed and started again on its ports and its data. */
+/** A server that can be killed and restarted with the same ports and data. */
 class Server {
   readonly number: number;
   readonly ports: readonly [client: number, link: number];
@@ -143,7 +143,7 @@ const settled = [
 const told = async ({ client }: Server, verb: string, ...words: string[]) =>
   (await client.administer(verb, ...words)).text;
 
-/** At every one of the servers. */
+/** Checks every server. */
 async function untilSettled(servers: readonly Server[]): Promise<void> {
   await until('a settled cluster', async () => {
     for (const server of servers) {
@@ -160,8 +160,8 @@ async function expectAllKeys({ client }: Server): Promise<void> {
   expect(values.map(({ value }) => String(value))).toEqual(Array.from({ length: 300 }, (_, i) => `${i + 1}`));
 }
 
-describe('three servers that begin alone', () => {
-  it('become the cluster of the tutorial with all their keys, and come back after all were killed', async () => {
+describe('three standalone servers', () => {
+  it('form the tutorial cluster with all their keys, and recover after all are killed', async () => {
     const servers = await threeServers();
     const [first, second, third] = servers;
     await Promise.all(
@@ -206,7 +206,7 @@ describe('three servers that begin alone', () => {
     await Promise.all(servers.map((server) => server.start()));
     await untilSettled(servers);
     for (const server of servers) await expectAllKeys(server);
-    // A stopped claimant is found by its silence, and another one decides.
+    // A stopped claimant is detected by timeout, and another member takes over.
     first.signal('SIGSTOP');
     await until('another claimant', async () =>
       (await told(third, 'ring-status')).includes(`Claimant:  '${nameOf(2)}'`),

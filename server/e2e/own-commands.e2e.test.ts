@@ -1,4 +1,4 @@
-/** A benchmark's operations may be commands of a user's own: each call counts once, on a cluster of three. */
+/** A benchmark can call custom commands. Each call is applied once on a three-node cluster. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const end of endings.splice(0).reverse()) await end();
 });
 
-/** Returns the client ports of three servers that have the commands of the template. */
+/** Starts three servers with the template's commands and returns their client ports. */
 async function startCluster(): Promise<number[]> {
   const members: { name: string; host: string; clientPort: number; linkPort: number }[] = [];
   for (const number of [1, 2, 3])
@@ -37,7 +37,7 @@ async function startCluster(): Promise<number[]> {
   return members.map(({ clientPort }) => clientPort);
 }
 
-it('a benchmark calls COUNTER.ADD, and the counters are what it has added', async () => {
+it('a benchmark calls COUNTER.ADD, and the counters match its calls', async () => {
   const [port, other] = await startCluster();
   const folder = mkdtempSync(join(tmpdir(), 'rkv-own-commands-'));
   endings.push(() => rmSync(folder, { recursive: true }));

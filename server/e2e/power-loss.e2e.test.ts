@@ -1,6 +1,6 @@
 /**
- * The power goes under load, on a real file system, and what was acknowledged is there when it comes back. A few
- * rounds, from the compiled output; `npm run power-loss` has as many as one likes.
+ * Acknowledged writes survive a power loss under load on a real file system. Runs a few rounds on the
+ * compiled output. Use `npm run power-loss` for more.
  */
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -20,13 +20,13 @@ const missing = loopDiskMissing();
 describe.skipIf(missing !== undefined)(
   `a lost power${missing === undefined ? '' : ` (skipped: ${missing})`}`,
   () => {
-    it('takes nothing that was acknowledged or read where writes are synced', async () => {
+    it('loses nothing that was acknowledged or read if writes are synced', async () => {
       const { acknowledged, lostWrites, lostReads } = await losePower('sync', 2, () => 0.5);
       expect(acknowledged).toBeGreaterThan(400);
       expect([lostWrites, lostReads]).toEqual([0, 0]);
     });
 
-    it('takes something where they are not, or the test above would find nothing', async () => {
+    it('loses data without syncs, which shows that the test above can fail', async () => {
       expect(await losePower('os', 1, () => 0.5)).toMatchObject({ rounds: 1, roundsWithLoss: 1 });
     });
   },

@@ -1,4 +1,4 @@
-/** Links between nodes that prove who they are, by a secret or by certificates, on real sockets. */
+/** Links authenticated by a cluster secret or by certificates, on real sockets. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -34,7 +34,7 @@ async function join(newcomer: TestServer, to: TestServer): Promise<string> {
   return (await client.administer('join', `127.0.0.1:${to.clientPort}`)).text;
 }
 
-/** Plans and commits what is staged, and waits until both are members. */
+/** Plans and commits the staged changes, and waits until both nodes are members. */
 async function commit(server: TestServer): Promise<void> {
   const client = await clientOf(server);
   await until('the plan', async () => (await client.administer('plan')).isOk);
@@ -48,7 +48,7 @@ async function commit(server: TestServer): Promise<void> {
 const refusals = ({ log }: TestServer) =>
   log.filter(({ event }) => event === 'link-refused').map(({ reason }) => String(reason));
 
-describe('nodes with one secret', () => {
+describe('nodes with the same secret', () => {
   it('form a cluster', async () => {
     const [first, second] = [
       await started(1, { clusterSecret: right }),
@@ -60,7 +60,7 @@ describe('nodes with one secret', () => {
   });
 });
 
-describe('a cluster whose secret is being changed', () => {
+describe('a cluster during secret rotation', () => {
   it.each([
     ['the old one, and accepts the new one', right!.with(wrong)],
     ['the new one, and accepts the old one', wrong!.with(right)],
@@ -125,7 +125,7 @@ describe('a node that does not know the secret', () => {
     },
   );
 
-  it('is not heard: what it sends is read as nothing, and idle ones are few', async () => {
+  it('is ignored, and its idle connections are limited', async () => {
     const server = await started(1, { clusterSecret: right });
     const opened = async () => {
       const socket = connect({ host: '127.0.0.1', port: server.linkPort });
@@ -171,7 +171,7 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     strangers.remove();
   });
 
-  it('of one authority form a cluster, with a secret as well', async () => {
+  it('from the same CA form a cluster, also with a secret', async () => {
     const own = await tls(authority, authority.sign('node', 'IP:127.0.0.1'));
     const [first, second] = [
       await started(1, { tls: own, clusterSecret: right }),
@@ -189,7 +189,7 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     await until('both are up', () =>
       [first, second].every(({ log }) => log.some(({ event }) => event === 'link-up')),
     );
-    // Somebody without a certificate does not get a word out of the port for nodes.
+    // A client without a certificate gets no data from the cluster port.
     const socket = connect({ host: '127.0.0.1', port: first.linkPort });
     socket.on('error', () => {});
     socket.resume();
@@ -198,7 +198,7 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     expect(refusals(first).some((reason) => reason.startsWith('no trusted certificate'))).toBe(true);
   });
 
-  it('of another authority, or for another host, have no link', async () => {
+  it('from another CA or for another host cannot connect', async () => {
     const own = await tls(authority, authority.sign('own', 'IP:127.0.0.1'));
     const first = await started(1, { tls: own });
     const told = (own: unknown) => [
@@ -221,7 +221,7 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     expect(first.log.map(({ event }) => event)).not.toContain('link-up');
   });
 
-  it('for another host does not join, and hears that it has no link', async () => {
+  it('for another host cannot join, and get an error about the link', async () => {
     const own = await tls(authority, authority.sign('here', 'IP:127.0.0.1'));
     const first = await started(1, { tls: own });
     const elsewhere = await tls(authority, authority.sign('away', 'DNS:elsewhere.example'));
@@ -236,7 +236,7 @@ describe.skipIf(opensslMissing)('nodes with certificates', () => {
     expect((await client.administer('clear', 'alone')).isOk).toBe(true);
   });
 
-  it('are told which file is wrong before they begin', async () => {
+  it('report an invalid file before starting', async () => {
     const { cert, key } = authority.sign('one', 'IP:127.0.0.1');
     const { key: other } = authority.sign('two', 'IP:127.0.0.1');
     const files = { cert, key, ca: authority.ca, clientAuth: false, cluster: false };

@@ -1,6 +1,6 @@
 /**
- * Clients made for Redis, unmodified, against a cluster of three: each connects to a node of its choice, writes,
- * pipelines, carries large values, scans, and comes back after its connection was cut.
+ * Unmodified Redis clients against a three-node cluster. Each connects to any node, writes, pipelines, sends
+ * large values, scans, and reconnects after a dropped connection.
  */
 import { execFile } from 'node:child_process';
 import { dirname, join, resolve } from 'node:path';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 const portOf = (index: number) => cluster.members[index]!.clientPort;
 
-/** Larger than any chunk and any buffer that is kept. */
+/** Larger than any chunk or reused buffer. */
 const large = Buffer.alloc(3_000_000, 'large\r\n$5\r\n');
 
 async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
@@ -35,7 +35,7 @@ async function until(what: string, isSo: () => Promise<boolean>): Promise<void> 
   }
 }
 
-describe('a client made for Redis', () => {
+describe('a Redis client', () => {
   it('ioredis', async () => {
     const client = new Redis({ host: '127.0.0.1', port: portOf(0) });
     try {

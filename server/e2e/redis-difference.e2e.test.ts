@@ -1,6 +1,6 @@
 /**
- * The same random streams of commands, malformed ones included, to a real Redis and to rkv on one node: the
- * replies must be the same, byte for byte. RKV_SEED replays one seed.
+ * Sends the same random command streams, including malformed ones, to Redis and to a single rkv node. The
+ * replies must match byte for byte. RKV_SEED replays one seed.
  */
 import { connect } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
@@ -26,8 +26,8 @@ const spelled = (name: string) =>
   fc.constantFrom(name, name.toUpperCase(), `${name[0]!.toUpperCase()}${name.slice(1)}`);
 const badTime = fc.constantFrom('0', '-1', 'x', '', '01', '9223372036854775808');
 /**
- * Long from now, so that no value ends meanwhile; or wrong in both. What is past is for GETEX alone: Redis counts a
- * key that was set to have ended in DBSIZE for a while.
+ * Expiries are far in the future, or invalid for both servers. Only GETEX gets past times, because Redis
+ * counts a key set with a past expiry in DBSIZE for a while.
  */
 const timed = (past: readonly string[]) =>
   fc.oneof(
@@ -36,7 +36,7 @@ const timed = (past: readonly string[]) =>
     fc.tuple(fc.constantFrom('ex', 'px', 'exat', 'pxat'), badTime),
     fc.tuple(fc.constantFrom('ex', 'exat'), fc.constant('99999999999999999')),
   );
-/** Some options, right ones or not. */
+/** Random options, valid or not. */
 function options(flags: readonly string[], past: readonly string[] = []) {
   const option = fc.oneof(
     { weight: 6, arbitrary: fc.constantFrom(...flags).map((flag) => [flag]) },
@@ -71,7 +71,7 @@ const right = fc.oneof(
   fc
     .tuple(fc.constantFrom('unlink', 'touch'), fc.array(key, { minLength: 1, maxLength: 4 }))
     .map(([name, keys]) => [name, ...keys]),
-  // Of the keys that a pattern takes one at most is there: the order of several is each server's own.
+  // Each pattern matches at most one existing key, because key order differs between the servers.
   fc
     .tuple(fc.constantFrom('keys'), fc.constantFrom('a', '[b]', '?', 'c*', '[^abk]', 'key:{?}', 'x*x', '\\a'))
     .filter(([, pattern]) => pattern !== '?'),
@@ -162,7 +162,7 @@ const wrong = fc
     ),
     fc.array(word, { maxLength: 4 }),
   )
-  // A pattern may take several keys, and a random one is random.
+  // A pattern may match several keys, and a random key differs between the servers.
   .filter(
     ([name, args]) =>
       !((name === 'keys' && args.length === 1) || (name === 'randomkey' && args.length === 0)),
@@ -196,7 +196,7 @@ function encode(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((text) => `$${text.length}\r\n${text}\r\n`).join('')}`;
 }
 
-/** Sends bytes and QUIT, and returns all that is answered until the connection closes. */
+/** Sends bytes followed by QUIT, and returns all output until the connection closes. */
 function exchange(port: number, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: '127.0.0.1', port });
@@ -215,7 +215,7 @@ function exchange(port: number, bytes: string): Promise<string> {
   });
 }
 
-/** Both texts, without the times to live that are the same but for a minute. */
+/** Returns both texts without the TTLs that are within a minute of each other. */
 function untimed(theirs: string, ours: string): [string, string] {
   const pattern = /(?<=^:)\d{3,}(?=\r$)/gm;
   const times = [...theirs.matchAll(pattern)].map(([time]) => Number(time));
@@ -225,7 +225,7 @@ function untimed(theirs: string, ours: string): [string, string] {
   return [theirs.replace(pattern, 'time'), ours.replace(pattern, 'time')];
 }
 
-/** We say how large a value may be, where Redis names the setting alone. */
+/** rkv states the value size limit, while Redis only names the setting. */
 const ownLimit = ': at most 8388608 bytes';
 
 describe.skipIf(redisMissing !== undefined)(`rkv and Redis (skipped where ${redisMissing})`, () => {
@@ -240,14 +240,14 @@ describe.skipIf(redisMissing !== undefined)(`rkv and Redis (skipped where ${redi
     await redis?.stop();
   });
 
-  it('answer the same streams with the same bytes', async () => {
+  it('reply to the same streams with the same bytes', async () => {
     const port = cluster.members[0]!.clientPort;
     await fc.assert(
       fc.asyncProperty(stream, async ([commands, end]) => {
         const bytes =
           encode(['DEL', 'a', 'b', 'c', '', 'key:{1}', 'x'.repeat(300)]) + commands.join('') + end;
         const [theirs, ours] = await Promise.all([exchange(redis.port, bytes), exchange(port, bytes)]);
-        // How many were there before is of the former stream, which may have ended early.
+        // The earlier count depends on the previous stream, which may have ended early.
         const own = ours.replace(/^:\d/, '').replaceAll(ownLimit, '');
         const [told, ownTold] = untimed(theirs.replace(/^:\d/, ''), own);
         expect(ownTold).toBe(told);

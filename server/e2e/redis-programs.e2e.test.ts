@@ -1,6 +1,6 @@
 /**
- * Sessions, caches and counters of other projects, unmodified, against a cluster of three: what they store through one
- * node is there through another. Each is skipped where it is not installed.
+ * Unmodified third-party session, cache and counter libraries against a three-node cluster. Data stored
+ * through one node must be readable through another. Libraries that are not installed are skipped.
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { dirname, join, resolve } from 'node:path';
@@ -27,7 +27,7 @@ afterEach(async () => {
   for (const end of endings.splice(0).reverse()) await end();
 });
 
-/** A package, or undefined where it is not installed. */
+/** Loads a package, or returns undefined if it is not installed. */
 async function installed<Module>(name: string): Promise<Module | undefined> {
   return import(name).catch(() => undefined);
 }
@@ -54,7 +54,7 @@ const connectRedis = await installed<{
 }>('connect-redis');
 
 describe.skipIf(connectRedis === undefined)('connect-redis (skipped where it is not installed)', () => {
-  it('keeps the sessions of Express', async () => {
+  it('stores Express sessions', async () => {
     const { RedisStore } = connectRedis!;
     const clients = [await connected(0), await connected(1)];
     const [one, other] = clients.map((client) => new RedisStore({ client, ttl: 100 }));
@@ -83,7 +83,7 @@ const koaRedis = await installed<{ default: (options: { host: string; port: numb
 );
 
 describe.skipIf(koaRedis === undefined)('koa-redis (skipped where it is not installed)', () => {
-  it('keeps the sessions of Koa', async () => {
+  it('stores Koa sessions', async () => {
     const [one, other] = [0, 2].map((index) => koaRedis!.default({ host: '127.0.0.1', port: portOf(index) }));
     endings.push(() => Promise.all([one!.quit(), other!.quit()]));
     await one!.set('koa:1', { views: 3 }, 60_000);
@@ -109,7 +109,7 @@ interface Cache {
 const keyv = await installed<{ createKeyv(url: string, options?: object): Cache }>('@keyv/redis');
 
 describe.skipIf(keyv === undefined)('keyv (skipped where @keyv/redis is not installed)', () => {
-  it('caches, and is told why its transactions are refused', async () => {
+  it('caches, and gets a clear error for transactions', async () => {
     const errors: string[] = [];
     const caches = [0, 1].map((index) =>
       keyv!.createKeyv(`redis://127.0.0.1:${portOf(index)}`, { namespace: 'cache' }),
@@ -133,8 +133,8 @@ describe.skipIf(keyv === undefined)('keyv (skipped where @keyv/redis is not inst
 const php = spawnSync('php', ['-m'], { encoding: 'utf8' });
 const phpMissing = php.status !== 0 || !php.stdout.includes('\nredis\n');
 
-describe.skipIf(phpMissing)('PHP (skipped where php-redis is not installed)', () => {
-  it('keeps its sessions', async () => {
+describe.skipIf(phpMissing)('PHP (skipped if php-redis is not installed)', () => {
+  it('stores sessions', async () => {
     const view = async (index: number, code: string) => {
       const settings = ['session.save_handler=redis', `session.save_path=tcp://127.0.0.1:${portOf(index)}`];
       const flags = [...settings, 'session.use_cookies=0', 'session.cache_limiter='].flatMap((flag) => [
@@ -161,7 +161,7 @@ describe.skipIf(phpMissing)('PHP (skipped where php-redis is not installed)', ()
 const python = '/usr/bin/python3';
 const cachelibMissing = spawnSync(python, ['-c', 'import cachelib, redis']).status !== 0;
 
-describe.skipIf(cachelibMissing)('cachelib (skipped where python3-cachelib is not installed)', () => {
+describe.skipIf(cachelibMissing)('cachelib (skipped if python3-cachelib is not installed)', () => {
   it('caches and counts', async () => {
     const script = `
 from cachelib import RedisCache

@@ -1,4 +1,4 @@
-/** Redis' own test suite against rkv, in each setting, through a node that owns only a part of the keys. */
+/** Runs Redis' own test suite against rkv in each mode, through a node that owns only some of the keys. */
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -9,7 +9,7 @@ const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const server = (await import(pathToFileURL(join(dist, 'server', 'index.js')).href)) as typeof ServerModule;
 
-describe('the tests of Redis that are listed', () => {
+describe('the listed Redis tests', () => {
   it('are the 170 that need no other commands', () => {
     expect(new Set(passingTests).size).toBe(170);
   });

@@ -1,6 +1,6 @@
 /**
- * Real servers on disks whose ring is resized while clients write and read: nothing that was acknowledged may be
- * missing or old, whoever is asked. Runs the compiled output.
+ * Resizes the ring of real disk-backed servers under load. No server may return a missing or stale value for
+ * an acknowledged write. Runs the compiled output.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,17 +20,17 @@ afterEach(async () => {
 });
 
 const keysPerWriter = 100;
-/** A busy machine takes its time; servers answer by their own deadlines. */
+/** Generous, for busy machines. The servers enforce their own deadlines. */
 const untilMsMax = 240_000;
 const answerMsMax = 60_000;
 const lateMsMax = 30_000;
 
 describe('a cluster of three servers', () => {
-  it('goes from 16 to 64 partitions and to 32 under load, gives one resize up, and is killed on the way', async () => {
+  it('resizes from 16 to 64 to 32 partitions under load, with one aborted resize and a kill', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'rkv-resize-'));
     endings.push(() => rmSync(directory, { recursive: true, force: true }));
     const data = { directory, durability: { kind: 'os' as const } };
-    // On addresses of their own, where no other test takes the ports of the killed server.
+    // Use dedicated addresses so no other test takes the killed server's ports.
     const cluster = await server.startLocalCluster({ nodes: 3, ringSize: 16, data, ownHosts: true });
     endings.push(() => cluster.stop());
     const connect = async (index: number) => {
@@ -71,15 +71,15 @@ describe('a cluster of three servers', () => {
   }, 600_000);
 });
 
-/** Writers that write their own keys again and again, each with a higher number, and read them at the other server. */
+/** Each writer rewrites its own keys with increasing numbers and reads them from the other server. */
 class VerifiedLoad {
-  /** What was acknowledged last. */
+  /** The last acknowledged values. */
   readonly latest = new Map<string, number>();
   readonly problems: string[] = [];
   operations = 0;
   /**
-   * Reads that had to be asked again: at the moment when a new ring takes over, a get may miss what was written some
-   * milliseconds before (architecture.md, Known limits).
+   * Reads that needed a retry. When a new ring takes over, a get may miss a write from the last few
+   * milliseconds (architecture.md, Known limits).
    */
   late = 0;
   #isOver = false;
@@ -101,14 +101,14 @@ class VerifiedLoad {
         if (value !== `${number}`)
           this.problems.push(`${key} is ${value ?? 'missing'}, and ${number} was acknowledged`);
       } catch (error) {
-        // Refused, or nobody knows: it may be there.
+        // Rejected or unknown outcome: the write may have been applied.
         if (!/UNAVAILABLE|UNCERTAIN/.test(String(error))) this.problems.push(String(error));
       }
       this.operations++;
     }
   }
 
-  /** What a server says of a key when it knows what is expected, or at last. */
+  /** Polls a key until the server returns the expected value or the retries run out. */
   async #read(client: Client, key: string, expected: string): Promise<string | undefined> {
     const deadlineMs = performance.now() + lateMsMax;
     for (let asked = 1; ; asked++) {
@@ -132,7 +132,7 @@ class VerifiedLoad {
     await Promise.all(this.#writers);
   }
 
-  /** Keys that a server does not know as they were acknowledged, or newer. */
+  /** Returns the keys for which a server lacks the acknowledged value or a newer one. */
   async wrongAt(client: Client): Promise<string[]> {
     const keys = [...this.latest];
     const found = await Promise.all(keys.map(([key]) => client.get(key)));
@@ -150,7 +150,7 @@ async function resize(client: Client, size: number): Promise<void> {
   });
 }
 
-/** All of them serve by a ring of that size, and nothing is under way. */
+/** Waits until all servers use a ring of that size and no transfers are pending. */
 async function sizeIs(clients: readonly Client[], size: number): Promise<boolean> {
   const rings = await Promise.all(clients.map((client) => client.administer('ring')));
   const statuses = await Promise.all(clients.map((client) => client.administer('ring-status')));

@@ -1,4 +1,6 @@
-/** Runs the commands of restart-and-upgrade.md, in their order, on a cluster of real processes that keeps its keys. */
+/**
+ * Runs the commands in restart-and-upgrade.md, in order, on a real cluster, and checks that no keys are lost.
+ */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +13,7 @@ import { freePort } from '../testing/launched-server.js';
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const main = join(resolve(root, process.env.RKV_DIST ?? 'dist'), 'bin', 'main.js');
 
-/** What the page leaves to its reader: `start`, `stop`, and a cluster with keys. */
+/** What the page assumes: `start`, `stop`, and a cluster with keys. */
 const preamble = (ports: readonly number[]) => `
 set -eu
 declare -A pids
@@ -55,7 +57,7 @@ afterEach(() => {
   for (const end of endings.splice(0)) end();
 });
 
-/** Some sixty processes of Node.js, one after the other. */
+/** Runs about sixty Node.js processes in sequence. */
 const timeoutMs = 900_000;
 
 it.skipIf(opensslMissing)(
@@ -74,7 +76,7 @@ it.skipIf(opensslMissing)(
     try {
       writeFileSync(join(folder, 'secret'), 'the first secret of this cluster\n', { mode: 0o600 });
       const steps = blocks.map((block) => block.replaceAll('7001', `${ports[0]}`));
-      // Before the backup is put back, and at the end.
+      // Before the backup is restored, and at the end.
       steps.splice(4, 0, check(ports));
       writeFileSync(join(folder, 'page.sh'), [preamble(ports), ...steps, check(ports)].join('\n'));
       const child = spawn('bash', ['page.sh'], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });

@@ -1,6 +1,6 @@
 /**
- * Members that are restarted while clients use the cluster, as real processes: one after the other by their health checks,
- * with a newer version in place of an older one, and with an empty disk. Runs the compiled output.
+ * Restarts real member processes under load: a rolling restart driven by health checks, an upgrade, and a
+ * restart with an empty disk. Runs the compiled output.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
@@ -27,7 +27,7 @@ function temporaryFolder(): string {
   return folder;
 }
 
-/** One member: it is always started by the same command. */
+/** A member that always starts with the same command. */
 class Member {
   readonly name: string;
   readonly directory: string;
@@ -62,7 +62,7 @@ class Member {
   }
 
   async stop(signal: NodeJS.Signals): Promise<void> {
-    // Those that leave at the first word of the end must not make it end sooner.
+    // Clients that disconnect as soon as shutdown starts must not shorten it.
     for (const client of this.#clients.splice(0)) client.close();
     await this.#server?.end(signal);
   }
@@ -82,7 +82,7 @@ class Member {
   }
 }
 
-/** Three members that have joined, of the present version unless another one is given. */
+/** Starts a three-member cluster, on the current version by default. */
 async function cluster(main?: string): Promise<readonly [Member, Member, Member]> {
   const folder = temporaryFolder();
   const members: Member[] = [];
@@ -104,7 +104,7 @@ async function cluster(main?: string): Promise<readonly [Member, Member, Member]
   return [first, ...others];
 }
 
-/** Writes and reads through members that say they are ready, until `stop`; returns what went wrong. */
+/** Writes and reads through ready members until `stop`. Returns the failures. */
 function load(
   members: readonly Member[],
 ): () => Promise<{ errors: string[]; stale: string[]; reads: number }> {
@@ -178,7 +178,7 @@ it('a rolling restart by the health checks has no error and no stale read', asyn
   expect(reads).toBeGreaterThan(100);
 });
 
-it('a member that has lost its disk never answers as an empty cluster, and is refilled', async () => {
+it('a member that lost its disk never replies as an empty cluster, and is repaired', async () => {
   const [first, , lost] = await cluster();
   const client = await first.client();
   for (let i = 0; i < 100; i++) await client.put(`k${i}`, 'v');
@@ -200,11 +200,11 @@ it('a member that has lost its disk never answers as an empty cluster, and is re
   expect(lost.output).toContain('former-cluster-found');
 });
 
-/** The last version that spoke only link protocol 5. */
+/** The last version that supported only link protocol 5. */
 const old = '86c2902';
 const hasOld = spawnSync('git', ['cat-file', '-e', `${old}^{commit}`], { cwd: root }).status === 0;
 
-/** Compiles the old version; returns its program. */
+/** Compiles the old version and returns its entry point. */
 function oldVersion(): string {
   const folder = join(temporaryFolder(), 'old');
   mkdirSync(folder);
@@ -216,7 +216,7 @@ function oldVersion(): string {
       .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
       .map((file) => join(folder, room, file)),
   );
-  // Types are left out unchecked, which takes a second instead of the compiler's twenty.
+  // Strips types without checking them, which takes 1 s instead of 20 s.
   buildSync({
     entryPoints: sources,
     outbase: folder,
@@ -232,7 +232,7 @@ it.skipIf(!hasOld)(
   async () => {
     const members = await cluster(oldVersion());
     let round = 0;
-    /** Each member writes, and each reads what all have written. */
+    /** Each member writes, then reads what all members wrote. */
     const exchange = async () => {
       round++;
       const clients = await Promise.all(members.map((member) => member.client()));

@@ -1,6 +1,6 @@
 /**
- * Servers as real processes on real sockets, from the compiled output: `dist`, or what RKV_DIST names. Every
- * wait is for a condition with a deadline, and every process that is started is ended.
+ * Real server processes on real sockets. Runs the compiled output in `dist` or RKV_DIST. Every wait has a
+ * deadline and every process is cleaned up.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
@@ -66,7 +66,7 @@ function run(program: string, args: readonly string[]): Promise<Ran> {
 
 const rkv = (...args: string[]) => run(process.execPath, [main, ...args]);
 
-/** Starts rkv and returns it with all that it has written so far. */
+/** Starts rkv and returns the process with its output so far. */
 function spawnRkv(...args: string[]): {
   child: ChildProcess;
   written: () => string;
@@ -88,7 +88,7 @@ function spawnRkv(...args: string[]): {
   return { child, written: () => text, exit };
 }
 
-/** A bare connection, for bytes that no client would send. */
+/** A raw connection, for bytes that no client would send. */
 async function rawConnection(
   port: number,
 ): Promise<{ socket: Socket; read: () => string; isEnded: () => boolean }> {
@@ -107,7 +107,7 @@ async function rawConnection(
 }
 
 describe('a cluster of three servers', () => {
-  it('gives at each node what was put at another, and goes on when one is killed', async () => {
+  it('reads writes from any node, and keeps working when one is killed', async () => {
     const exits: number[] = [];
     const cluster = await startCluster({ nodes: 3, onExit: (index) => exits.push(index) });
     const [first, second] = [await clientOf(cluster, 0), await clientOf(cluster, 1)];
@@ -116,7 +116,7 @@ describe('a cluster of three servers', () => {
     await cluster.kill(2, 'SIGKILL');
     expect(isAlive(cluster.members[2]!.pid)).toBe(false);
     await until('the end is told', () => exits.length === 1 && exits[0] === 2);
-    // A write that was on its way to the dead node may be left open; the next ones go round it.
+    // A write in flight to the dead node may have an unknown outcome. Later writes avoid the node.
     await until('writes go on', async () => {
       for (let i = 0; i < 100; i++) if (!(await isDone(() => first.put(`k${i}`, `w${i}`)))) return false;
       return true;
@@ -126,7 +126,7 @@ describe('a cluster of three servers', () => {
     expect((await first.get('k1')).value).toBeNull();
   });
 
-  it('finds a stopped process by its silence', async () => {
+  it('detects a stopped process by timeout', async () => {
     const cluster = await startCluster({ nodes: 3, n: 3, r: 3, w: 3 });
     const client = await clientOf(cluster, 0);
     await client.put('k23', 'v');
@@ -140,7 +140,7 @@ describe('a cluster of three servers', () => {
     await until('writes again', () => isDone(() => client.put('k23', 'w')));
   });
 
-  it('tells its ring, from which clients find the owner of a key', async () => {
+  it('reports its ring, so clients can find the owner of a key', async () => {
     const cluster = await startCluster({ nodes: 3, n: 1 });
     const view = await server.fetchRing({ host: '127.0.0.1', port: cluster.members[1]!.clientPort });
     expect(view.members).toEqual(
@@ -151,12 +151,12 @@ describe('a cluster of three servers', () => {
     for (let i = 0; i < 20; i++) {
       const key = Buffer.from(`k${i}`);
       const owner = view.members[route(key, 0, key.length)]!.name;
-      // A fallback stands in for an owner that has no time to answer: that may be, now and then.
+      // Occasionally a fallback replies for a slow owner.
       await until(`${key} is put at ${owner}`, async () => (await client.put(key, 'v')).node === owner);
     }
   });
 
-  it('closes only the connection that sends broken bytes', async () => {
+  it('closes only the connection that sends malformed data', async () => {
     const cluster = await startCluster({ nodes: 1 });
     const port = cluster.members[0]!.clientPort;
     const good = await clientOf(cluster, 0);
@@ -176,7 +176,7 @@ describe('a cluster of three servers', () => {
     }
   });
 
-  it('ends a link on which something else than a node speaks, and goes on', async () => {
+  it('closes a link that does not speak the link protocol, and keeps working', async () => {
     const cluster = await startCluster({ nodes: 2 });
     const stranger = await rawConnection(cluster.members[0]!.linkPort);
     stranger.socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
@@ -185,7 +185,7 @@ describe('a cluster of three servers', () => {
     expect((await (await clientOf(cluster, 0)).put('k', 'v')).node).toMatch(/^node/);
   });
 
-  it('does not read on from a client that does not read, and keeps its replies', async () => {
+  it('pauses a client that does not read, and keeps its replies', async () => {
     const cluster = await startCluster({ nodes: 1 });
     const client = await clientOf(cluster, 0);
     await client.put('k', 'x'.repeat(1_000_000));
@@ -199,7 +199,7 @@ describe('a cluster of three servers', () => {
 });
 
 describe('a launcher', () => {
-  it('leaves no server behind, even when it is killed', async () => {
+  it('leaves no server running, even when it is killed', async () => {
     const { child, written } = spawnRkv('cluster', '--nodes', '3', '--base-port', '0', '--json');
     await until('the members', () => written().includes('\n'));
     const { members } = JSON.parse(written()) as { members: { pid: number }[] };
@@ -208,18 +208,18 @@ describe('a launcher', () => {
     await until('the ends of the servers', () => members.every(({ pid }) => !isAlive(pid)));
   });
 
-  it('ends with 130 and without its servers on Ctrl-C', async () => {
+  it('stops its servers and exits with 130 on Ctrl-C', async () => {
     const { child, written, exit } = spawnRkv('cluster', '--nodes', '2', '--base-port', '0', '--json');
     await until('the members', () => written().includes('\n'));
     const { members } = JSON.parse(written()) as { members: { pid: number }[] };
-    // A terminal sends SIGINT to the servers as well; they leave it to the launcher.
+    // A terminal also sends SIGINT to the servers. They leave it to the launcher.
     for (const { pid } of members) process.kill(pid, 'SIGINT');
     child.kill('SIGINT');
     expect(await exit).toBe(130);
     expect(members.some(({ pid }) => isAlive(pid))).toBe(false);
   });
 
-  it('says in one sentence that a port is in use, and leaves nothing', async () => {
+  it('reports a port in use in one line, and leaves nothing running', async () => {
     const cluster = await startCluster({ nodes: 1 });
     const basePort = cluster.members[0]!.clientPort - 1;
     const { code, err } = await rkv('cluster', '--nodes', '2', '--base-port', String(basePort));
@@ -227,7 +227,7 @@ describe('a launcher', () => {
     expect(err).toMatch(/^rkv: Port \d+ on 127\.0\.0\.1 is in use: .*\n$/);
   });
 
-  it('says what is wrong with what it is asked for', async () => {
+  it('reports invalid arguments', async () => {
     await expect(server.startLocalCluster({ nodes: 0 })).rejects.toThrow(/1 to 64 nodes/);
     await expect(server.startLocalCluster({ nodes: 1, ringSize: 12 })).rejects.toThrow(/power of two/);
     for (const definition of [{ vnode: {} as never }, { data: { storage: {} as never } }])
@@ -239,7 +239,7 @@ describe('a launcher', () => {
 });
 
 describe('the command line', () => {
-  it('answers as the tutorial does, from one server', async () => {
+  it('prints the tutorial output for a single server', async () => {
     const { child, written, exit } = spawnRkv('server', '--port', '0');
     await until('the server', () => /serves clients on 127\.0\.0\.1:(\d+)/.test(written()));
     const port = /127\.0\.0\.1:(\d+)/.exec(written())![1]!;
@@ -255,14 +255,14 @@ describe('the command line', () => {
     expect(await exit).toBe(0);
   });
 
-  it('says in one sentence that no server answers', async () => {
+  it('reports an unreachable server in one line', async () => {
     const { code, err } = await rkv('get', 'k', '--port', '1');
     expect(code).toBe(3);
     expect(err).toMatch(/^rkv: No server answers on 127\.0\.0\.1:1 \(ECONNREFUSED\)\.\n$/);
   });
 
   it('starts a server as one of several members', async () => {
-    // Ports that were free a moment ago: those of a cluster that has ended.
+    // Reuse the ports of a cluster that just stopped, which should be free.
     const cluster = await server.startLocalCluster({ nodes: 2 });
     const flags = cluster.members.flatMap(({ name, host, clientPort, linkPort }) => [
       '--member',
@@ -281,7 +281,7 @@ describe('the command line', () => {
 });
 
 describe('the quorum flags of rkv put, get and delete', () => {
-  it('print the reason and what each vnode answered', async () => {
+  it("print the reason and each vnode's reply", async () => {
     const cluster = await startCluster({ nodes: 3 });
     const port = `${cluster.members[0]!.clientPort}`;
     const vnode = 'node[123]@127\\.0\\.0\\.1  \\d+';

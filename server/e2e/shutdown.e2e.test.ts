@@ -1,6 +1,6 @@
 /**
- * The end of a server after a signal, with real processes under load: it finishes open requests, loses nothing that it has
- * acknowledged, and ends with exit code 0. Runs the compiled output; every wait has a deadline.
+ * Graceful shutdown of real processes under load: a server finishes open requests, loses no acknowledged
+ * writes, and exits with 0. Runs the compiled output. Every wait has a deadline.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -79,11 +79,11 @@ interface Writer {
   acknowledged: number;
   refused: string[];
   isClosed: boolean;
-  /** Send no more, and only wait for the replies to what was sent. */
+  /** Stop sending and wait for the outstanding replies. */
   isStopped: boolean;
 }
 
-/** Sends SET after SET, sixteen under way, with values that count up, until one is refused. */
+/** Sends SETs with increasing values, 16 in flight, until one is rejected. */
 function startWriter(port: number, key: string): Writer {
   const socket = connect({ host: '127.0.0.1', port });
   const writer: Writer = {
@@ -109,7 +109,7 @@ function startWriter(port: number, key: string): Writer {
     for (const line of lines) {
       if (line === '+OK') writer.acknowledged++;
       else writer.refused.push(line);
-      // Values count up in the order of the replies: what is refused comes after all that was stored.
+      // Values increase in reply order, so all rejected writes come after all stored ones.
       if (!writer.isClosed && !writer.isStopped && writer.refused.length === 0) send();
     }
   });
@@ -120,7 +120,7 @@ function startWriter(port: number, key: string): Writer {
   return writer;
 }
 
-/** A client that reads none of its 50 MB of replies, and so keeps the server from ending. */
+/** A client that never reads its 50 MB of replies, which delays shutdown. */
 async function startSilentReader(port: number): Promise<Socket> {
   const socket = connect({ host: '127.0.0.1', port });
   endings.push(() => socket.destroy());
@@ -137,7 +137,7 @@ async function startSilentReader(port: number): Promise<Socket> {
   return socket;
 }
 
-describe('a server that is told to end', () => {
+describe('a server that is shutting down', () => {
   it.each(['SIGTERM', 'SIGINT'] as const)(
     'with %s answers what it has begun, keeps what it has acknowledged, and ends with 0',
     async (signal) => {
@@ -157,7 +157,7 @@ describe('a server that is told to end', () => {
       endings.push(() => client.close());
       for (const [i, key] of keys.entries()) {
         const value = Number((await client.get(key)).value?.toString());
-        // No acknowledged write is lost, and none is stored that was refused.
+        // No acknowledged write is lost, and no rejected write is stored.
         expect(value).toBeGreaterThanOrEqual(writers[i]!.acknowledged);
         if (writers[i]!.refused.length > 0) expect(value).toBe(writers[i]!.acknowledged);
       }
@@ -165,7 +165,7 @@ describe('a server that is told to end', () => {
     180_000,
   );
 
-  it('refuses new commands while it finishes open ones', async () => {
+  it('rejects new commands while it finishes open ones', async () => {
     const server = await startTestServer();
     endings.push(() => server.stop());
     const reader = await startSilentReader(server.clientPort);
@@ -184,32 +184,33 @@ describe('a server that is told to end', () => {
     expect(server.log).toContainEqual(expect.objectContaining({ event: 'drain-done' }));
   }, 180_000);
 
-  it('with a second signal ends at once', async () => {
+  it('exits immediately on a second signal', async () => {
     const server = await startServer(temporaryFolder());
     await startSilentReader(server.port);
     server.child.kill('SIGTERM');
     await until('it drains', () => server.written().includes('again to stop now'));
     server.child.kill('SIGTERM');
     const { code, signal } = await server.exit;
-    // If the first had been done before the second came, the end is the usual one.
+    // If shutdown finished before the second signal arrived, the exit is a normal one.
     expect(signal === 'SIGTERM' || code === 0).toBe(true);
   }, 180_000);
 });
 
 describe('rkv cluster', () => {
-  it('with Ctrl-C answers what was begun at any of its servers, and ends', async () => {
+  it('finishes open requests on all its servers and exits on Ctrl-C', async () => {
     const cluster = start('cluster', '--base-port', '0', '--ring-size', '16');
     await until('it is ready', () => cluster.written().includes('3 nodes are ready'));
     const ports = [...cluster.written().matchAll(/127\.0\.0\.1:(\d+)/g)].map(([, port]) => Number(port));
     expect(ports).toHaveLength(3);
     const writers = ports.flatMap((port, i) => [startWriter(port, `a${i}`), startWriter(port, `b${i}`)]);
     await until('all writers are under way', () => writers.every(({ acknowledged }) => acknowledged > 20));
-    // How many more a writer could send depends on the machine; each that was sent before the signal must have its reply.
+    // How many more requests a writer sends depends on the machine. Each one sent before the signal must get
+    // a reply.
     for (const writer of writers) writer.isStopped = true;
     cluster.child.kill('SIGINT');
     expect(await cluster.exit, cluster.written()).toEqual({ code: 130, signal: null });
     await until('all connections end', () => writers.every(({ isClosed }) => isClosed));
-    // Each is stored or certainly not, though it takes two servers to store it.
+    // Each write has a definite outcome, even though it needs two servers.
     for (const { sent, acknowledged, refused } of writers) {
       expect(acknowledged + refused.length).toBe(sent);
       for (const line of refused) expect(line).toMatch(/^-UNAVAILABLE .* nothing was done\./);

@@ -1,4 +1,4 @@
-/** Clients that talk TLS to a server: rkv's own, Redis' command line, and those that should not get in. */
+/** TLS connections from rkv's client, from redis-cli, and from clients that must be rejected. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -70,7 +70,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     expect(await redisCli('--tls', 'GET', 'k')).toContain('certificate verify failed');
   });
 
-  it('is trusted by nobody who does not know its authority, or looks for another name', async () => {
+  it('is not trusted by clients with another CA or hostname', async () => {
     const server = await started();
     await expect(connected(server, {})).rejects.toThrow('pass its CA certificate with --tls-ca FILE');
     await expect(connected(server, { ca: ca(), serverName: 'elsewhere.example' })).rejects.toThrow(
@@ -80,7 +80,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     expect(server.log.find(({ event }) => event === 'client-refused')).toMatchObject({ from: '127.0.0.1' });
   });
 
-  it('says nothing to those who do not speak TLS, and goes on serving others', async () => {
+  it('sends nothing to non-TLS clients and keeps serving others', async () => {
     const server = await started();
     const plain = await connected(server, undefined);
     await expect(plain.get('k')).rejects.toThrow('without a reply. If it requires TLS');
@@ -95,7 +95,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
       socket.on('data', (chunk) => (heard += chunk.toString('latin1')));
       socket.write(Buffer.from(bytes, 'latin1'));
       await once(socket, 'close');
-      // At most an alert of TLS.
+      // At most a TLS alert.
       expect(heard.length).toBeLessThan(16);
     }
     await until('the log tells', () => server.log.some(({ event }) => event === 'client-refused'));
@@ -105,7 +105,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     expect((await (await connected(server, { ca: ca() })).get('k')).value).toBeNull();
   });
 
-  it('is missed in a sentence by a client that wants one', async () => {
+  it('causes a one-line error in a TLS client when it is absent', async () => {
     const server = await startTestServer({});
     endings.push(() => server.stop());
     await expect(connected(server, { ca: ca() })).rejects.toThrow(
@@ -113,7 +113,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     );
   });
 
-  it('with --tls-client-auth serves those alone who have a certificate of the authority', async () => {
+  it('with --tls-client-auth serves only clients with a certificate from the CA', async () => {
     const server = await started(true);
     const read = (name: 'cert' | 'key') => readFileSync(other[name]);
     const known = await connected(server, { ca: ca(), cert: read('cert'), key: read('key') });
@@ -137,7 +137,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     expect(told).toContain('tls_handshakes_refused_total:2');
   });
 
-  it('refuses TLS that is too old', async () => {
+  it('rejects old TLS versions', async () => {
     const { clientPort } = await started();
     const socket = connectTls({
       host: '127.0.0.1',

@@ -1,10 +1,9 @@
 /**
- * Runs docs/tutorial.md from its first command to its last, and compares what each prints with what the page says. A block
- * `sh` has commands; the block `text` behind it has their output, `text figures` only the first word of each line, since
- * figures differ. UPDATE=1 writes the outputs again.
- *
- * Servers run until one is started on a port that is taken: then all of them end first, as the page tells its reader. The
- * ports of the page are mapped to others, so that the test may run beside servers.
+ * Runs every command in docs/tutorial.md and compares its output with the page. An `sh` block holds commands
+ * and the following `text` block their output. For `text figures`, only the first word of each line is
+ * compared, since the numbers vary. UPDATE=1 rewrites the outputs. ¶ Servers keep running until one is
+ * started on a port in use. Then all are stopped first, as the page instructs. The page's ports are remapped
+ * so the test can run alongside other servers.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,7 +17,7 @@ const page = fileURLToPath(new URL('../../docs/tutorial.md', import.meta.url));
 const main = join(dirname(dirname(page)), 'dist', 'bin', 'main.js');
 const block = /```sh\n([\s\S]*?)```(?:\n\n```text( figures)?\n([\s\S]*?)```)?/g;
 const limitMs = 60_000;
-/** 7001 to 7003 of the page are the three ports behind this one. */
+/** Ports 7001 to 7003 on the page map to the three ports after this one. */
 const basePort = 21_000 + (process.pid % 250) * 4;
 
 const folder = mkdtempSync(join(tmpdir(), 'rkv-tutorial-'));
@@ -29,7 +28,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test('each command of the tutorial prints what the page says', async () => {
+test('each tutorial command prints the documented output', async () => {
   let text = readFileSync(page, 'utf8');
   for (const [whole, commands = '', figures, expected] of [...text.matchAll(block)]) {
     const isFigures = figures !== undefined;
@@ -48,10 +47,10 @@ function fits(output: string, expected: string, isFigures: boolean): boolean {
   return firstWords(expected).every((word) => firstWords(output).includes(word));
 }
 
-/** Runs the commands. Those that only look are repeated until the cluster has come to rest, and fits the page. */
+/** Runs the commands. Read-only ones are retried until the cluster settles and the output matches. */
 async function outputOf(commands: string, isDone: (output: string) => boolean): Promise<string> {
   const endMs = performance.now() + (process.env.UPDATE === '1' ? 8000 : limitMs);
-  // The first of several vnodes to reply is named, so gets, puts and deletes may have to be run again, too.
+  // The output names the first vnode to reply, so gets, puts and deletes may need retries too.
   const isRepeatable = /^npx rkv (admin (member.status|ring )|get |put |delete )|^redis-cli .*DBSIZE/;
   const mayRepeat = commands
     .trimEnd()
@@ -64,7 +63,7 @@ async function outputOf(commands: string, isDone: (output: string) => boolean): 
   }
 }
 
-/** Servers start at the same time, as in terminals of their own; other commands run one after the other. */
+/** Servers start concurrently, as in separate terminals. Other commands run in sequence. */
 async function runAll(lines: readonly string[]): Promise<string> {
   if (lines.every((line) => line.startsWith('npx rkv server '))) return await startServers(lines.map(ported));
   return lines.map((line) => run(ported(line))).join('');
@@ -74,7 +73,7 @@ function ported(line: string): string {
   return (
     line
       .replace(/rkv (ping|get|put|delete|admin|console|server)\b(?!.*--port)/, 'rkv $1 --port 7001')
-      // Two windows have all that a chart shows.
+      // Two windows are enough to draw a chart.
       .replace('--duration 5s', '--duration 2s')
       .replace(/\b700([1-3])\b/g, (_, digit: string) => `${basePort + Number(digit)}`)
   );
@@ -98,13 +97,13 @@ function toPage(output: string): string {
         Number(port) > basePort && Number(port) <= basePort + 3 ? `${7000 + Number(port) - basePort}` : port,
       )
       .replace(/ \([\d.]+ms\)/g, '')
-      // A join prints it when the other node has not opened its link yet.
+      // A join prints this if the other node has not opened its link yet.
       .replace(/^WARNING: this node has no link to .*\n.*\n/gm, '')
       .replace(/^ℹ .*\n/gm, '')
   );
 }
 
-/** Returns what the servers print until they serve, in their order. */
+/** Returns each server's output up to the point where it is ready. */
 async function startServers(commands: readonly string[]): Promise<string> {
   const all = commands.map((command) => command.split(' ').slice(2));
   const portOf = (words: readonly string[]) => words[words.indexOf('--port') + 1]!;

@@ -17,7 +17,7 @@ const options = {
 
 storageConformance('storage of a user', () => new DefinedStorage(mapStorage, options));
 
-test('a put that throws fails its request alone, and is reported by name', () => {
+test('a put that throws fails only its own request, and is reported by name', () => {
   const problems: string[] = [];
   let isBroken = false;
   const put: StorageDefinition['put'] = (...values) => {
@@ -36,7 +36,7 @@ test('a put that throws fails its request alone, and is reported by name', () =>
   expect(read(storage, 'k')).toBe('again');
 });
 
-test('a client is sent to the log when a put throws, and is not told that the storage is full', () => {
+test('a put that throws points the client to the log instead of reporting full storage', () => {
   const put = () => {
     throw new Error('oh');
   };
@@ -50,7 +50,7 @@ test('a client is sent to the log when a put throws, and is not told that the st
   );
 });
 
-test('a promise and a wrong value are named as what they are', () => {
+test('reports a returned promise and an invalid return value as such', () => {
   const cases: [Partial<StorageDefinition>, RegExp][] = [
     [{ get: async () => undefined } as never, /function get failed: it returned a promise, but must be/],
     [{ get: () => 'text' } as never, /function get failed: it returned different bytes/],
@@ -62,7 +62,7 @@ test('a promise and a wrong value are named as what they are', () => {
   }
 });
 
-test('after a reduce that throws the storage refuses everything, and says so once', () => {
+test('rejects all operations after a reduce throws, and reports it once', () => {
   const failures: string[] = [];
   const onFailed = ({ message }: StorageError) => failures.push(message);
   const reduce = () => {
@@ -77,7 +77,7 @@ test('after a reduce that throws the storage refuses everything, and says so onc
   expect(failures).toEqual(['The storage function reduce failed: oh.']);
 });
 
-test('what an earlier start has left is removed', () => {
+test('removes data left by an earlier run', () => {
   const left = new Map([['old', Buffer.alloc(20)]]);
   const storage = new DefinedStorage({ ...mapStorage, init: () => left }, options);
   expect([storage.isEmpty(), left.size]).toEqual([true, 0]);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import template from '../../bin/templates/storage.js';
 import { checkedStorage } from './storage-definition.js';
 
-test('all missing functions are named at once', () => {
+test('reports all missing functions at once', () => {
   const { isEmpty: _, dispose, ...rest } = template;
   expect(() => checkedStorage(rest, 'kv.ts')).toThrow(
     /^kv\.ts is missing isEmpty, dispose\. .* functions: init, /,
@@ -18,7 +18,7 @@ test('all missing functions are named at once', () => {
   expect(checkedStorage(asInTheTutorial, 'kv.ts').isEmpty(new Map())).toBe(true);
 });
 
-test('an object of a class is a storage, too', () => {
+test('accepts a class instance as a storage', () => {
   class Mine {
     readonly text = 'mine';
     init = () => this.text;
@@ -34,7 +34,7 @@ test('an object of a class is a storage, too', () => {
   expect(String(checkedStorage(new Mine(), 'mine.ts').get(undefined, 'k'))).toBe('mine');
 });
 
-test('the manual lists the functions that are needed', () => {
+test('the guide lists the required functions', () => {
   const manual = readFileSync(new URL('../../docs/guides/extend-the-cluster.md', import.meta.url), 'utf8');
   const listed = [...manual.matchAll(/^\| `(\w+)\(/gm)].map(([, name]) => name);
   expect(listed).toEqual(Object.keys(checkedStorage(template, 'kv.ts')));

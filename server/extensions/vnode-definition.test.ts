@@ -1,4 +1,4 @@
-/** Commands of a user on simulated clusters: counted once, kept through handoff and lost members. */
+/** Custom commands on simulated clusters are applied once and survive handoff and member loss. */
 import { describe, expect, it, test } from 'vitest';
 import counter from '../../bin/templates/vnode.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
@@ -13,7 +13,7 @@ function ask(cluster: SimulatedCluster, node: number, command: string): string {
   return client.replies[0]!;
 }
 
-/** As a client does while a member refills: UNAVAILABLE says that nothing was done. */
+/** Retries like a client during a repair. UNAVAILABLE means the command was not applied. */
 function askAgain(cluster: SimulatedCluster, node: number, command: string): string {
   let reply = '';
   cluster.runUntil(`a reply to ${command}`, () => {
@@ -23,8 +23,8 @@ function askAgain(cluster: SimulatedCluster, node: number, command: string): str
   return reply;
 }
 
-describe('a counter of a user', () => {
-  it('counts each call once, through whatever nodes they come', () => {
+describe('a custom counter', () => {
+  it('counts each call once, through any node', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, vnodeCommands });
     cluster.form();
     const clients = Array.from({ length: 30 }, (_, i) => cluster.client(i % 3));
@@ -35,7 +35,7 @@ describe('a counter of a user', () => {
     for (const node of [0, 1, 2]) expect(ask(cluster, node, 'COUNTER.GET hits')).toBe('60');
   });
 
-  it('goes on while its member is down, and has handed its state over when it is back', () => {
+  it('keeps working while its member is down, and hands off its state when the member returns', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 2, vnodeCommands });
     cluster.form();
     for (let i = 0; i < 20; i++) ask(cluster, 0, `COUNTER.ADD c${i} 1`);
@@ -47,7 +47,7 @@ describe('a counter of a user', () => {
     for (let i = 0; i < 20; i++) expect(askAgain(cluster, 2, `COUNTER.ADD c${i} 1`)).toBe('3');
   });
 
-  it('says what is wrong with a call', () => {
+  it('reports invalid calls', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 3, vnodeCommands });
     expect(ask(cluster, 0, 'COUNTER.ADD c')).toBe("ERR wrong number of arguments for 'counter.add' command");
     expect(ask(cluster, 0, 'COUNTER.ADD')).toBe("ERR wrong number of arguments for 'counter.add' command");
@@ -57,7 +57,7 @@ describe('a counter of a user', () => {
   });
 });
 
-test('arguments that no message between nodes could hold are refused', () => {
+test('rejects arguments too large for a message between nodes', () => {
   const many = checkedVnode({ 'A.B': { arguments: 2, run: () => ({ reply: 1 }) } }, 'my.ts');
   const cluster = new SimulatedCluster({ nodes: 1, seed: 5, vnodeCommands: many });
   const client = cluster.client(0);
@@ -69,7 +69,7 @@ test('arguments that no message between nodes could hold are refused', () => {
   ]);
 });
 
-test('commands of a user are described and counted as those of a module of Redis', () => {
+test('describes and counts custom commands like those of a Redis module', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 4, vnodeCommands });
   ask(cluster, 0, 'COUNTER.ADD c 5');
   ask(cluster, 0, 'COUNTER.ADD c');
@@ -89,7 +89,7 @@ test('commands of a user are described and counted as those of a module of Redis
   expect(ask(cluster, 0, 'INFO stats')).toMatch(/total_commands_processed:[1-9]/);
 });
 
-test('all problems of a module are named at once', () => {
+test('reports all problems in a module at once', () => {
   const run = () => ({ reply: 1 });
   const wrong = {
     ADD: { run },

@@ -1,4 +1,4 @@
-/** Records of a fallback must reach their owner, complete, whatever happens to the network and to either node. */
+/** A fallback's records must reach their owner intact, despite network and node failures. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { emptyRecordView } from '../storage/index.js';
@@ -17,12 +17,12 @@ describe('hinted handoff', () => {
     for (let i = 0; i < 100; i++) expect(owner.versionOf(partition, `k${i}`)).toBe(i + 1);
     expect(fallback.logs.map(({ event }) => event)).toEqual(['handoff-sent']);
     expect(owner.logs).toMatchObject([{ event: 'handoff-received', details: { records: 100 } }]);
-    // The vnode itself ends, too.
+    // The vnode itself stops, too.
     expect(fallback.vnodes.running().map(({ position }) => position)).not.toContain(partition);
     expect(fallback.handoff.isDrained).toBe(true);
   });
 
-  it('begins as soon as the owner is up, with no traffic', () => {
+  it('starts as soon as the owner is up, with no traffic', () => {
     const { net, fallback, owner } = pair();
     owner.crash();
     fallback.write(partition, 'k', 1);
@@ -45,7 +45,7 @@ describe('hinted handoff', () => {
     expect([fallback.count(partition), owner.count(partition)]).toEqual([0, 10]);
   });
 
-  it('never replaces a newer record by an older one, nor brings back a deleted key', () => {
+  it('never replaces a newer record with an older one or resurrects a deleted key', () => {
     const { net, fallback, owner } = pair();
     fallback.write(partition, 'newer here', 7);
     owner.write(partition, 'newer here', 5);
@@ -95,13 +95,13 @@ describe('hinted handoff', () => {
     expect(owner.versionOf(partition, 'k')).toBe(1);
   });
 
-  it('keeps records whose receiver is not the owner any more, and sends them to the owner', () => {
+  it('keeps records whose receiver is no longer the owner, and sends them to the new owner', () => {
     const { net, fallback, owner } = pair();
     fallback.write(partition, 'k', 1);
     net.pass(300);
     for (let i = 0; i < 3; i++) net.deliver();
     net.pass(2);
-    // The owner is removed by force, and what it was given is gone with it.
+    // The owner is force-removed, and the records it received are lost with it.
     net.owners[partition] = net.node(c).name;
     net.teach(fallback);
     expect(net.parcels[0]!.message.kind).toBe(transferMessageKind.ack);
@@ -129,7 +129,7 @@ describe('hinted handoff', () => {
     }
   });
 
-  it('takes replies only from the incarnation of the receiver that it began with', () => {
+  it('accepts replies only from the receiver incarnation it started with', () => {
     for (const [name, incarnation] of [
       [c, 1],
       [b, 2],
@@ -145,7 +145,7 @@ describe('hinted handoff', () => {
     }
   });
 
-  it('is refused by another node, cluster or incarnation than it is for', () => {
+  it('is rejected by the wrong node, cluster or incarnation', () => {
     const problems = [{ target: c }, { targetIncarnation: 99 }, { clusterId: 'other' }];
     for (const problem of problems) {
       const { net, fallback, owner } = pair();
@@ -163,7 +163,7 @@ describe('hinted handoff', () => {
     }
   });
 
-  it('is refused by a node that does not own the partition', () => {
+  it('is rejected by a node that does not own the partition', () => {
     const { net, fallback, owner } = pair();
     fallback.write(partition, 'k', 1);
     net.owners[partition] = c as never;
@@ -176,7 +176,7 @@ describe('hinted handoff', () => {
     expect(fallback.count(partition)).toBe(1);
   });
 
-  it('respects the limit of transfers in each direction', () => {
+  it('respects the transfer limit in each direction', () => {
     const net = new HandoffNet({
       names: [a, b, c],
       owners: Array.from({ length: 16 }, (_, i) => (i % 2 === 0 ? b : c)),
@@ -218,7 +218,7 @@ describe('hinted handoff', () => {
     expect(fallback.count(partition)).toBe(0);
   });
 
-  it('sends no faster than the limit of bytes per second', () => {
+  it('respects the rate limit', () => {
     const { net, fallback } = pair({ limits: { bytesPerSecond: 10_000, chunkBytes: 500 } });
     for (let i = 0; i < 1000; i++) fallback.write(partition, `k${i}`, 1, 'v'.repeat(60));
     net.run(1000);
@@ -232,7 +232,7 @@ describe('hinted handoff', () => {
     expect(fallback.count(partition)).toBe(0);
   });
 
-  it('takes records that are larger than a chunk', () => {
+  it('handles records larger than a chunk', () => {
     const { net, fallback, owner } = pair({ limits: { chunkBytes: 1000 } });
     for (let i = 0; i < 20; i++) fallback.write(partition, `k${i}`, 1, 'v'.repeat(i * 300));
     net.run(400);
@@ -252,7 +252,7 @@ describe('hinted handoff', () => {
     expect([fallback.count(partition), owner.count(partition)]).toEqual([0, 1]);
   });
 
-  it('does not count a sender that died silently towards the limit', () => {
+  it('does not count a silently crashed sender towards the limit', () => {
     const { net, fallback, owner } = pair({
       limits: { silenceMs: 1000, incomingMax: 1 },
       syncMs: () => 100_000,
@@ -268,7 +268,7 @@ describe('hinted handoff', () => {
     expect(owner.handoff.transfers()).toHaveLength(0);
   });
 
-  it('loses and duplicates no record, whatever the network does and whichever node dies', () => {
+  it('loses and duplicates no record under any network fault or node crash', () => {
     const step = fc.record({
       kind: fc.constantFrom(
         ...['deliver', 'deliver', 'deliver', 'pass', 'pass', 'write'],
@@ -284,7 +284,7 @@ describe('hinted handoff', () => {
         const write = (node: HandoffNode, at: number) => {
           const key = `k${at % 40}`;
           node.write(partition, key, ++version);
-          // Acknowledged when it is durable, and not before.
+          // A write is acknowledged only once it is durable.
           const written = version;
           node.vnodes.at(partition).storage.sync((error) => {
             if (error === undefined) expected.set(key, Math.max(expected.get(key) ?? 0, written));
@@ -319,7 +319,7 @@ describe('hinted handoff', () => {
   });
 });
 
-/** A fallback that runs a partition of the owner's. */
+/** Creates a fallback that hosts one of the owner's partitions. */
 function pair(options: Partial<ConstructorParameters<typeof HandoffNet>[0]> = {}) {
   const net = new HandoffNet({ names: [a, b, c], owners: [a, b, a, a, a, a, a, a], ...options });
   return { net, fallback: net.node(a), owner: net.node(b) };

@@ -5,7 +5,7 @@ import { Vnode } from '../vnode/index.js';
 import { OwnershipSource } from './ownership-handoff.js';
 import { LocalTransfer } from './resize-handoff.js';
 
-it('has not arrived while a refused record has not been copied', () => {
+it('is incomplete until a rejected record has been copied', () => {
   const vnode = new Vnode(1, new MemoryStorage(), () => 0);
   const put = (key: string) =>
     vnode.apply(Buffer.from(key), 0, key.length, { ...emptyRecordView(), version: Buffer.alloc(16, 1) });

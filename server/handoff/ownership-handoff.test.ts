@@ -1,4 +1,4 @@
-/** A partition must reach its next owner complete, while it is written to, whatever happens to network and nodes. */
+/** A partition must reach its next owner intact, despite concurrent writes and network and node failures. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HandoffNet, type HandoffNode } from '../testing/handoff-net.js';
@@ -7,7 +7,7 @@ const [a, b, c] = ['a@host', 'b@host', 'c@host'] as const;
 const partition = 1;
 
 describe('ownership handoff', () => {
-  it('sends all records, reports so once, and deletes them when the next owner owns the partition', () => {
+  it('sends all records, reports once, and deletes them when ownership changes', () => {
     const { net, owner, next } = going();
     for (let i = 0; i < 100; i++) owner.write(partition, `k${i}`, i + 1);
     net.run(300);
@@ -32,7 +32,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('begins at once, or at members with requests one after the other', () => {
+  it('starts immediately, or staggered on members that are serving requests', () => {
     const beginsOf = (isBusy: boolean) => {
       const net = new HandoffNet({
         names: [a, b, c],
@@ -64,7 +64,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('is reported though one key is written all the time', () => {
+  it('completes even if one key is written continuously', () => {
     const { net, owner, next } = going({ syncMs: () => 5 });
     for (let i = 0; i < 100; i++) owner.write(partition, `k${i}`, 1);
     for (let i = 0; i < 1000; i++) {
@@ -76,20 +76,20 @@ describe('ownership handoff', () => {
     expect(next.versionOf(partition, 'k5')).toBe(1001);
   });
 
-  it('completes though more than half of the bandwidth goes to changes', () => {
+  it('completes even if changes use more than half the bandwidth', () => {
     const limits = { bytesPerSecond: 100_000, changedKeysMax: 100, chunkBytes: 1000, windowBytes: 4000 };
     const { net, owner } = going({ limits });
     const keys = 1000;
     for (let i = 0; i < keys; i++) owner.write(partition, `k${i}`, 1, 'v'.repeat(60));
     for (let ms = 0; ms < 10_000 && net.handedOver.length === 0; ms++) {
-      // Four of five records that can be sent.
+      // Four fifths of the records that can be sent.
       if (ms % 5 > 0) owner.write(partition, `k${(ms * 7) % keys}`, ms + 2, 'v'.repeat(60));
       net.run(1);
     }
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('sends writes and deletes made meanwhile, behind the scan and before it', () => {
+  it('sends concurrent writes and deletes on both sides of the scan position', () => {
     const { net, owner, next } = going({ limits: { chunkBytes: 300, windowBytes: 300 } });
     for (let i = 0; i < 100; i++) owner.write(partition, `k${i}`, 1);
     for (let i = 0; i < 100; i++) {
@@ -101,7 +101,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('then follows changes until the next owner is the owner, and still when it is', () => {
+  it('keeps forwarding changes before and after ownership changes', () => {
     const { net, owner, next } = going();
     net.run(300);
     owner.write(partition, 'before', 1);
@@ -117,7 +117,7 @@ describe('ownership handoff', () => {
     net.run(100);
     expect(next.versionOf(partition, 'behind')).toBe(3);
     expect(owner.count(partition)).toBe(0);
-    // Long after: by somebody who has not heard of it.
+    // A late write from a node with a stale ring.
     owner.write(partition, 'late', 4);
     net.run(300);
     expect([owner.count(partition), next.versionOf(partition, 'late')]).toEqual([0, 4]);
@@ -136,8 +136,8 @@ describe('ownership handoff', () => {
     expect([owner.count(partition), next.versionOf(partition, 'k3')]).toEqual([0, 2]);
   });
 
-  // Found by npm run sim -- --seed 84385857387783: a member could not leave for what was damaged on its disk.
-  it('deletes records that were damaged after they were sent, too', () => {
+  // Found by npm run sim -- --seed 84385857387783: corrupt records on its disk kept a member from leaving.
+  it('also deletes records that were corrupted after they were sent', () => {
     const { net, owner, next } = going();
     for (let i = 0; i < 20; i++) owner.write(partition, `k${i}`, i + 1);
     owner.disk.sync(() => {});
@@ -183,7 +183,7 @@ describe('ownership handoff', () => {
     expect([owner.count(partition), next.count(partition)]).toEqual([10, 0]);
   });
 
-  it('continues behind the acknowledged records when a link was lost, or the receiver was away', () => {
+  it('resumes after the acknowledged records if the link or the receiver went down', () => {
     const { net, owner, next } = going({ limits: { chunkBytes: 200, windowBytes: 400 } });
     for (let i = 0; i < 200; i++) owner.write(partition, `k${i}`, 1);
     net.run(20);
@@ -217,7 +217,7 @@ describe('ownership handoff', () => {
     expect(next.count(partition)).toBe(100);
   });
 
-  it('starts over when more keys have changed than it keeps', () => {
+  it('starts over when more keys have changed than it can track', () => {
     const { net, owner, next } = going({ limits: { changedKeysMax: 100 } });
     owner.write(partition, 'k', 1);
     net.run(300);
@@ -250,7 +250,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(2);
   });
 
-  it('gets records that the next owner took as a fallback, which keeps them', () => {
+  it('gets records that the next owner accepted as a fallback, which keeps them', () => {
     const { net, owner, next } = going();
     next.write(partition, 'taken', 1);
     net.run(600);
@@ -274,7 +274,7 @@ describe('ownership handoff', () => {
     expect(net.handedOver).toHaveLength(1);
   });
 
-  it('does not count following towards the limit, so that all partitions advance', () => {
+  it('does not count change forwarding towards the limit, so all partitions progress', () => {
     const net = new HandoffNet({ names: [a, b, c], owners: new Array<string>(16).fill(a) });
     for (let position = 0; position < 16; position++) {
       net.schedule(position, b, 7);
@@ -291,7 +291,7 @@ describe('ownership handoff', () => {
     ).toBe(true);
   });
 
-  it('loses no acknowledged write, whatever the network does, whichever node dies, and whenever it becomes final', () => {
+  it('loses no acknowledged write under any network fault, node crash or timing of the ownership change', () => {
     const step = fc.record({
       kind: fc.constantFrom(
         ...['deliver', 'deliver', 'deliver', 'deliver', 'pass', 'pass', 'write', 'write'],
@@ -308,7 +308,7 @@ describe('ownership handoff', () => {
         const write = (node: HandoffNode, at: number) => {
           const key = `k${at % 40}`;
           node.write(partition, key, ++version);
-          // Acknowledged when it is durable, and not before.
+          // A write is acknowledged only once it is durable.
           const written = version;
           node.vnodes.at(partition).storage.sync((error) => {
             if (error === undefined) expected.set(key, Math.max(expected.get(key) ?? 0, written));
@@ -330,7 +330,7 @@ describe('ownership handoff', () => {
             if (net.handedOver.length > 0 && net.transitions.has(partition)) {
               net.commit(partition);
               net.handedOver.length = 0;
-              // And back again, at once or never.
+              // And back again, immediately or never.
               if (at % 3 === 0) net.schedule(partition, net.owners[partition] === b ? a : b, ++since);
             }
           } else if (kind === 'teach') {
@@ -359,7 +359,7 @@ describe('ownership handoff', () => {
   });
 });
 
-/** A partition of a's that goes to b. */
+/** Sets up a partition that moves from a to b. */
 function going(options: Partial<ConstructorParameters<typeof HandoffNet>[0]> = {}, isKnown = true) {
   const net = new HandoffNet({ names: [a, b, c], owners: [b, a, b, b, b, b, b, b], ...options });
   net.schedule(partition, b, 7);

@@ -1,4 +1,4 @@
-/** Every record must reach its owners in the future ring, while it is written, whatever happens to the nodes. */
+/** Every record must reach its owners in the future ring, despite concurrent writes and node failures. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KeyPlacement, nodeName } from '../ring/index.js';
@@ -8,7 +8,7 @@ import { HandoffNet, type HandoffNetOptions } from '../testing/handoff-net.js';
 const names = ['a@host', 'b@host', 'c@host'] as const;
 const copies = 2;
 
-describe('the handoff of a ring that is resized', () => {
+describe('handoff during a ring resize', () => {
   it('sends each copy to its place in a larger and in a smaller ring, and reports each partition once', () => {
     for (const [from, to] of [
       [8, 32],
@@ -26,7 +26,7 @@ describe('the handoff of a ring that is resized', () => {
     }
   });
 
-  it('follows writes and deletes, from the first record on until the ring serves', () => {
+  it('forwards writes and deletes from the first record until the new ring is active', () => {
     const { net, write, missing } = resizing(8, 16, { limits: { chunkBytes: 300, windowBytes: 300 } });
     for (let i = 0; i < 100; i++) write(`k${i}`, 1);
     net.teach();
@@ -43,7 +43,7 @@ describe('the handoff of a ring that is resized', () => {
   });
 
   // Found by npm run sim -- --seed 114886358041368 --minutes 1: the copy that stays at a node was never complete.
-  it('completes though one key is written all the time', () => {
+  it('completes even if one key is written continuously', () => {
     const { net, write, missing } = resizing(32, 8, { syncMs: () => 5 });
     for (let i = 0; i < 200; i++) write(`k${i}`, 1);
     net.teach();
@@ -56,7 +56,7 @@ describe('the handoff of a ring that is resized', () => {
     expect(missing()).toEqual([]);
   });
 
-  it('returns the keys that are not at their owners when the ring serves, and the incomplete partitions', () => {
+  it('returns misplaced keys and incomplete partitions when the new ring is active', () => {
     const { net, write, at } = resizing(8, 16);
     for (let i = 0; i < 100; i++) write(`k${i}`, 1);
     net.teach();
@@ -72,7 +72,7 @@ describe('the handoff of a ring that is resized', () => {
     );
   });
 
-  it('treats a node that came back without its data as one that may lack everything', () => {
+  it('assumes that a node that restarted without its data may lack everything', () => {
     const { net, write } = resizing(8, 16);
     for (let i = 0; i < 100; i++) write(`k${i}`, 1);
     net.teach();
@@ -86,7 +86,7 @@ describe('the handoff of a ring that is resized', () => {
     expect([...unfilled!].sort((x, y) => x - y)).toEqual(own);
   });
 
-  it('counts no record as arrived at a member that came back without its data', () => {
+  it('counts no record as delivered to a member that restarted without its data', () => {
     const { net, write } = resizing(8, 16);
     for (let i = 0; i < 100; i++) write(`k${i}`, 1);
     net.teach();
@@ -96,11 +96,11 @@ describe('the handoff of a ring that is resized', () => {
     b!.crash();
     b!.wipe();
     b!.restart();
-    // Found by npm run sim -- --seed 430122 --minutes 0.5: what it had acknowledged was deleted here.
+    // Found by npm run sim -- --seed 430122 --minutes 0.5: records it had acknowledged were deleted here.
     expect([...a!.handoff.close().unsent]).toEqual([]);
   });
 
-  it('ends all transfers when the resize is given up', () => {
+  it('stops all transfers when the resize is aborted', () => {
     const { net, write } = resizing(8, 16, { limits: { chunkBytes: 300, windowBytes: 300 } });
     for (let i = 0; i < 200; i++) write(`k${i}`, 1);
     net.teach();
@@ -108,13 +108,14 @@ describe('the handoff of a ring that is resized', () => {
     expect(net.nodes.some(({ handoff }) => handoff.transfers().length > 0)).toBe(true);
     net.resize = undefined;
     net.teach();
-    // At once: found by npm run sim -- --seed 310056 --minutes 0.5, which saw more of them than there may be.
+    // They must stop immediately. npm run sim -- --seed 310056 --minutes 0.5 found more transfers than the
+    // limit allows.
     expect(net.nodes.flatMap(({ handoff }) => handoff.transfers())).toEqual([]);
     net.run(500);
     expect(net.nodes.flatMap(({ handoff }) => handoff.transfers())).toEqual([]);
   });
 
-  it('loses no record, whatever is lost, duplicated, cut off or ended on the way', () => {
+  it('loses no record under message loss, duplication, partitions and crashes', () => {
     fc.assert(
       fc.property(
         fc.constantFrom([8, 16], [16, 8], [8, 64]),
@@ -136,7 +137,7 @@ describe('the handoff of a ring that is resized', () => {
               net.cut(node);
               net.heal(node);
             } else if (what < 78) {
-              // What was synced stays, and nothing was acknowledged before.
+              // Synced records survive, and nothing was acknowledged before its sync.
               net.run(5);
               node.crash(1000);
               node.restart();
@@ -155,14 +156,14 @@ describe('the handoff of a ring that is resized', () => {
   });
 });
 
-/** Three nodes that own a ring in turn, and another ring in another order. */
+/** Creates three nodes that own a ring round-robin, and a second ring in a different order. */
 function resizing(from: number, to: number, options: Partial<HandoffNetOptions> = {}) {
   const owners = Array.from({ length: from }, (_, position) => names[position % 3]!);
   const net = new HandoffNet({ names, owners, n: copies, w: 1, ...options });
   const future = Array.from({ length: to }, (_, position) => nodeName(names[(position * 2 + 1) % 3]!));
   net.resize = { owners: future, since: 7 };
   const latest = new Map<string, number>();
-  /** The positions of a key in a ring of a size. */
+  /** Returns a key's positions in a ring of the given size. */
   const at = (key: string, ringSize: number) => {
     const bytes = Buffer.from(key);
     const first = new KeyPlacement(ringSize).position(bytes, 0, bytes.length);
@@ -173,7 +174,7 @@ function resizing(from: number, to: number, options: Partial<HandoffNetOptions> 
     for (const position of at(key, from))
       net.node(owners[position]!).write(position, key, version, `v${version}`, tombstone);
   };
-  /** Keys that some owner of the future ring lacks, or has an older record of. */
+  /** Returns the keys that are missing or stale on some owner in the future ring. */
   const missing = () =>
     [...latest].flatMap(([key, version]) =>
       at(key, to).flatMap((position) => {

@@ -1,11 +1,11 @@
-/** Records that a former incarnation of the receiver acknowledged may be gone, though its disk is intact. */
+/** Records acknowledged by an earlier incarnation of the receiver may be gone even if its disk is intact. */
 import { expect, it } from 'vitest';
 import { HandoffNet } from '../testing/handoff-net.js';
 
 const [a, b] = ['a@host', 'b@host'] as const;
 const partition = 1;
 
-it('gets records again that it returned while it knew only an older ring', () => {
+it('receives records again that it handed back while it had a stale ring', () => {
   const limits = { chunkBytes: 300, windowBytes: 300 };
   const net = new HandoffNet({ names: [a, b], owners: [b, a, b, b, b, b, b, b], limits });
   const [owner, next] = [net.node(a), net.node(b)];
@@ -16,12 +16,12 @@ it('gets records again that it returned while it knew only an older ring', () =>
   const acknowledged = next.count(partition);
   expect(acknowledged).toBeGreaterThan(100);
   next.crash();
-  // The newest of its ring files is damaged, or was never taken by the disk: it finds the one before the transition.
+  // Its newest ring file is corrupt or was never written, so it loads the one from before the transition.
   const { transitions } = net;
   net.transitions = new Map();
   next.learn();
   next.restart();
-  // So it takes what it has for a fallback's data, and deletes what the owner has acknowledged.
+  // It therefore treats its records as fallback data, and deletes them once the owner acknowledges them.
   net.run(20);
   expect(next.count(partition)).toBeLessThan(acknowledged);
   net.transitions = transitions;

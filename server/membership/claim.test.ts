@@ -12,7 +12,7 @@ describe('claim', () => {
     expect(movesBetween(new Int16Array(16), owners)).toBe(10);
   });
 
-  it('moves at most ceil(Q/S) + 4 for each member of a growth from 1 to 20, and spaces six members or more', () => {
+  it('moves at most ceil(Q/S) + 4 partitions per join from 1 to 20 members, and spaces six or more', () => {
     for (const ringSize of ringSizes) {
       for (const seed of ringSize < 512 ? [1, 2] : [1]) {
         let before: Int16Array = new Int16Array(ringSize);
@@ -44,7 +44,7 @@ describe('claim', () => {
     }
   });
 
-  it('is balanced, deterministic and stable for any owners, and keeps the bound when nobody leaves', () => {
+  it('is balanced, deterministic and stable for any owners, and stays within the bound if no member leaves', () => {
     const owned = fc.constantFrom(8, 16, 64).chain((ringSize) =>
       fc.integer({ min: 1, max: 20 }).chain((members) =>
         fc.record({
@@ -70,7 +70,7 @@ describe('claim', () => {
     );
   });
 
-  it('keeps the bound of several members that join at once, and spaces the ring for them', () => {
+  it('stays within the bound and spaces the ring when several members join at once', () => {
     const step = fc.record({
       ringSize: fc.constantFrom(...ringSizes),
       members: fc.integer({ min: 1, max: 12 }),
@@ -105,7 +105,7 @@ function isBalanced(owners: Int16Array, members: number): boolean {
   return Math.max(...counts) - Math.min(...counts) <= 1;
 }
 
-/** How many windows of neighbours, around the wrap too, have an owner twice. */
+/** Counts the windows of adjacent partitions, including across the wrap, that repeat an owner. */
 function windowsWithRepeats(owners: Int16Array, width: number): number {
   let count = 0;
   for (let start = 0; start < owners.length; start++) {
@@ -115,7 +115,7 @@ function windowsWithRepeats(owners: Int16Array, width: number): number {
   return count;
 }
 
-/** The owners for a claim after a member has gone: those above it move down by one. */
+/** Renumbers owners after a member is removed: higher indexes move down by one. */
 function withoutMember(owners: Int16Array, leaver: number): Int16Array {
   return owners.map((owner) => (owner === leaver ? unowned : owner > leaver ? owner - 1 : owner));
 }

@@ -26,7 +26,7 @@ const mapOf = <T>(entry: fc.Arbitrary<T>) =>
 
 const owners = fc.constantFrom(8, 16).chain((size) => fc.array(name, { minLength: size, maxLength: size }));
 
-/** Any state at all, also ones with equal counters and other content, which no node should make. */
+/** Generates arbitrary states, including invalid ones with equal counters and different content. */
 const anyState: fc.Arbitrary<ClusterState> = fc
   .record({
     members: mapOf(
@@ -60,7 +60,7 @@ const anyState: fc.Arbitrary<ClusterState> = fc
     return { ...createClusterState({ clusterId: 'rkv', ringSize, name: names[0]! }), ...parts };
   });
 
-describe('the merge of states', () => {
+describe('merging states', () => {
   it('is commutative, associative and idempotent', () => {
     fc.assert(
       fc.property(anyState, anyState, anyState, (a, b, c) => {
@@ -72,7 +72,7 @@ describe('the merge of states', () => {
     );
   });
 
-  it('is above both: merging either again changes nothing', () => {
+  it('dominates both inputs: merging either again changes nothing', () => {
     fc.assert(
       fc.property(anyState, anyState, (a, b) => {
         const merged = mergeStates(a, b);
@@ -84,8 +84,8 @@ describe('the merge of states', () => {
   });
 });
 
-describe('the text of a state', () => {
-  it('reads back as the same state, and equal states have equal texts', () => {
+describe('a serialized state', () => {
+  it('round-trips, and equal states serialize identically', () => {
     fc.assert(
       fc.property(anyState, (state) => {
         expect(decodeState(text(state))).toEqual(state);
@@ -96,7 +96,7 @@ describe('the text of a state', () => {
     );
   });
 
-  it('is refused with one sentence when it is damaged', () => {
+  it('is rejected with a one-line error if it is corrupt', () => {
     const whole = text(createClusterState({ clusterId: 'rkv', ringSize: 8, name: names[0]! }));
     expect(() => decodeState(whole.slice(0, -3))).toThrow(/Invalid cluster state/);
     expect(() => decodeState(whole.replace('"valid"', '"well"'))).toThrow(/members/);
@@ -132,7 +132,7 @@ describe('gossip', () => {
     );
   });
 
-  it('refuses other clusters and whoever is no member', () => {
+  it('rejects other clusters and non-members', () => {
     const mine = createClusterState({ clusterId: 'rkv', ringSize: 8, name: names[0]! });
     const other = createClusterState({ clusterId: 'other', ringSize: 8, name: names[1]! });
     expect(replyToDigest(mine, names[1]!, digestOf(other))).toEqual({

@@ -23,12 +23,12 @@ type Message =
   | { kind: 'digest'; digest: ClusterDigest }
   | { kind: 'delta'; text: string; digest?: ClusterDigest };
 
-/** Nodes that share nothing but messages, which may be lost, doubled and out of order. */
+/** Nodes that communicate only by messages, which may be lost, duplicated or reordered. */
 class Cluster {
   readonly states = new Map<NodeName, ClusterState>();
   readonly stopped = new Set<NodeName>();
   readonly cut = new Set<NodeName>();
-  /** Every decision that any node has ever had, by term and epoch. */
+  /** Every decision that any node has held, by term and epoch. */
   readonly decisions = new Map<string, string>();
   readonly chance: SeededRandom;
   #mail: { from: NodeName; to: NodeName; message: Message }[] = [];
@@ -41,7 +41,7 @@ class Cluster {
     for (const name of names.slice(0, members)) this.states.set(name, state);
   }
 
-  /** A node's new state, by its own doing or by merging what it heard. */
+  /** Records a node's new state, from a local change or a merge. */
   set(name: NodeName, state: ClusterState, isHeard = false): void {
     const before = this.states.get(name);
     if (before !== undefined)
@@ -112,7 +112,7 @@ class Cluster {
     return true;
   }
 
-  /** An operator does something, anywhere. */
+  /** Runs a random operator command on a random node. */
   operate(): void {
     const at = this.one(this.running());
     const state = this.states.get(at)!;
@@ -178,7 +178,7 @@ class Cluster {
     this.isHealed = true;
   }
 
-  /** Rounds of gossip among all, until all members are of one mind and nothing is left to do. */
+  /** Runs gossip rounds until all members agree and nothing is pending. */
   settle(): boolean {
     for (let round = 0; round < 60; round++) {
       for (const name of this.running()) this.tick(name);
@@ -202,7 +202,7 @@ class Cluster {
     );
   }
 
-  /** Those who are members in the state that decided last. */
+  /** The members in the state with the latest decision. */
   members(): NodeName[] {
     const all = [...this.states.values()];
     const last = all.reduce((a, b) =>
@@ -214,8 +214,8 @@ class Cluster {
   }
 }
 
-describe('a cluster that gossips over a bad network', () => {
-  it('never has two decisions of one term and epoch, and comes to one state once the network is good', () => {
+describe('a cluster that gossips over an unreliable network', () => {
+  it('never has two decisions for one term and epoch, and converges once the network heals', () => {
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 2, max: 5 }), (seed, members) => {
         const cluster = new Cluster(seed, members);
@@ -238,7 +238,7 @@ describe('a cluster that gossips over a bad network', () => {
     );
   });
 
-  it('gets a new claimant without an operator, which has the staged changes', () => {
+  it('elects a new claimant automatically, which keeps the staged changes', () => {
     const cluster = new Cluster(1, 4);
     cluster.heal();
     const [a, b, c] = names as [NodeName, NodeName, NodeName];
@@ -271,7 +271,7 @@ const legal: Record<MemberStatus, readonly MemberStatus[]> = {
   invalid: ['joining'],
 };
 
-/** Each change that a node makes is a step that the life of a member has. */
+/** Checks that each change is a valid member status transition. */
 function expectLegal(before: MemberStatus, after: MemberStatus): void {
   expect(legal[before], `${before} to ${after}`).toContain(after);
 }

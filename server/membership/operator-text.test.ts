@@ -26,9 +26,9 @@ const [a, b, c, d] = [1, 2, 3, 4].map((number) => nodeName(`node${number}@127.0.
 ];
 const everybody = () => true;
 
-/** The tutorial's session and what may follow it, with everything that an operator reads. */
-describe('the texts for operators', () => {
-  it('read as the golden session', () => {
+/** The tutorial session and likely follow-ups, with all output that an operator sees. */
+describe('operator messages', () => {
+  it('match the golden session', () => {
     let session = '';
     const say = (command: string, text: string) => {
       session += `$ rkv admin ${command}\n${text.endsWith('\n') ? text : `${text}\n`}\n`;

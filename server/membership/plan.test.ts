@@ -51,7 +51,7 @@ describe('plan and commit', () => {
     expect(planChanges({ ...joined(done, c), seen: new Map() }, 1)).toMatchObject({ code: 'ring_not_ready' });
   });
 
-  it('give all partitions of a replaced member to its replacement, and of one removed by force at once', () => {
+  it('move all partitions of a replaced member to its replacement, immediately if forced', () => {
     let state = grown([a, b, c, d], 16);
     const before = state.decision.owners;
     state = joined(state, nodes[4]!);
@@ -70,7 +70,7 @@ describe('plan and commit', () => {
     expect(ringOf(settled(state)).members).toEqual([a, d, nodes[4]]);
   });
 
-  it('bring copies to distinct nodes where members that joined one by one have left them together', () => {
+  it('spread copies to distinct nodes after one-by-one joins left them together', () => {
     let state = single(a, 64);
     for (const [others, name] of nodes.slice(1, 8).entries()) {
       state = joined(state, name);
@@ -87,7 +87,7 @@ describe('plan and commit', () => {
     }
   });
 
-  it('rebalance together with joins, and with nothing else', () => {
+  it('combine a rebalance with joins, but with no other change', () => {
     let state = grown([a, b], 64);
     state = staged(joined(state, c), a, { kind: 'rebalance' });
     state = staged(state, b, { kind: 'rebalance' });
@@ -103,7 +103,7 @@ describe('plan and commit', () => {
     });
   });
 
-  it('refuse what cannot be', () => {
+  it('reject invalid changes', () => {
     const alone = single(a, 16);
     expect(stageChange(alone, { name: b, action: { kind: 'leave' }, self: a })).toMatchObject({
       code: 'not_member',
@@ -142,8 +142,9 @@ describe('plan and commit', () => {
     expect(ringOf(after).members).toEqual([a, b]);
   });
 
-  // Found by npm run sim -- --seed 200114 --minutes 0.5: the commit gave more away than the plan had shown.
-  it('let a member hand over what it owns, though it has joined again', () => {
+  // Found by npm run sim -- --seed 200114 --minutes 0.5: the commit moved more partitions than the plan
+  // showed.
+  it('let a member hand off its partitions even if it has rejoined', () => {
     const removed = withMember(grown([a, b, c], 16), c, { status: 'invalid', writer: a });
     const state = staged(joined(removed, c), c, { kind: 'leave' });
     const after = committed(state, planned(state, 1));
@@ -152,7 +153,7 @@ describe('plan and commit', () => {
     expect(everybodySaw(after).decision.owners).toEqual(state.decision.owners);
   });
 
-  it('let a member that has forgotten its cluster come back as that member', () => {
+  it('let a member that lost its cluster state rejoin as the same member', () => {
     const three = grown([a, b, c], 16);
     const back = joinCluster({ ...single(c, 16), clusterId: 'other' }, three, c);
     expect(back).toMatchObject({ kind: 'staged' });
@@ -161,8 +162,8 @@ describe('plan and commit', () => {
     expect(membersWith(settled(state), 'valid')).toEqual([a, b, c]);
   });
 
-  // Found by npm run sim -- --seed 24291081578905: an owner was let go, and with it the last copy of two keys.
-  it('keep a member that lost its disk and joins once more at that moment, whatever is cleared then', () => {
+  // Found by npm run sim -- --seed 24291081578905: an owner was removed along with the last copy of two keys.
+  it('keep a member that lost its disk and rejoins at that moment, even if staged changes are cleared', () => {
     const before = joined(grown([a, b], 16), c);
     const done = committed(before, planned(before, 1));
     const again = joinCluster({ ...single(c, 16), clusterId: 'other' }, before, c);
@@ -175,7 +176,7 @@ describe('plan and commit', () => {
     }
   });
 
-  it('keep every rule of the claim through any joins and leaves', () => {
+  it('preserve all claim invariants through any joins and leaves', () => {
     const step = fc.record({ joins: fc.nat(3), leaves: fc.nat(2), at: fc.nat(), seed: fc.nat() });
     fc.assert(
       fc.property(
@@ -215,7 +216,7 @@ describe('plan and commit', () => {
     );
   });
 
-  it('give partitions their new owners together, and at once when one of these goes down', () => {
+  it('change owners in batches, and immediately when a new owner goes down', () => {
     const start = joined(grown([a, b, c], 16), d);
     const begun = everybodySaw(committed(start, planned(start, 1)));
     const [first, ...others] = begun.decision.transitions;
@@ -231,7 +232,7 @@ describe('plan and commit', () => {
     expect(tick(all, a, waits).decision).toMatchObject({ transitions: [], epoch: begun.decision.epoch + 1 });
   });
 
-  it('leave the partitions of a member that is down alone, and finish when it is back', () => {
+  it('do not move the partitions of a down member, and finish when it returns', () => {
     let state = grown([a, b, c, d, nodes[4]!], 64);
     const down = markDown(state, { name: c, self: a, isUp: false });
     if (down.kind !== 'staged') return expect.unreachable();
@@ -251,7 +252,7 @@ function single(name: NodeName, ringSize: number): ClusterState {
   return createClusterState({ clusterId: 'rkv', ringSize, name });
 }
 
-/** A cluster of these nodes, all joined at once. */
+/** Creates a cluster of these nodes, all joined at once. */
 function grown(names: readonly NodeName[], ringSize: number): ClusterState {
   let state = single(names[0]!, ringSize);
   for (const name of names.slice(1)) state = joined(state, name);
@@ -297,7 +298,7 @@ function everybodySaw(state: ClusterState): ClusterState {
   return next;
 }
 
-/** All members that run, sharing one state, hand everything over and tick until nothing changes any more. */
+/** Completes all handoffs and ticks the running members, which share one state, until nothing changes. */
 function settled(start: ClusterState, isEverybodyBack = false): ClusterState {
   let state = start;
   for (let round = 0; round < 50; round++) {

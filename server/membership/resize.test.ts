@@ -21,7 +21,7 @@ const view = { downMs: () => 0, takeoverTimeoutMs: 1, isDrained: () => true, isH
 const everybody = () => true;
 
 describe('a resize', () => {
-  it('is planned and committed, and takes effect at once when every partition is filled', () => {
+  it('is planned and committed, and takes effect atomically when every partition is filled', () => {
     const before = formed(3, 16);
     const plan = planned(staged(before, { kind: 'resize', ringSize: 32 }));
     expect(planText({ kind: 'planned', plan }, 3)).toMatch(/^resize-ring {4}16 to 32 partitions$/m);
@@ -42,7 +42,7 @@ describe('a resize', () => {
     expect(state.decision.transitions).toEqual([]);
   });
 
-  it('is told as arrived by the owners of partitions alone, and counts for no later one', () => {
+  it('accepts completion only from partition owners, and not for a later resize', () => {
     let state = committed(staged(formed(3, 16), { kind: 'resize', ringSize: 8 }));
     const owner = state.decision.owners[3]!;
     const other = nodes.find((name) => name !== owner)!;
@@ -54,7 +54,7 @@ describe('a resize', () => {
     expect([state.ringSize, state.decision.resize?.owners.length]).toEqual([8, 16]);
   });
 
-  it('is given up at any moment, without a plan, whoever is asked; an old wish to do so ends no later one', () => {
+  it('can be aborted at any time on any node without a plan, and a stale abort does not affect a later resize', () => {
     const resizing = committed(staged(formed(3, 16), { kind: 'resize', ringSize: 64 }));
     const asked = abortResize(filled(resizing, 1), b);
     if (asked.kind !== 'staged') return expect.unreachable();
@@ -67,8 +67,8 @@ describe('a resize', () => {
     expect(seen(late).decision.resize).toEqual(again.decision.resize);
   });
 
-  // Found by npm run sim -- --seed 24291081578787: what is staged at the only member could not be cleared.
-  it('is cleared before its commit, by the only member as well', () => {
+  // Found by npm run sim -- --seed 24291081578787: changes staged on the only member could not be cleared.
+  it('can be cleared before its commit, even on the only member', () => {
     for (const count of [1, 3]) {
       const state = staged(formed(count, 16), { kind: 'resize', ringSize: 32 });
       expect(stagedChanges(state).size).toBe(1);
@@ -76,7 +76,7 @@ describe('a resize', () => {
     }
   });
 
-  it('is refused beside other changes, and they beside it, each with its reason', () => {
+  it('cannot be combined with other changes, and gives the reason', () => {
     const state = formed(3, 16);
     const refusal = (of: ClusterState, action: StageableAction) => {
       const result = stageChange(of, { name: b, action, self: b });
@@ -92,12 +92,12 @@ describe('a resize', () => {
     for (const action of [{ kind: 'leave' }, { kind: 'resize', ringSize: 64 }] as const)
       expect(refusal(resizing, action)).toBe('resizing');
     expect(refusalText('resizing', b)).toMatch(/rkv admin resize abort/);
-    // Both were staged at one moment, at two nodes.
+    // Both were staged concurrently on two nodes.
     const both = staged(staged(state, { kind: 'resize', ringSize: 32 }, a), { kind: 'leave' }, c);
     expect(planChanges(both, 1)).toMatchObject({ code: 'invalid_change', why: 'pending_changes' });
   });
 
-  it('spreads any ring evenly over its members, and spaces it where there are enough of them', () => {
+  it('spreads any ring evenly over its members, and spaces it if there are enough', () => {
     const size = fc.constantFrom(8, 16, 32, 64, 128, 256);
     fc.assert(
       fc.property(size, size, fc.integer({ min: 1, max: 8 }), (from, to, members) => {
@@ -143,7 +143,7 @@ function committed(state: ClusterState): ClusterState {
   return seen(result.state);
 }
 
-/** The partition at a position has arrived where the future ring wants it. */
+/** Marks the partition at a position as transferred to its owners in the future ring. */
 function filled(state: ClusterState, position: number): ClusterState {
   return completeTransition(state, position, state.decision.owners[position]!);
 }

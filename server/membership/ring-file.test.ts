@@ -9,7 +9,7 @@ const node = nodeName('node1@127.0.0.1');
 const first = createClusterState({ clusterId: 'c', ringSize: 16, name: node, address: 'a:1/2' });
 const checksum = (bytes: Buffer) => crc32(bytes);
 
-/** States that can be told apart: the address changes. */
+/** Creates states that differ by address. */
 function content(number: number) {
   const state = withMember(first, node, { status: 'valid', writer: node, address: `a:${number}/2` });
   return { node, copies: 1 + (number % 3), state };
@@ -38,7 +38,7 @@ class MemoryDisk implements RingDisk {
 }
 
 describe('the ring file', () => {
-  it('keeps the last saves, and gives the newest back', () => {
+  it('keeps the last saves and returns the newest', () => {
     const disk = new MemoryDisk();
     disk.files.set('something-else', Buffer.from('x'));
     const files = new RingFiles(disk, checksum);
@@ -57,7 +57,7 @@ describe('the ring file', () => {
     expect(new RingFiles(disk, checksum).load().content).toEqual(content(11));
   });
 
-  it('falls back on an older save when the newest is damaged, cut, or empty, and says why', () => {
+  it('falls back to an older save if the newest is corrupt, truncated or empty, and reports why', () => {
     const damages: ((bytes: Buffer) => Buffer)[] = [
       () => Buffer.alloc(0),
       (bytes) => bytes.subarray(0, bytes.length - 1),
@@ -81,13 +81,13 @@ describe('the ring file', () => {
         /^The ring file (cannot be read: (it|expected|checksum)|was written by a newer version of rkv: it has format)/,
       );
       expect(skipped[0]!.isNewer).toBe(skipped[0]!.why.includes('newer'));
-      // The next save is newer than the damaged one.
+      // The next save is newer than the corrupt one.
       again.save(content(4));
       expect(new RingFiles(disk, checksum).load()).toEqual({ content: content(4), skipped: [] });
     }
   });
 
-  it('is never taken for another one, whichever bit is wrong', () => {
+  it('detects any single-bit error', () => {
     const bytes = encodeRingFile(content(1), checksum);
     fc.assert(
       fc.property(fc.nat(bytes.length * 8 - 1), (bit) => {

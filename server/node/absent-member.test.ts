@@ -1,4 +1,4 @@
-/** What plain requests do when a member dies or is stopped, and how replicas become equal again. */
+/** Plain requests when a member crashes or is stopped, and how replicas converge afterwards. */
 import { describe, expect, it } from 'vitest';
 import type { Quorum } from '../coordinator/index.js';
 import { type Storage, StorageError } from '../storage/index.js';
@@ -25,7 +25,7 @@ function counter(cluster: SimulatedCluster, node: number, name: string): number 
   );
 }
 
-/** The replies to one command for each key, and how long the last of them took. */
+/** Runs one command per key. Returns the replies and how long the slowest took. */
 function all(cluster: SimulatedCluster, client: SimulatedClient, words: (key: string) => string[]) {
   const before = client.replies.length;
   const startMs = cluster.nowMs;
@@ -37,8 +37,8 @@ function all(cluster: SimulatedCluster, client: SimulatedClient, words: (key: st
 const set = (value: string) => (key: string) => ['SET', key, `${value}${key}`];
 const get = (key: string) => ['GET', key];
 
-describe('a member that is stopped', () => {
-  it('fails no request: where two of three must answer and it is one of two, a fallback does', () => {
+describe('a stopped member', () => {
+  it('fails no request, because a fallback completes the quorum', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = formed({ seed });
       const client = cluster.client(0);
@@ -54,7 +54,7 @@ describe('a member that is stopped', () => {
     }
   });
 
-  it('fails no request that waits while the buffer for retries grows', () => {
+  it('fails no pending request while the retry buffer grows', () => {
     const cluster = formed({ seed: 1 });
     const client = cluster.client(1);
     cluster.freeze(2);
@@ -62,14 +62,14 @@ describe('a member that is stopped', () => {
     expect(new Set(replies)).toEqual(new Set(['OK']));
   });
 
-  // Found by npm run sim -- --seed 22 --minutes 0.1667: the client was told that nothing was done.
-  it('may have a write that its fallback refused, so the client is told that it may take effect', () => {
+  // Found by npm run sim -- --seed 22 --minutes 0.1667: the client was told that the write was not applied.
+  it('may hold a write that its fallback rejected, so the outcome is reported as unknown', () => {
     const cluster = formed({ seed: 3, quorum: { n: 1, r: 1, w: 1 }, syncMs: () => 5 });
     const client = cluster.client(0);
     for (const fallback of [0, 1]) cluster.disks[fallback]!.isFull = true;
     for (const key of keys) client.send(...set('after')(key));
     cluster.run(3);
-    // The write is there, and its acknowledgement is not.
+    // The write has arrived, but its acknowledgement has not.
     cluster.network.breakBetween(0, 2);
     cluster.runUntil('all answers', () => client.replies.length === keys.length);
     const told = new Map(keys.map((key, i) => [key, client.replies[i]!]));
@@ -78,7 +78,7 @@ describe('a member that is stopped', () => {
     expect(stored.some((key) => told.get(key)!.startsWith('UNCERTAIN'))).toBe(true);
   });
 
-  it('is not stood in for by who knows nothing, where it alone has the value', () => {
+  it('is not replaced by an empty fallback when it holds the only copy', () => {
     const cluster = formed({ seed: 3, quorum: { n: 1, r: 1, w: 1 } });
     const client = cluster.client(0);
     all(cluster, client, set(''));
@@ -91,8 +91,8 @@ describe('a member that is stopped', () => {
   });
 });
 
-/** Every write has reached all primaries; then members die, and one primary or more of each key is left. */
-describe('a value that a living primary has', () => {
+/** Every write has reached all primaries. Then members crash, leaving at least one primary per key. */
+describe('a value on a live primary', () => {
   const crashed = (quorum: Quorum, nodes: number, dead: readonly number[], seed: number) => {
     const cluster = formed({ seed, nodes, quorum });
     all(cluster, cluster.client(0), set(''));
@@ -109,7 +109,7 @@ describe('a value that a living primary has', () => {
     expect(named).toEqual(keys.map((key) => expect.stringContaining(`ok ${key} `)));
   };
 
-  it('is found, however soon fallbacks reply that they have none', () => {
+  it('is found, however quickly fallbacks reply with not-found', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const two = crashed({ n: 3, r: 2, w: 2 }, 5, [1, 3], seed);
       for (const node of [0, 2, 4]) findsAll(two, node, 2);
@@ -118,7 +118,7 @@ describe('a value that a living primary has', () => {
     }
   });
 
-  it('is not denied by fallbacks where the only primary that is up has lost its data', () => {
+  it('is not reported missing by fallbacks when the only live primary has lost its data', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = formed({ seed, syncMs: () => 1 });
       all(cluster, cluster.client(0), set(''));
@@ -140,7 +140,7 @@ describe('a value that a living primary has', () => {
     }
   });
 
-  it('waits for no primary that hangs, if another one has replied', () => {
+  it('does not wait for a hanging primary if another has replied', () => {
     const cluster = crashed({ n: 3, r: 2, w: 2 }, 5, [1], 1);
     cluster.freeze(3);
     const { replies, ms } = all(cluster, cluster.client(0), get);
@@ -154,7 +154,7 @@ describe('a value that a living primary has', () => {
 });
 
 describe('a strict request', () => {
-  it('counts only primaries: where these are too few it errs, and nothing was done', () => {
+  it('counts only primaries, and fails without effect if there are too few', () => {
     const cluster = formed({ seed: 4, consistency: 'strict' });
     cluster.crash(2);
     cluster.run(100);
@@ -167,7 +167,7 @@ describe('a strict request', () => {
   });
 });
 
-/** Everything is written while node 2 is cut off; nobody hands it over later. */
+/** All writes happen while node 2 is partitioned, and no handoff follows. */
 function missWrites(cluster: SimulatedCluster, client: SimulatedClient): void {
   for (const other of [0, 1, 3]) cluster.cut(other, 2);
   cluster.run(3000);
@@ -202,7 +202,7 @@ it.each([
 );
 
 describe('read repair', () => {
-  it('brings a member that has missed writes up to the newest, and then writes nothing more', () => {
+  it('updates a member that missed writes, and then stops writing', () => {
     const cluster = formed({ seed: 5, nodes: 4, handoffLimits: { outgoingMax: 0 } });
     const client = cluster.client(0);
     all(cluster, client, set('v'));
@@ -220,7 +220,7 @@ describe('read repair', () => {
     expect(counter(cluster, 0, 'read_repairs_queued')).toBe(0);
   });
 
-  it('does not begin while replicas agree, however many gets and puts there are', () => {
+  it('does not run while replicas agree, however many gets and puts there are', () => {
     const cluster = formed({ seed: 6 });
     const client = cluster.client(0);
     for (let round = 0; round < 5; round++) {
@@ -231,7 +231,7 @@ describe('read repair', () => {
     for (const node of [0, 1, 2]) expect(counter(cluster, node, 'read_repairs_total')).toBe(0);
   });
 
-  it('drops what its queue has no room for', () => {
+  it('drops repairs when its queue is full', () => {
     const repair = { queueMax: 10, runningMax: 1, perSecondMax: 1, delayMs: 1000, timeoutMs: 1000 };
     const cluster = formed({ seed: 7, nodes: 4, limits: { repair }, handoffLimits: { outgoingMax: 0 } });
     const client = cluster.client(0);
@@ -242,7 +242,7 @@ describe('read repair', () => {
     expect(counter(cluster, 0, 'read_repairs_dropped_total')).toBeGreaterThan(50);
   });
 
-  it('heals a damaged record from another replica', () => {
+  it('heals a corrupt record from another replica', () => {
     const damaged = new Set<string>();
     const cluster = formed({
       seed: 8,
@@ -261,7 +261,7 @@ describe('read repair', () => {
 });
 
 describe('of two writes to one key', () => {
-  it('the one that loses is counted', () => {
+  it('the losing write is counted', () => {
     const cluster = formed({ seed: 9 });
     const clients = [cluster.client(0), cluster.client(1)];
     for (let i = 0; i < 50; i++) for (const client of clients) client.send('SET', 'k', `${i}`);
@@ -271,7 +271,7 @@ describe('of two writes to one key', () => {
   });
 });
 
-/** A storage in which the records of these keys are damaged, until they are written again. */
+/** A storage in which these keys are corrupt until they are rewritten. */
 function damageable(storage: Storage, damaged: Set<string>): Storage {
   return new Proxy(storage, {
     get(target, property) {

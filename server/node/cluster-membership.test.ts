@@ -16,8 +16,8 @@ import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluste
 
 const seeds = [1, 2, 3];
 
-describe('nodes that begin alone', () => {
-  it('become the cluster of the tutorial by join, plan and commit', () => {
+describe('standalone nodes', () => {
+  it('form the tutorial cluster by join, plan and commit', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       joinAll(cluster, 3);
@@ -38,8 +38,8 @@ describe('nodes that begin alone', () => {
   });
 });
 
-describe('a cluster of nodes with keys of their own', () => {
-  it('has all of them at every node, in three copies, once it has settled', () => {
+describe('a cluster formed from nodes with existing keys', () => {
+  it('serves all keys from every node, with three copies, once it has settled', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       for (const number of range(3)) {
@@ -52,8 +52,8 @@ describe('a cluster of nodes with keys of their own', () => {
           const counters = new Map(cluster.node(number).counters());
           return sum + Number(counters.get('records'));
         }, 0);
-      // Nobody reads before this, so that no read can have repaired anything. The count alone may be right for a
-      // moment while records are on their way: each of them must be with its owner, too.
+      // No reads happen before this, so read repair cannot have helped. The count alone can be briefly right
+      // while records are in transit, so also check that each record is on its owner.
       cluster.runUntil(
         '300 keys have three copies',
         () => records() === 900 && cluster.survey.strays().length === 0,
@@ -67,7 +67,7 @@ describe('a cluster of nodes with keys of their own', () => {
     }
   });
 
-  it('has no answers of a node that is joining, until that one knows that it was let in', () => {
+  it('serves nothing from a joining node until that node knows it was admitted', () => {
     const cluster = new SimulatedCluster({ nodes: 2, seed: 1, areAlone: true });
     ask(cluster, cluster.client(0), 'SET', 'theirs', 'v');
     admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001');
@@ -75,7 +75,7 @@ describe('a cluster of nodes with keys of their own', () => {
     cluster.client(0).send('RKV.COMMIT');
     cluster.runUntil('node 1 has let node 2 in', () => statuses(cluster, 0) === '1:valid 2:valid');
     expect(statuses(cluster, 1)).toBe('1:valid 2:joining');
-    // News of it is lost on the way: whoever asks node 1 for the members is sent to node 2 all the same.
+    // The gossip is lost, but node 1 already lists node 2 as a member to clients.
     cluster.cut(0, 1);
     for (const command of ['GET theirs', 'SET theirs w', 'DEL theirs', 'DBSIZE', 'RKV.GET theirs N 3 R 1'])
       expect(admin(cluster, 1, ...command.split(' '))).toMatch(/^UNAVAILABLE this node is joining a cluster/);
@@ -86,7 +86,7 @@ describe('a cluster of nodes with keys of their own', () => {
     expect(admin(cluster, 1, 'GET', 'theirs')).toBe('v');
   });
 
-  it('leaves a node whose join is cleared as it was', () => {
+  it('leaves a node unchanged if its join is cleared', () => {
     const cluster = new SimulatedCluster({ nodes: 2, seed: 1, areAlone: true });
     ask(cluster, cluster.client(1), 'SET', 'mine', 'v');
     admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001');
@@ -104,7 +104,7 @@ describe('a cluster of nodes with keys of their own', () => {
     joinAll(cluster, 2);
   });
 
-  it('frees a node that waits for a cluster which is gone, at the word of an operator', () => {
+  it('lets an operator release a node that is waiting for a cluster that no longer exists', () => {
     const cluster = new SimulatedCluster({ nodes: 2, seed: 1, areAlone: true });
     ask(cluster, cluster.client(1), 'SET', 'mine', 'v');
     expect(admin(cluster, 1, 'RKV.CLEAR', 'ALONE')).toContain('ERR Failed');
@@ -119,20 +119,20 @@ describe('a cluster of nodes with keys of their own', () => {
     expect(admin(cluster, 1, 'GET', 'mine')).toMatch(/^UNAVAILABLE/);
     expect(admin(cluster, 1, 'RKV.CLEAR', 'ALONE')).toContain('is a single-node cluster again');
     expect(admin(cluster, 1, 'GET', 'mine')).toBe('v');
-    // The others have heard of the join, and let in a node that is not theirs: it stays what it is.
+    // The others have seen the join and admit a node that is no longer theirs. That node is unaffected.
     admin(cluster, 0, 'RKV.PLAN');
     admin(cluster, 0, 'RKV.COMMIT');
     cluster.heal();
     cluster.run(10_000);
     expect([statuses(cluster, 0), statuses(cluster, 1)]).toEqual(['1:valid 2:valid', '2:valid']);
     expect(admin(cluster, 1, 'GET', 'mine')).toBe('v');
-    // It can come back to them, as whoever has forgotten his cluster.
+    // It can rejoin, like any node that has lost its cluster state.
     expect(admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001')).toContain('has rejoined the cluster');
     settle(cluster, 2);
     expect(admin(cluster, 0, 'GET', 'mine')).toBe('v');
   });
 
-  it('has no answers of a node that has left, until that one joins again or is told to serve alone', () => {
+  it('serves nothing from a node that has left until it rejoins or is set to run standalone', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1 });
     cluster.form();
     ask(cluster, cluster.client(0), 'SET', 'ours', 'v');
@@ -145,7 +145,7 @@ describe('a cluster of nodes with keys of their own', () => {
     const refusal = /^UNAVAILABLE this node has left its cluster/;
     expect(admin(cluster, 2, 'SET', 'lost', 'v')).toMatch(refusal);
     expect(admin(cluster, 2, 'GET', 'ours')).toMatch(refusal);
-    // A join that is cleared does not open it either.
+    // A cleared join does not make it serve either.
     admin(cluster, 2, 'RKV.JOIN', '127.0.0.1:7001');
     admin(cluster, 0, 'RKV.CLEAR');
     untilStatuses(cluster, [2], '3:joining');
@@ -160,7 +160,7 @@ describe('a cluster of nodes with keys of their own', () => {
     expect(admin(cluster, 2, 'SET', 'mine', 'v')).toBe('OK');
   });
 
-  it('refuses joins that cannot be, with a reason', () => {
+  it('rejects invalid joins with a reason', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, areAlone: true });
     expect(admin(cluster, 0, 'RKV.JOIN', '127.0.0.1:7001')).toBe(
       'ERR Failed: This node cannot join itself in a cluster',
@@ -172,7 +172,7 @@ describe('a cluster of nodes with keys of their own', () => {
       "ERR Failed: 'nowhere' is not a valid HOST:PORT",
     );
     const staged = admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001');
-    // The answer may have been lost: whoever asks again is told the same.
+    // The reply may have been lost, so a retry gets the same reply.
     expect(admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001')).toBe(staged);
     expect(admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7003')).toBe(
       'ERR Failed: This node is already a member of a cluster',
@@ -180,14 +180,14 @@ describe('a cluster of nodes with keys of their own', () => {
   });
 });
 
-describe('a member that cannot be reached', () => {
+describe('an unreachable member', () => {
   const begin = () => {
     const cluster = new SimulatedCluster({ nodes: 4, seed: 1, areAlone: true });
     joinAll(cluster, 3);
     return cluster;
   };
 
-  it('is removed by force without having been marked as down', () => {
+  it('can be force-removed without being marked down', () => {
     const cluster = begin();
     cluster.crash(2);
     cluster.run(4000);
@@ -199,7 +199,7 @@ describe('a member that cannot be reached', () => {
     untilStatuses(cluster, [0], '1:valid');
   });
 
-  it('is named by a plan that lets it in', () => {
+  it('is named in a plan that admits it', () => {
     const cluster = begin();
     admin(cluster, 3, 'RKV.JOIN', '127.0.0.1:7001');
     expect(admin(cluster, 0, 'RKV.PLAN')).not.toContain('cannot be reached');
@@ -209,7 +209,7 @@ describe('a member that cannot be reached', () => {
   });
 });
 
-describe('a node whose disk refuses its ring file', () => {
+describe('a node that cannot write its ring file', () => {
   const begin = () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, syncMs: () => 2 });
     cluster.form();
@@ -220,8 +220,8 @@ describe('a node whose disk refuses its ring file', () => {
     ...stagedChanges(cluster.node(number).clusterState).keys(),
   ];
 
-  // Found by npm run sim -- --seed 200164 --minutes 0.5: it had told what it did not know any more.
-  it('keeps to itself what it would forget, until it is saved', () => {
+  // Found by npm run sim -- --seed 200164 --minutes 0.5: it had gossiped state that it then lost.
+  it('does not gossip state until it is saved', () => {
     const cluster = begin();
     for (const isForgotten of [true, false]) {
       cluster.disks[1]!.isFull = true;
@@ -243,7 +243,7 @@ describe('a node whose disk refuses its ring file', () => {
     }
   });
 
-  it('makes no second decision of the same number when it is the claimant', () => {
+  it('never makes two decisions with the same number as the claimant', () => {
     const cluster = begin();
     const decision = (number: number) => {
       const { term, epoch, transitions } = cluster.node(number).clusterState.decision;
@@ -262,8 +262,8 @@ describe('a node whose disk refuses its ring file', () => {
   });
 });
 
-describe('what an operator is told', () => {
-  it('is the same as JSON, with the text', () => {
+describe('operator output', () => {
+  it('has the same content as JSON, including the text', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1 });
     cluster.form();
     cluster.run(1000);

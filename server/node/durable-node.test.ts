@@ -1,4 +1,4 @@
-/** Nodes on disks that take their time and lose what was not synced: what is answered when, and what is kept. */
+/** Nodes on slow disks that lose unsynced data: when replies are sent, and what survives. */
 import { describe, expect, it } from 'vitest';
 import { type Storage, StorageError } from '../storage/index.js';
 import {
@@ -24,7 +24,7 @@ function counter(of: SimulatedCluster, name: string, node = 0): number {
 }
 
 describe('a node with a disk', () => {
-  it('acknowledges a write when it is synced, and many with one sync', () => {
+  it('acknowledges a write once it is synced, and batches many writes per sync', () => {
     const one = cluster();
     const client = one.client(0);
     for (let i = 0; i < 64; i++) client.send('SET', `key${i}`, 'value');
@@ -36,7 +36,7 @@ describe('a node with a disk', () => {
     expect([one.disks[0]!.syncs, counter(one, 'answers_held')]).toEqual([1, 0]);
   });
 
-  it('gives out no value that a lost power could take back', () => {
+  it('returns no value that a power loss could undo', () => {
     const one = cluster();
     const [writer, reader, other] = [one.client(0), one.client(0), one.client(0)];
     writer.send('SET', 'k', 'old');
@@ -53,7 +53,7 @@ describe('a node with a disk', () => {
   });
 
   // Found by npm run sim -- --seed 185 --minutes 0.3: the value was empty.
-  it('answers a get of one from its second vnode, when the first has to wait for the disk', () => {
+  it('serves a get from its second vnode when the first has to wait for the disk', () => {
     const two = cluster({ nodes: 2, quorum: { n: 2, r: 1, w: 1 } });
     two.crash(1);
     two.run(100);
@@ -68,7 +68,7 @@ describe('a node with a disk', () => {
     expect(values).toContain('old');
   });
 
-  it('lets a get of a key that is written all the time see what it met', () => {
+  it('returns the value a get first saw, even if the key is written continuously', () => {
     const one = cluster();
     const [writer, reader] = [one.client(0), one.client(0)];
     writer.send('SET', 'k', '0');
@@ -81,7 +81,7 @@ describe('a node with a disk', () => {
     expect(reader.replies).toEqual(['0']);
   });
 
-  it('answers requests with a quorum of their own from what is synced, too', () => {
+  it('also serves requests with a custom quorum from synced data only', () => {
     const one = cluster();
     const client = one.client(0);
     client.send('RKV.PUT', 'k', 'v', 'N', '3', 'W', '3');
@@ -94,7 +94,7 @@ describe('a node with a disk', () => {
     expect(client.replies[1]).toMatch(/^finished ok v node1/);
   });
 
-  it('keeps what it acknowledged when the power goes, and finds its partitions again', () => {
+  it('keeps acknowledged writes and its partitions across a power loss', () => {
     const one = cluster();
     const client = one.client(0);
     client.send('SET', 'k', 'kept');
@@ -112,7 +112,7 @@ describe('a node with a disk', () => {
     expect(after.replies).toEqual(['kept', 'nil']);
   });
 
-  it('issues versions above its former ones after a start with the clock set back', () => {
+  it('issues higher versions after a restart with the clock set back', () => {
     const one = cluster();
     one.client(0).send('SET', 'k', 'before');
     one.run(1000);
@@ -126,7 +126,7 @@ describe('a node with a disk', () => {
     expect(client.replies).toEqual(['OK', 'after']);
   });
 
-  it('calls a write uncertain when the sync fails, and takes no more', () => {
+  it('reports a write as uncertain when the sync fails, and rejects further writes', () => {
     const one = cluster();
     const client = one.client(0);
     client.send('SET', 'k', 'v');
@@ -138,7 +138,7 @@ describe('a node with a disk', () => {
     expect(client.replies.map((reply) => reply.split(' ')[0])).toEqual(['UNCERTAIN', 'UNAVAILABLE']);
   });
 
-  it('says that nothing was stored when the disk is full, and goes on when there is room', () => {
+  it('reports that nothing was stored when the disk is full, and recovers when there is space', () => {
     const one = cluster();
     const client = one.client(0);
     one.disks[0]!.isFull = true;
@@ -154,7 +154,7 @@ describe('a node with a disk', () => {
 });
 
 describe('a cluster with disks', () => {
-  it('loses nothing that it acknowledged when the power goes everywhere at once', () => {
+  it('loses no acknowledged write in a cluster-wide power loss', () => {
     const three = cluster({ nodes: 3, syncMs: (node) => 3 + 7 * node });
     const client = three.client(0);
     for (let i = 0; i < 300; i++) {
@@ -173,8 +173,8 @@ describe('a cluster with disks', () => {
   });
 });
 
-describe('a damaged record', () => {
-  /** Damages keys at node 1 until they are written again there. */
+describe('a corrupt record', () => {
+  /** Corrupts keys on node 1 until they are rewritten there. */
   function damageOnNode1() {
     const damaged = new Set<string>();
     const wrapStorage = (storage: Storage, node: number): Storage =>
@@ -202,7 +202,7 @@ describe('a damaged record', () => {
     return { damaged, wrapStorage };
   }
 
-  it('is never served: the get fails, is counted and told, and a write heals it', () => {
+  it('is never served: the get fails, is counted and logged, and a write heals it', () => {
     const { damaged, wrapStorage } = damageOnNode1();
     const one = cluster({ wrapStorage });
     const client = one.client(0);
@@ -226,7 +226,7 @@ describe('a damaged record', () => {
     ['RKV.GET', 'k', 'N', '3', 'R', '2'],
   ])('is answered for by the other replicas, and repaired from them: %s', (...command) => {
     const { damaged, wrapStorage } = damageOnNode1();
-    // A ring that the members divide, so that every key has three owners.
+    // Use a ring that divides evenly among the members, so every key has three owners.
     const four = cluster({ nodes: 4, wrapStorage });
     const client = four.client(1);
     const keys = ['k', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
@@ -240,7 +240,7 @@ describe('a damaged record', () => {
     const repaired = keys.length - damaged.size;
     expect(counter(four, 'corrupt_reads')).toBeGreaterThanOrEqual(repaired);
     expect(repaired).toBeGreaterThan(0);
-    // Those that are left have no copy at node 1.
+    // The remaining keys have no copy on node 1.
     const before = counter(four, 'corrupt_reads');
     for (const words of read) client.send(...words);
     four.run(3000);
@@ -248,8 +248,8 @@ describe('a damaged record', () => {
   });
 });
 
-describe('a member that is started again at once', () => {
-  it('serves reads and others at once, lets writes of its clients wait a moment, and fails none', () => {
+describe('a member that restarts immediately', () => {
+  it('serves reads and peers immediately, briefly delays client writes, and fails none', () => {
     for (const seed of [1, 2, 3]) {
       const three = cluster({ nodes: 3, seed, ringSize: 8, quorum: { n: 3, r: 2, w: 3 } });
       three.run(3000);
@@ -267,7 +267,7 @@ describe('a member that is started again at once', () => {
       second.sendBytes('DEL "other"\r\n');
       other.send('SET', 'from-another', 'v');
       three.run(200);
-      // The writer waits, whoever came before it in the same pipeline does not, and it counts as a replica.
+      // The write waits, but earlier commands in the pipeline do not, and the node counts as a replica.
       expect([client.replies, second.replies, other.replies]).toEqual([['before'], ['PONG'], ['OK', 'OK']]);
       three.run(2500);
       expect([client.replies, second.replies]).toEqual([
@@ -279,7 +279,7 @@ describe('a member that is started again at once', () => {
     }
   });
 
-  it('waits for nothing when it is alone, or when its clock was set back further than it reserves', () => {
+  it('does not wait when it is standalone, or its clock was set back further than it reserves', () => {
     for (const nodes of [1, 3]) {
       const some = cluster({ nodes });
       some.run(3000);
@@ -292,8 +292,8 @@ describe('a member that is started again at once', () => {
   });
 });
 
-describe('a data directory that is put back from a copy', () => {
-  /** Starts node 2 so many times, and then with the incarnation that its first restart had. */
+describe('a data directory restored from a backup', () => {
+  /** Starts node 2 the given number of times, then again with the incarnation of its first restart. */
   function warningsAfter(starts: number, seed: number) {
     const three = cluster({ nodes: 3, seed });
     const warnings = () => three.logs.filter(({ event }) => event === 'data-directory-older');

@@ -1,6 +1,6 @@
 /**
- * A cluster of eight, whose operators change it in many ways while it is written to: nothing acknowledged is lost
- * while data are handed over, and whatever operators do in whatever order, it comes to rest.
+ * An eight-member cluster under writes and many membership changes. Handoff loses no acknowledged write, and
+ * the cluster converges after any sequence of operator commands.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -9,12 +9,15 @@ import { nodeName } from '../ring/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
 const nodes = 8;
-/** The seed of the random operators; another one with RKV_OPERATOR_SEED, so many runs with RKV_OPERATOR_RUNS. */
+/**
+ * The seed for random operator commands. RKV_OPERATOR_SEED overrides it and RKV_OPERATOR_RUNS sets the number
+ * of runs.
+ */
 const operatorSeed = Number(process.env.RKV_OPERATOR_SEED ?? 20261125);
 const operatorRuns = Number(process.env.RKV_OPERATOR_RUNS ?? 6);
 
 describe('a cluster of eight', () => {
-  it('is spaced and balanced, and loses nothing while some leave, are replaced, and are replaced by force', () => {
+  it('is spaced and balanced, and loses nothing when members leave, are replaced or are force-replaced', () => {
     const cluster = new SimulatedCluster({ nodes: nodes + 2, seed: 8, areAlone: true, ringSize: 32 });
     for (let number = 1; number < nodes; number++) admin(cluster, number, 'RKV.JOIN', place(0));
     commit(cluster);
@@ -55,12 +58,12 @@ describe('a cluster of eight', () => {
     load.write(50);
     settle(cluster, [0, 1, 2, 3, 8, 9]);
     expect(ownedBy(cluster, 9).get(nodeName(name(9)))).toBe(lost);
-    // The one that stands for it has lost nothing, either: others have given it what they had.
+    // The replacement has lost nothing either, because the others sent it their copies.
     load.check(9);
     expectSpaced(cluster, 9);
   });
 
-  it('comes to rest, with one ring, whatever operators do while the network fails', () => {
+  it('converges on one ring after any operator commands under network faults', () => {
     fc.assert(
       fc.property(fc.nat(1000), fc.array(action, { minLength: 6, maxLength: 24 }), (seed, actions) => {
         const cluster = new SimulatedCluster({ nodes, seed, ringSize: 32 });
@@ -84,7 +87,7 @@ const verbs = [
 const node = fc.nat(nodes - 1);
 const action: fc.Arbitrary<Action> = fc.tuple(fc.constantFrom(...verbs), node, node, node, fc.nat(1500));
 
-/** What is refused, or asked at a node that stands still, is no problem; that it is never answered would be one. */
+/** A command may be rejected or go to a frozen node, but it must eventually get a reply. */
 function act(cluster: SimulatedCluster, [verb, at, of, other, ms]: Action): void {
   const asked = cluster.machines[at]!.isFrozen ? undefined : cluster.client(at);
   switch (verb) {
@@ -120,14 +123,14 @@ function act(cluster: SimulatedCluster, [verb, at, of, other, ms]: Action): void
   cluster.run(ms);
 }
 
-/** Every node is alone or in a cluster whose members all go by one ring, which nobody leaves and nothing moves in. */
+/** Every node is standalone or in a cluster that agrees on one ring, with no leaves or transfers pending. */
 function isAtRest(cluster: SimulatedCluster): boolean {
   return cluster.names.every((self, number) => {
     const own = cluster.node(number).clusterState;
     const { decision } = own;
     const quiet = membersWith(own, 'leaving', 'exiting', 'down').length === 0;
     if (!quiet || decision.transitions.length > 0 || !isRingReady(own)) return false;
-    // A join that nobody has committed stays staged.
+    // An uncommitted join stays staged.
     if (membersWith(own, 'joining').includes(self)) return true;
     const valid = membersWith(own, 'valid');
     if (!valid.includes(self) || decision.owners.some((owner) => !valid.includes(owner))) return false;
@@ -138,7 +141,7 @@ function isAtRest(cluster: SimulatedCluster): boolean {
   });
 }
 
-/** Writes keys from a node all the time, and knows what was acknowledged. */
+/** Writes keys continuously through a node and tracks the acknowledged writes. */
 class Load {
   readonly #cluster: SimulatedCluster;
   readonly #client: ReturnType<SimulatedCluster['client']>;
@@ -156,7 +159,7 @@ class Load {
     }
   }
 
-  /** Every acknowledged write can be read at a node; nearly all were acknowledged. */
+  /** Checks that a node returns every acknowledged write, and that nearly all writes were acknowledged. */
   check(number: number): void {
     this.#cluster.runUntil('all answers', () => this.#client.replies.length === this.#sent);
     const acknowledged = this.#client.replies.flatMap((reply, i) => (reply === 'OK' ? [i] : []));
@@ -168,7 +171,7 @@ class Load {
   }
 }
 
-/** Until these are the valid members, in the view of each, and nothing is on its way. */
+/** Runs until every node sees these as the valid members and no transfers are pending. */
 function settle(cluster: SimulatedCluster, numbers: readonly number[]): void {
   const expected = numbers.map(name).sort();
   cluster.runUntil(
@@ -184,7 +187,7 @@ function settle(cluster: SimulatedCluster, numbers: readonly number[]): void {
   );
 }
 
-/** No three neighbours of the ring, around its end too, have an owner twice. */
+/** Checks that no three adjacent partitions, including across the wrap, repeat an owner. */
 function expectSpaced(cluster: SimulatedCluster, number: number): void {
   const { owners } = cluster.node(number).clusterState.decision;
   for (const [i, owner] of owners.entries()) {
@@ -216,7 +219,7 @@ function name(number: number): string {
   return `node${number + 1}@127.0.0.1`;
 }
 
-/** Where a node's clients find it. */
+/** Returns a node's client address. */
 function place(number: number): string {
   return `127.0.0.1:${7001 + number}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Bytes that nobody would send: every command and every message between nodes, with bytes changed, cut out, doubled
- * and put in. Nothing may throw, and other clients are served on. A failure prints the seed; RKV_SEED replays it.
+ * Fuzzes every command and peer message by changing, removing, duplicating and inserting bytes. Nothing may
+ * throw, and other clients must still be served. A failure prints the seed, and RKV_SEED replays it.
  */
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
@@ -66,7 +66,7 @@ const corpus = commandSpecs
   );
 
 describe('mutated bytes', () => {
-  it('of clients end in answers or in the end of that client', () => {
+  it('from clients cause a reply or close that connection', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const good = cluster.client(0);
     let pings = 0;
@@ -94,7 +94,7 @@ describe('mutated bytes', () => {
     );
   }, 30_000);
 
-  it('of nodes are read as messages or refused, whatever is behind a right checksum', () => {
+  it('from nodes are parsed or rejected, even with a valid checksum', () => {
     const body = frames().subarray(frameHeaderBytes);
     fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 5 }), (changes) => {
@@ -122,7 +122,7 @@ describe('mutated bytes', () => {
   }, 30_000);
 });
 
-/** One frame with a message of every kind. */
+/** Builds one frame with a message of every type. */
 function frames(): Buffer {
   const writer = new FrameWriter((bytes) => crc32(bytes));
   const ref = { slot: 7, generation: 9 };

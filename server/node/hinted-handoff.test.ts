@@ -1,11 +1,11 @@
-/** Hinted handoff in whole nodes: what was written while a member was away comes back to it by itself. */
+/** Hinted handoff on full nodes: a member automatically receives the writes it missed while it was down. */
 import { describe, expect, it } from 'vitest';
 import { positionOf } from '../ring/index.js';
 import type { Storage } from '../storage/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
-describe('a cluster of which a member was away', () => {
-  it('gives it what it missed within two seconds, with no traffic, and keeps nothing at the fallbacks', () => {
+describe('a cluster after a member was down', () => {
+  it('delivers the missed writes within two seconds without traffic, and empties the fallbacks', () => {
     const { cluster, stored } = observedCluster(4, 1);
     const client = cluster.client(0);
     for (let i = 0; i < 50; i++) client.send('SET', `k${i}`, 'old');
@@ -29,7 +29,7 @@ describe('a cluster of which a member was away', () => {
     expect(cluster.logs.some(({ event, kind }) => event === 'handoff-sent' && kind === 'hinted')).toBe(true);
   });
 
-  it('loses no acknowledged write and brings back no delete, whatever is cut and frozen, and whenever', () => {
+  it('loses no acknowledged write and undoes no delete under any partitions and freezes', () => {
     for (let seed = 1; seed <= 8; seed++) {
       const { cluster, stored } = observedCluster(4, seed);
       cluster.form();
@@ -63,7 +63,8 @@ describe('a cluster of which a member was away', () => {
       for (const [node, position, key] of stored())
         expect(cluster.ring.owners[position], `seed ${seed}: ${key} at node ${node}`).toBe(node);
       for (const [key, writes] of written) {
-        // One client, one connection: the last acknowledged write, or one behind it that failed, is the newest.
+        // With one client on one connection, the newest value is the last acknowledged write or a later
+        // failed one.
         const last = writes.findLastIndex(({ isAcknowledged }) => isAcknowledged);
         if (last < 0) continue;
         const possible = writes.slice(last).map(({ value }) => value);
@@ -82,7 +83,7 @@ function isDrained(cluster: SimulatedCluster): boolean {
 
 type Stored = [node: number, position: number, key: string, value: string | undefined, version: Buffer];
 
-/** A cluster, and what its storages hold. */
+/** Creates a cluster and exposes the contents of its storages. */
 function observedCluster(nodes: number, seed: number) {
   const storages = new Map<string, Storage>();
   const cluster = new SimulatedCluster({

@@ -1,6 +1,6 @@
 /**
- * A link that is never silent and later and later is ended: nothing that it carries takes effect long after it was
- * sent.
+ * A link with growing latency is closed even if it is never silent, so no message takes effect long after it
+ * was sent.
  */
 import { describe, expect, it } from 'vitest';
 import { Observation } from '../testing/simulation/cluster/observation.js';
@@ -8,7 +8,7 @@ import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluste
 
 const [suspectMs, lateMs] = [2000, 3000];
 
-/** Two nodes that write and hear of each other all the time, while one way between them takes ever longer. */
+/** Two nodes exchange writes continuously while the latency in one direction keeps growing. */
 function slowDown(seed: number) {
   const ages: number[] = [];
   const observation = new Observation({
@@ -34,8 +34,8 @@ function slowDown(seed: number) {
   return { cluster, ages };
 }
 
-describe('a link that is late', () => {
-  it('and never silent is ended, and what it carries is never older than it may be', () => {
+describe('a delayed link', () => {
+  it('is closed even if never silent, and delivers no message past the age limit', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const { cluster, ages } = slowDown(seed);
       const reasons = cluster.logs.filter(({ event }) => event === 'link-down').map(({ reason }) => reason);
@@ -47,7 +47,7 @@ describe('a link that is late', () => {
     }
   });
 
-  it('for no longer than that is kept', () => {
+  it('stays open within the limit', () => {
     const cluster = new SimulatedCluster({
       nodes: 2,
       seed: 1,

@@ -1,11 +1,11 @@
-/** A member that has lost its data and is started as before, so that it knows nothing of its cluster. */
+/** A member that lost its data and restarts with the same command, so it knows nothing about its cluster. */
 import { describe, expect, it } from 'vitest';
 import { admin, ask, commit, joinAll, names, settle } from '../testing/simulation/cluster/operators.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
 const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
 
-/** Three nodes that have joined one after the other, with keys. */
+/** Creates three nodes that joined one by one, with keys. */
 function joined(seed: number): SimulatedCluster {
   const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true, syncMs: () => 1 });
   joinAll(cluster, 3);
@@ -15,8 +15,8 @@ function joined(seed: number): SimulatedCluster {
   return cluster;
 }
 
-describe('a member that has lost its data, and begins alone', () => {
-  it('is taken back by its cluster and refilled, whichever member it was', () => {
+describe('a member that lost its data and starts standalone', () => {
+  it('is readmitted and repaired by its cluster, whichever member it was', () => {
     for (const lost of [0, 1, 2]) {
       const cluster = joined(lost + 1);
       cluster.wipe(lost);
@@ -37,7 +37,7 @@ describe('a member that has lost its data, and begins alone', () => {
     }
   });
 
-  it('takes the size of the ring that its cluster has by then', () => {
+  it("adopts the cluster's current ring size", () => {
     const cluster = joined(4);
     admin(cluster, 0, 'RKV.RESIZE', '32');
     commit(cluster, 0);
@@ -50,7 +50,7 @@ describe('a member that has lost its data, and begins alone', () => {
     expect(admin(cluster, 2, 'GET', 'k7')).toBe('v');
   });
 
-  it('brings along what clients have written to it before its cluster came', () => {
+  it('keeps client writes made before its cluster reached it', () => {
     const cluster = joined(5);
     cluster.wipe(2);
     for (const other of [0, 1]) cluster.cut(other, 2);
@@ -62,7 +62,7 @@ describe('a member that has lost its data, and begins alone', () => {
     cluster.runUntil('it is everywhere', () => admin(cluster, 0, 'GET', 'meanwhile') === 'w');
   });
 
-  it('stays alone if it was removed', () => {
+  it('stays standalone if it was removed', () => {
     const cluster = joined(6);
     cluster.wipe(2);
     cluster.run(100);

@@ -14,7 +14,7 @@ import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluste
 
 const seeds = [1, 2, 3];
 
-/** Writes keys from some node all the time, and knows which writes were acknowledged. */
+/** Writes keys continuously through some node and tracks the acknowledged writes. */
 class Load {
   readonly #cluster: SimulatedCluster;
   readonly #client: SimulatedClient;
@@ -37,7 +37,7 @@ class Load {
       if (this.#client.replies[this.#seen] === 'OK') this.acknowledged.add(this.#seen);
   }
 
-  /** Every acknowledged write can be read at a node. */
+  /** Checks that a node returns every acknowledged write. */
   check(number: number): void {
     this.#cluster.runUntil('all answers', () => this.#client.replies.length === this.#sent);
     this.write(0);
@@ -49,7 +49,7 @@ class Load {
 }
 
 describe('a formed cluster under load', () => {
-  it('grows by a member and loses one again, and no acknowledged write', () => {
+  it('adds and removes a member without losing an acknowledged write', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       admin(cluster, 1, 'RKV.JOIN', '127.0.0.1:7001');
@@ -72,19 +72,19 @@ describe('a formed cluster under load', () => {
       untilStatuses(cluster, [1], '2:joining');
       load.check(0);
       load.check(2);
-      // The one that left is alone, and its vnodes have nothing that they should have handed over.
+      // The node that left is standalone, and its vnodes hold nothing they should have handed off.
       expect(cluster.node(1).ring.members).toEqual([names[1]]);
     }
   });
 
-  it('lets a member go that ended when it had handed everything over, whatever it has not seen since', () => {
+  it('removes a member that stopped after handing everything off, even if it missed later changes', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed });
       cluster.form();
       admin(cluster, 0, 'RKV.LEAVE', names[3]);
       commit(cluster, 0);
       cluster.runUntil('it has handed over', () => statuses(cluster, 3).includes('4:exiting'));
-      // The claimant would let it go within milliseconds.
+      // The claimant would remove it within milliseconds.
       cluster.freeze(0);
       cluster.runUntil('others have heard of it', () => statuses(cluster, 1).includes('4:exiting'));
       cluster.crash(3);
@@ -94,7 +94,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('gets another claimant when its own dies, with what was staged, and takes the old one back', () => {
+  it('replaces a crashed claimant, keeps the staged changes, and readmits the old claimant', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed });
       cluster.form();
@@ -119,7 +119,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('goes on without a member that is marked as down, and takes it back by itself', () => {
+  it('proceeds without a member that is marked down, and readmits it automatically', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed });
       cluster.form();
@@ -139,7 +139,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('takes a member back that has lost its memory and joins again, and sends it what it had', () => {
+  it('readmits and repairs a member that lost its state and rejoins', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, areAlone: true });
       joinAll(cluster, 3);
@@ -155,7 +155,7 @@ describe('a formed cluster under load', () => {
       expect(admin(cluster, 2, 'RKV.JOIN', '127.0.0.1:7001')).toBe(
         `Success: '${names[2]}' has rejoined the cluster of '${names[0]}' and is receiving its data`,
       );
-      // No commit, and no look of the members at each other's trees: it asks at once.
+      // No commit or anti-entropy round is needed: it requests a repair immediately.
       untilStatuses(cluster, [0, 1, 2], '1:valid 2:valid 3:valid');
       cluster.runUntil('it has everything', () =>
         cluster.logs.some(({ node, event }) => node === 2 && event === 'refill-done'),
@@ -165,7 +165,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('removes a dead member by force, and tells it so when it comes back', () => {
+  it('force-removes a dead member, and informs it when it returns', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed });
       cluster.form();
@@ -192,7 +192,7 @@ describe('a formed cluster under load', () => {
     }
   });
 
-  it('gives all that one member has to another that replaces it', () => {
+  it('moves all data of a member to its replacement', () => {
     for (const seed of seeds) {
       const cluster = new SimulatedCluster({ nodes: 4, seed, areAlone: true });
       joinAll(cluster, 3);

@@ -1,11 +1,11 @@
-/** Requests that name what they may rely on: strict, atomic, primaries and nodes. */
+/** Requests with explicit consistency options: strict, atomic, primaries and nodes. */
 import { expect, it } from 'vitest';
 import type { SimulatedClient } from '../testing/simulation/cluster/simulated-client.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
 const keys = Array.from({ length: 60 }, (_, i) => `k${i}`);
 
-/** The distinct replies to a command for each of the keys, without nodes and partitions. */
+/** Runs a command for each key and returns the distinct replies, without node and partition names. */
 function replies(cluster: SimulatedCluster, client: SimulatedClient, command: string): Set<string> {
   const before = client.replies.length;
   const [name = '', ...words] = command.split(' ');
@@ -42,7 +42,7 @@ it('strict and atomic requests count members, and only primaries', () => {
   );
   four.crash(3);
   four.run(100);
-  // A fallback stands in for the dead one where it counts, and not elsewhere.
+  // A fallback replaces the dead member only where fallbacks count.
   expect(replies(four, client, 'RKV.PUT w N 3 W 3')).toEqual(new Set(['finished ok; ok; ok;']));
   for (const command of ['W 3 CONSISTENCY strict', 'W 3 PW 3', 'W 3 CONSISTENCY atomic'])
     expect(
@@ -62,7 +62,7 @@ it('node confirms are distinct nodes', () => {
   );
 });
 
-it('an atomic write that ends before its second phase has certainly done nothing', () => {
+it('an atomic write that fails before its second phase has no effect', () => {
   const cluster = formed(4);
   const client = cluster.client(0);
   cluster.freeze(1);

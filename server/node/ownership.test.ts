@@ -1,10 +1,10 @@
-/** Whole nodes join and leave while they hold data and serve requests: nothing acknowledged is lost. */
+/** Full nodes join and leave while they hold data and serve requests. No acknowledged write is lost. */
 import { describe, expect, it } from 'vitest';
 import type { SimulatedClient } from '../testing/simulation/cluster/simulated-client.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
 describe('nodes that hold data', () => {
-  it('serve what each of them had, at any of them, when they have become one cluster', () => {
+  it('serve all their keys from any node after they form a cluster', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, areAlone: true });
     const clients = [0, 1, 2].map((number) => cluster.client(number));
     clients.forEach((client, number) => {
@@ -21,7 +21,7 @@ describe('nodes that hold data', () => {
           expect(ask(cluster, client, 'GET', `node${number}-k${i}`), `at node ${at}`).toBe(`v${number}-${i}`);
   });
 
-  it('lose no acknowledged write while members join, leave and are cut off under load', () => {
+  it('lose no acknowledged write while members join, leave and are partitioned under load', () => {
     for (let seed = 1; seed <= 6; seed++) {
       const cluster = new SimulatedCluster({ nodes: 5, seed, areAlone: true });
       for (const number of [1, 2]) admin(cluster, number, 'RKV.JOIN', '127.0.0.1:7001');
@@ -38,7 +38,7 @@ describe('nodes that hold data', () => {
       for (const number of [3, 4]) admin(cluster, number, 'RKV.JOIN', '127.0.0.1:7001');
       changes(cluster);
       step(300 + seed * 50);
-      // Two that exchange partitions lose each other, while the ring changes.
+      // Two nodes that exchange partitions are disconnected while the ring changes.
       cluster.cut(1 + (seed % 2), 3);
       step(2500);
       cluster.heal();
@@ -57,7 +57,7 @@ describe('nodes that hold data', () => {
   });
 
   // Found in the log of npm run sim -- --seed 84385857387783: after each vote the partition was sent back whole.
-  it('send what atomic writes bring them to nobody while partitions come to them', () => {
+  it('do not hand back atomic writes while they are receiving partitions', () => {
     const cluster = new SimulatedCluster({
       nodes: 4,
       members: 3,
@@ -85,7 +85,7 @@ describe('nodes that hold data', () => {
   });
 });
 
-/** Writes and deletes of one client, which waits for nothing. */
+/** Writes and deletes from one client that does not wait for replies. */
 class Load {
   readonly client: SimulatedClient;
   readonly sent: { key: string; value: string }[] = [];
@@ -107,7 +107,7 @@ class Load {
     }
   }
 
-  /** What a key may hold in the end: its last acknowledged write, or one behind that, which may have had effect. */
+  /** A key's allowed final values: its last acknowledged write, or a later one that may have been applied. */
   possible(): Map<string, string[]> {
     const byKey = new Map<string, string[]>();
     this.sent.forEach(({ key, value }, i) => {
@@ -130,17 +130,17 @@ function admin(cluster: SimulatedCluster, number: number, ...words: string[]): s
   return ask(cluster, cluster.client(number), ...words);
 }
 
-/** Plans and commits what is staged. */
+/** Plans and commits the staged changes. */
 function changes(cluster: SimulatedCluster): void {
   admin(cluster, 0, 'RKV.PLAN');
   expect(admin(cluster, 0, 'RKV.COMMIT')).toBe('Cluster changes committed');
 }
 
-/** Nothing is pending, and nobody holds what is another's. */
+/** Nothing is pending, and no node holds another node's data. */
 function isSettled(cluster: SimulatedCluster): boolean {
   return cluster.machines.every(({ node }) => {
     const { decision, members } = node!.clusterState;
-    // One that has left serves nobody, and has nothing left to hand over.
+    // A node that has left serves no clients and has nothing left to hand off.
     if (members.size === 1) return node!.transfers().length === 0;
     const isQuiet = [...members.values()].every(({ status }) => status === 'valid' || status === 'invalid');
     return decision.transitions.length === 0 && isQuiet && node!.transfers().length === 0 && node!.isReady;

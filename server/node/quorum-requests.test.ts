@@ -11,7 +11,7 @@ function answer(cluster: SimulatedCluster, client: SimulatedClient, ...words: st
   return client.replies[before]!;
 }
 
-describe('a request with a quorum of its own', () => {
+describe('a request with a custom quorum', () => {
   it('is answered by three partitions of one node, as in the tutorial', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1, ringSize: 64 });
     const client = cluster.client(0);
@@ -32,7 +32,7 @@ describe('a request with a quorum of its own', () => {
     expect(new Set(partitions).size).toBe(3);
   });
 
-  it('says in one sentence what is wrong with its options', () => {
+  it('reports invalid options in one line', () => {
     const client = new SimulatedCluster({ nodes: 1, seed: 1 }).client(0);
     for (const options of [
       'N',
@@ -90,7 +90,7 @@ describe('a request with a quorum of its own', () => {
     }
   });
 
-  it('never counts an error: members that go down leave it insufficient, silent ones run into its deadline', () => {
+  it('never counts an error: down members make it insufficient, silent ones make it time out', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 4 });
     cluster.form();
     const client = cluster.client(0);
@@ -110,7 +110,7 @@ describe('a request with a quorum of its own', () => {
     expect(client.replies).toHaveLength(2);
   });
 
-  it('says BUSY at the limit of those that wait, and errs where values have no room', () => {
+  it('returns BUSY at the pending limit, and fails when there is no space for values', () => {
     const limits = { quorumRequestsMax: 2, quorumValueBytesMax: 2000 };
     const cluster = new SimulatedCluster({ nodes: 3, seed: 5, limits });
     cluster.form();

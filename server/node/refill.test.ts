@@ -1,11 +1,14 @@
-/** Nodes that lose their memory, in whole clusters: the figure, and what a read may say meanwhile. */
+/**
+ * Nodes that lose their in-memory data in a full cluster: how many keys survive, and what reads return during
+ * repair.
+ */
 import { describe, expect, it } from 'vitest';
 import { partitionId, partitionName } from '../ring/index.js';
 import type { Storage } from '../storage/index.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
-describe('a cluster in memory, n=3 w=3', () => {
-  it('has 3,000 of 3,000 keys left when each of three nodes was killed and came back empty, a minute apart', () => {
+describe('an in-memory cluster, n=3 w=3', () => {
+  it('keeps 3,000 of 3,000 keys when each of three nodes restarts empty, a minute apart', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 1, quorum: { n: 3, r: 2, w: 3 } });
     cluster.form();
     const keys = Array.from({ length: 3000 }, (_, i) => `key${i}`);
@@ -31,7 +34,7 @@ describe('a cluster in memory, n=3 w=3', () => {
 });
 
 describe('an operator', () => {
-  it('has replicas compared and repaired, and is told the outcome', () => {
+  it('compares and repairs replicas, and reports the outcome', () => {
     const storages = new Map<string, Storage>();
     const cluster = new SimulatedCluster({
       nodes: 3,
@@ -71,8 +74,8 @@ describe('an operator', () => {
   });
 });
 
-describe('a node that came back empty', () => {
-  it('never makes a read miss what was acknowledged, while it is refilled and after', () => {
+describe('a node that restarted empty', () => {
+  it('never causes a read to miss an acknowledged write, during or after repair', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = new SimulatedCluster({ nodes: 4, seed, quorum: { n: 3, r: 2, w: 2 } });
       cluster.form();

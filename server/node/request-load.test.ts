@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RequestLoad } from './request-load.js';
 
-/** So many events in each of 40 ticks of 25 ms; returns when it was busy. */
+/** Feeds the given number of events into each of 40 ticks of 25 ms. Returns when it was busy. */
 function busyAt(load: RequestLoad, fromMs: number, eventsPerTick: number): number[] {
   const busy: number[] = [];
   for (let nowMs = fromMs; nowMs < fromMs + 1000; nowMs += 25) {
@@ -12,7 +12,7 @@ function busyAt(load: RequestLoad, fromMs: number, eventsPerTick: number): numbe
   return busy;
 }
 
-it('takes a monitor for no load, and a load for one until a moment after it', () => {
+it('ignores monitoring traffic, and reports load until shortly after it ends', () => {
   const load = new RequestLoad();
   expect(busyAt(load, 0, 5)).toEqual([]);
   expect(busyAt(load, 1000, 25)).toHaveLength(38);

@@ -1,4 +1,4 @@
-/** A ring that is resized, in whole simulated clusters: while requests go on, and given up on the way. */
+/** Ring resizes in full simulated clusters, under load and aborted midway. */
 import { describe, expect, it } from 'vitest';
 import { isRingReady } from '../membership/index.js';
 import { ringSizeOf } from '../ring/index.js';
@@ -10,7 +10,7 @@ import {
 const keys = Array.from({ length: 400 }, (_, i) => `key${i}`);
 
 describe('a cluster whose ring is resized', () => {
-  it('serves all keys before, meanwhile and afterwards, up and down', () => {
+  it('serves all keys before, during and after growing and shrinking', () => {
     const { cluster, ask, settle } = started({ ringSize: 16 });
     for (const key of keys) ask('SET', key, `${key} 0`);
     let round = 0;
@@ -39,8 +39,8 @@ describe('a cluster whose ring is resized', () => {
     }
   });
 
-  // Found by npm run sim -- --seed 430122 --minutes 0.5: they were deleted where they were.
-  it('loses no key of which a copy is left when a member comes back without its data, and denies none', () => {
+  // Found by npm run sim -- --seed 430122 --minutes 0.5: the remaining copies were deleted.
+  it('loses and hides no key with a surviving copy when a member restarts without its data', () => {
     for (const seed of [1, 2, 3]) {
       const { cluster, ask, settle } = started({
         seed,
@@ -56,7 +56,7 @@ describe('a cluster whose ring is resized', () => {
       cluster.run(20 * seed);
       cluster.crash(3);
       const left = keys.filter((key) => cluster.survey.copies(key).length > 0);
-      // Of the others the ring that serves has lost its copy: the next one brings them back.
+      // For the other keys, the active ring has lost its copy. The next ring restores them.
       const served = keys.filter((key) => [0, 1, 2].some((node) => copiesAt(cluster, node, key, 16) > 0));
       expect(served.length).toBeLessThan(left.length);
       cluster.restart(3);
@@ -72,8 +72,9 @@ describe('a cluster whose ring is resized', () => {
     }
   });
 
-  // Found by npm run sim -- --seed 84786626675972 --minutes 1: its vnodes waited for a refill that had been given up.
-  it('reads from a member that began with the ring that the others were on their way to', () => {
+  // Found by npm run sim -- --seed 84786626675972 --minutes 1: its vnodes waited for a repair that had been
+  // abandoned.
+  it('reads from a member that started with the ring that the others were resizing to', () => {
     const { cluster, ask, settle } = started({ ringSize: 16, quorum: { n: 3, r: 3, w: 2 } });
     for (const key of keys) ask('SET', key, `of ${key}`);
     const resize = (size: number) => {

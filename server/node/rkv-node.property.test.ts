@@ -1,4 +1,4 @@
-/** What must hold of a node whatever its clients send, and of a cluster whatever befalls it. */
+/** Properties of a node under arbitrary client input, and of a cluster under arbitrary faults. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandSpecs } from '../commands/command-specs.js';
@@ -27,7 +27,7 @@ const word = fc.oneof(
   fc.string({ maxLength: 8 }),
 );
 const command = fc.tuple(
-  // QUIT ends the connection, which has a test of its own.
+  // QUIT closes the connection and has its own test.
   fc.constantFrom(
     ...commandSpecs.map(({ name }) => name).filter((name) => name !== 'quit' && name !== 'hello'),
     'nonsense',
@@ -65,7 +65,7 @@ describe('a node', () => {
     );
   });
 
-  it('answers QUIT last of all, and then closes', () => {
+  it('replies to QUIT last, and then closes', () => {
     const client = new SimulatedCluster({ nodes: 1, seed: 1 }).client(0);
     client.sendBytes('SET k v\r\nQUIT\r\nGET k\r\n');
     expect(client.replies).toEqual(['OK', 'OK']);
@@ -74,8 +74,8 @@ describe('a node', () => {
 });
 
 describe('a cluster', () => {
-  // No node that serves clients crashes here: such clients have lost their connection, and know it.
-  it('gives every request one answer within its deadline, through crashes, freezes and cuts', () => {
+  // Nodes that serve clients do not crash here, because their clients would simply see a closed connection.
+  it('replies to every request once within its deadline, through crashes, freezes and partitions', () => {
     for (let seed = 1; seed <= 60; seed++) {
       const cluster = new SimulatedCluster({
         nodes: 4,
@@ -95,7 +95,7 @@ describe('a cluster', () => {
       }
       cluster.thaw(3);
       cluster.heal();
-      // The longest that any request may take, and a tick.
+      // The maximum request time plus one tick.
       cluster.run(3000 + 50);
       clients.forEach((client, i) => {
         expect(client.replies.length, `seed ${seed}`).toBe(sent[i]);
@@ -115,7 +115,9 @@ function sendSome(client: SimulatedClient, salt: number): number {
   return 15;
 }
 
-/** What happens at each step: node 2 crashes and comes back, node 3 freezes and thaws, links are cut and heal. */
+/**
+ * The faults at each step: node 2 crashes and restarts, node 3 freezes and resumes, and links fail and heal.
+ */
 function faultsOf(cluster: SimulatedCluster, seed: number): (step: number) => void {
   let [isDown, isFrozen] = [false, false];
   return (step) => {

@@ -7,8 +7,8 @@ const [oneCopy, twoOfThree] = [
   { n: 3, r: 2, w: 2 },
 ];
 
-describe('a node alone', () => {
-  it('answers at once, without any other event', () => {
+describe('a standalone node', () => {
+  it('replies immediately, without any other event', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const client = cluster.client(0);
     client.send('SET', 'k', 'v');
@@ -19,7 +19,7 @@ describe('a node alone', () => {
     expect(client.replies).toEqual(['OK', 'v', '2', '1', 'nil']);
   });
 
-  it('answers ping from the vnode that the ring gives the key', () => {
+  it('answers ping from the vnode that owns the key', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1, ringSize: 64 });
     const client = cluster.client(0);
     client.send('RKV.PING', '1');
@@ -28,7 +28,7 @@ describe('a node alone', () => {
     ]);
   });
 
-  it('tells of broken bytes, closes that client, and goes on with the others', () => {
+  it('reports malformed input, closes that client, and keeps serving others', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
     const [bad, good] = [cluster.client(0), cluster.client(0)];
     bad.sendBytes('*1\r\n$4\r\nPING\r\n*1\r\n:4\r\n*1\r\n$4\r\nPING\r\n');
@@ -38,7 +38,7 @@ describe('a node alone', () => {
     expect(good.replies).toEqual(['PONG']);
   });
 
-  it('reads no further from a client that does not take its replies, and loses nothing', () => {
+  it('pauses a client that does not read its replies, and loses nothing', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1, limits: { clientOutputBytesFlush: 1000 } });
     const client = cluster.client(0);
     client.send('SET', 'k', 'x'.repeat(1000));
@@ -54,7 +54,7 @@ describe('a node alone', () => {
 });
 
 describe('three nodes', () => {
-  it('give at any node what was put at another', () => {
+  it('return at any node what was written at another', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, quorum: twoOfThree });
       cluster.form();
@@ -86,7 +86,7 @@ describe('three nodes', () => {
     }
   });
 
-  it('go on when one of them crashes: no request fails, and no write is lost', () => {
+  it('keep working when one crashes: no request fails and no write is lost', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = new SimulatedCluster({ nodes: 3, seed, quorum: twoOfThree });
       cluster.form();
@@ -105,7 +105,7 @@ describe('three nodes', () => {
       client.replies.forEach((reply, i) => {
         if (reply === 'OK') acknowledged.add(i);
       });
-      // Where the ring wraps, two members hold all three copies: a fallback stands in for the dead one.
+      // Where the ring wraps, two members hold all three copies, so a fallback replaces the dead one.
       expect(new Set(client.replies)).toEqual(new Set(['OK']));
       const reader = cluster.client(1);
       for (const i of acknowledged) reader.send('GET', `k${i}`);
@@ -114,7 +114,7 @@ describe('three nodes', () => {
     }
   });
 
-  it('see each other again after a crash and a restart', () => {
+  it('reconnect after a crash and a restart', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 7 });
     cluster.form();
     cluster.crash(1);
@@ -124,7 +124,7 @@ describe('three nodes', () => {
     cluster.form();
   });
 
-  it('suspect nobody when they all stood still: what was not heard may wait to be read', () => {
+  it('suspect no member after all were paused, since heartbeats may be waiting unread', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 7 });
     cluster.form();
     const logged = cluster.logs.length;
@@ -136,7 +136,7 @@ describe('three nodes', () => {
     expect(events.filter((event) => event === 'link-down')).toEqual([]);
   });
 
-  it('find a frozen member by its silence, and see it again when it thaws', () => {
+  it('detect a frozen member by timeout, and see it again when it resumes', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 8 });
     cluster.form();
     cluster.freeze(1);
@@ -150,7 +150,7 @@ describe('three nodes', () => {
     cluster.form();
   });
 
-  it('tell a write whose fate is unknown from one that was not tried', () => {
+  it('distinguish a write with an unknown outcome from one that was not attempted', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 9, quorum: { n: 3, r: 3, w: 3 } });
     cluster.form();
     const client = cluster.client(0);
@@ -163,7 +163,7 @@ describe('three nodes', () => {
       /^UNCERTAIN only 1 of the 3 required members replied.*may still take effect/,
     );
     expect(client.replies[1]).toMatch(/^UNAVAILABLE only 1 of the 3 required members replied/);
-    // The two others need not be suspected in the same moment.
+    // The other two members may be suspected at different times.
     cluster.run(500);
     client.send('SET', 'k', 'v');
     expect(client.replies[2]).toMatch(
@@ -176,7 +176,7 @@ describe('three nodes', () => {
     expect(client.replies[3]).toBe('OK');
   });
 
-  it('let fallbacks stand in with one copy and its owner down', () => {
+  it('use fallbacks when there is one copy and its owner is down', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 10, quorum: oneCopy });
     cluster.form();
     cluster.crash(1);
@@ -190,7 +190,7 @@ describe('three nodes', () => {
     expect(client.replies).toEqual(new Array(30).fill('OK'));
   });
 
-  it('refuse a node of another cluster, with a reason', () => {
+  it('reject a node of another cluster, with a reason', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 11, clusterIds: { 2: 'other' } });
     cluster.run(3000);
     expect(cluster.node(0).isReady).toBe(false);
@@ -201,7 +201,7 @@ describe('three nodes', () => {
     );
   });
 
-  it('say BUSY at the limit of waiting requests, having done nothing', () => {
+  it('return BUSY at the pending request limit, without any effect', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 12, limits: { requestsMax: 4 } });
     cluster.form();
     const client = cluster.client(0);
@@ -211,7 +211,7 @@ describe('three nodes', () => {
     expect(client.replies.filter((reply) => reply.startsWith('BUSY'))).toHaveLength(6);
   });
 
-  it('hold a client back that waits for too many replies, and answer everything in order', () => {
+  it('pause a client with too many pending replies, and answer everything in order', () => {
     const cluster = new SimulatedCluster({ nodes: 3, seed: 13, limits: { clientRepliesMax: 8 } });
     cluster.form();
     const client = cluster.client(0);
@@ -227,7 +227,7 @@ describe('three nodes', () => {
     );
   });
 
-  it('run the same way again from the same seed', () => {
+  it('run deterministically from the same seed', () => {
     const trace = () => {
       const cluster = new SimulatedCluster({ nodes: 3, seed: 99 });
       cluster.form();

@@ -1,4 +1,4 @@
-/** Members that are restarted one after the other, each as soon as the last one says that it is ready. */
+/** Members are restarted one at a time, each as soon as the previous one reports ready. */
 import { expect, it } from 'vitest';
 import { admin } from '../testing/simulation/cluster/operators.js';
 import type { SimulatedClient } from '../testing/simulation/cluster/simulated-client.js';
@@ -28,13 +28,13 @@ it('a rolling restart has no stale read and no error, if each member waits until
       cluster.run(50);
       const writer = cluster.client(next);
       expect(new Set(replies(cluster, writer, (key) => ['SET', key, `${round}`]))).toEqual(new Set(['OK']));
-      // The others have what they should serve, and can answer.
+      // The others hold their data and can reply.
       expect([becauseOf(cluster, next), becauseOf(cluster, other)]).toEqual([undefined, undefined]);
       cluster.restart(restarted);
       expect(becauseOf(cluster, restarted)).toBeDefined();
       cluster.runUntil('it is ready', () => becauseOf(cluster, restarted) === undefined);
       cluster.crash(next);
-      // Only until that is noticed: nobody else could hand anything over.
+      // Only until that is detected, since no other member could hand anything off.
       cluster.run(5);
       const read = replies(cluster, cluster.client(restarted), (key) => ['GET', key]);
       expect(new Set(read)).toEqual(new Set([`${round}`]));
@@ -46,7 +46,7 @@ it('a rolling restart has no stale read and no error, if each member waits until
   }
 });
 
-it('an operator is told when the next member may be restarted', () => {
+it('reports when the next member can be restarted', () => {
   const cluster = new SimulatedCluster({ nodes: 3, seed: 5, syncMs: () => 1 });
   cluster.form();
   const isYes = () => admin(cluster, 0, 'RKV.MAY-RESTART').startsWith('Yes: all members are up');
@@ -62,7 +62,7 @@ it('an operator is told when the next member may be restarted', () => {
   );
 });
 
-it('a member that has reached nobody for a while is not ready before it has what others took for it', () => {
+it('an isolated member is not ready until it has received its hinted writes', () => {
   const cluster = new SimulatedCluster({ nodes: 3, seed: 4 });
   cluster.form();
   cluster.runUntil('it is ready', () => becauseOf(cluster, 2) === undefined);

@@ -1,4 +1,4 @@
-/** A cluster of fewer members than n keeps one copy for each of them, and finds nothing amiss in that. */
+/** A cluster with fewer than n members keeps one copy per member and treats that as healthy. */
 import { expect, it } from 'vitest';
 import { admin, commit } from '../testing/simulation/cluster/operators.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
@@ -27,7 +27,7 @@ it.each([1, 2])(
   },
 );
 
-it('a cluster of two has each acknowledged write at both members, also while partitions still move', () => {
+it('a two-member cluster has each acknowledged write on both members, even while partitions move', () => {
   const cluster = new SimulatedCluster({ nodes: 3, seed: 1, ringSize: 8, handoffLimits: { outgoingMax: 0 } });
   cluster.form();
   admin(cluster, 0, 'RKV.FORCE-REMOVE', cluster.nameOf(1));

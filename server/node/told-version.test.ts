@@ -1,4 +1,4 @@
-/** VERSION: which write a get has seen, and of a key that is gone, which delete. */
+/** VERSION reports which write a get saw or, for a deleted key, which delete. */
 import { expect, it } from 'vitest';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 

@@ -1,4 +1,4 @@
-/** Values that end, and changes that depend on what is there, on simulated clusters. */
+/** Expiring values and conditional updates on simulated clusters. */
 import { describe, expect, it } from 'vitest';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
@@ -18,8 +18,8 @@ function ask(cluster: SimulatedCluster, node: number, ...words: string[]): strin
   return client.replies[0]!;
 }
 
-describe('a value that ends', () => {
-  it('is there until then, and then nowhere, at every node', () => {
+describe('an expiring value', () => {
+  it('exists until it expires, and then on no node', () => {
     const cluster = three(1);
     ask(cluster, 0, 'SET', 'k', 'old');
     ask(cluster, 0, 'SET', 'k', 'v', 'PX', '10000');
@@ -35,7 +35,7 @@ describe('a value that ends', () => {
     expect(ask(cluster, 2, 'DEL', 'k')).toBe('0');
   });
 
-  it('stays when it is written again without an end, and in atomic clusters ends as well', () => {
+  it('persists when rewritten without an expiry, and also expires in atomic clusters', () => {
     const cluster = three(2, 'atomic');
     expect(ask(cluster, 0, 'SET', 'k', 'v', 'EX', '10')).toBe('OK');
     expect(ask(cluster, 1, 'TTL', 'k')).toBe('10');
@@ -46,7 +46,7 @@ describe('a value that ends', () => {
     expect(ask(cluster, 0, 'DEL', 'k')).toBe('0');
   });
 
-  it('keeps its end at a node that was away when it was written', () => {
+  it('keeps its expiry on a node that was down when it was written', () => {
     const cluster = three(3);
     cluster.crash(2);
     cluster.run(3000);
@@ -59,8 +59,8 @@ describe('a value that ends', () => {
   });
 });
 
-describe('changes that depend on what is there', () => {
-  it('come one after the other, through whatever nodes', () => {
+describe('conditional updates', () => {
+  it('are serialized, through any node', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = three(seed, seed % 2 === 0 ? 'sloppy' : 'strict');
       const clients = Array.from({ length: 12 }, (_, i) => cluster.client(i % 3));
@@ -71,7 +71,7 @@ describe('changes that depend on what is there', () => {
       const winners = clients.flatMap(({ replies }, i) => (replies[0] === 'OK' ? [`v${i}`] : []));
       expect(winners).toHaveLength(1);
       expect(ask(cluster, 1, 'GET', 'lock')).toBe(winners[0]);
-      // Each is told the value of the one before, so that all values but the last are told once.
+      // Each update returns the previous value, so every value except the last is returned once.
       clients.forEach((client, i) => {
         client.send('SET', 'chain', `v${i}`, 'GET');
       });
@@ -81,7 +81,7 @@ describe('changes that depend on what is there', () => {
     }
   });
 
-  it('keep or change when a value ends', () => {
+  it('keep or change the expiry', () => {
     const cluster = three(4);
     ask(cluster, 0, 'SET', 'k', 'v', 'EX', '100');
     expect(ask(cluster, 1, 'SET', 'k', 'w', 'KEEPTTL')).toBe('OK');
@@ -95,7 +95,7 @@ describe('changes that depend on what is there', () => {
     expect(ask(cluster, 2, 'GET', 'k')).toBe('x');
   });
 
-  it('are answered whatever becomes of the member that makes them, and never OK without being made', () => {
+  it('get a reply whatever happens to their coordinator, and never OK unless applied', () => {
     for (let seed = 1; seed <= 15; seed++) {
       const cluster = three(seed);
       const client = cluster.client(0);
@@ -110,7 +110,7 @@ describe('changes that depend on what is there', () => {
     }
   });
 
-  it('are refused in atomic clusters, in words', () => {
+  it('are rejected with an explanation in atomic clusters', () => {
     const cluster = three(5, 'atomic');
     expect(ask(cluster, 0, 'SET', 'k', 'v', 'NX')).toMatch(/^ERR not supported with atomic consistency: /);
     expect(ask(cluster, 0, 'GET', 'k')).toBe('nil');

@@ -33,14 +33,14 @@ it('a log event is a line of JSON', () => {
   ]);
 });
 
-it('or a line of text, whatever is in it', () => {
+it('or a single line of text, whatever it contains', () => {
   expect(written({ format: 'text' })).toEqual([
     'TIME INFO  node1@host link-up member=node2@host\n',
     'TIME WARN  node1@host client-not-reading client=7 why="reads \\"nothing\\"\\nat all"\n',
   ]);
 });
 
-it('and left out below the level that is asked for', () => {
+it('and is omitted below the configured level', () => {
   expect(written({ level: 'warn' })).toHaveLength(1);
   expect(written({ level: 'error' })).toEqual([]);
   expect(written({ level: 'debug' })).toHaveLength(2);

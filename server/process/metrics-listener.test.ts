@@ -22,7 +22,7 @@ afterEach(async () => {
 });
 
 describe('the operations port', () => {
-  test('serves counters and gauges as Prometheus reads them', async () => {
+  test('serves counters and gauges in Prometheus format', async () => {
     let late = 3;
     const node: ObservedNode = {
       name: 'node1@127.0.0.1',
@@ -45,11 +45,11 @@ describe('the operations port', () => {
     expect(first.text).toContain('process_cpu_seconds_total');
     expect(first.text).not.toContain('master');
     late = 5;
-    // A second look tells the number as it is then, not the sum of what was told.
+    // A second scrape reports the current value, not the sum of both scrapes.
     expect((await get('/metrics')).text).toContain('rkv_late_replies_total{node="node1@127.0.0.1"} 5');
   });
 
-  test('tells health, and why a node is not ready', async () => {
+  test('reports health, and why a node is not ready', async () => {
     let node: ObservedNode | undefined;
     const get = await serve(() => node);
     expect(await get('/health/live')).toEqual({ status: 200, text: '{"live":true}\n' });
@@ -66,14 +66,14 @@ describe('the operations port', () => {
     });
   });
 
-  test('says what there is to whoever asks for something else', async () => {
+  test('lists the available paths for an unknown path', async () => {
     const get = await serve(() => undefined);
     expect(await get('/')).toMatchObject({ status: 404, text: expect.stringContaining('/metrics') });
     expect((await get('/metrics', 'POST')).status).toBe(405);
   });
 });
 
-test('every counter of a node has a kind and a sentence, and there are no others', () => {
+test('has a type and a description for exactly the counters of a node', () => {
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });
   const counters = cluster.node(0).counters();
   const told = ['connected_clients', ...counters.map(([name]) => name)];

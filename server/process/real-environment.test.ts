@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { CpuShare } from './real-environment.js';
 
-it('follows what a thread gets of the time that it wants', () => {
+it('tracks the share of requested CPU time that a thread gets', () => {
   const counts = { worked: 0, waited: 0 };
   const share = new CpuShare(() => `${counts.worked} ${counts.waited} 7\n`);
   let nowMs = 0;
@@ -16,12 +16,12 @@ it('follows what a thread gets of the time that it wants', () => {
   };
   expect(after(2, 100, 0)).toBe(1);
   expect(after(2, 60, 120)).toBeCloseTo(1 / 3, 1);
-  // Too little to tell.
+  // Too little time to measure.
   expect(after(2, 0.1, 0)).toBeCloseTo(1 / 3, 1);
   expect(after(2, 100, 0)).toBeCloseTo(1, 1);
 });
 
-it('takes a processor for its own where nobody counts', () => {
+it('assumes a full CPU if the OS provides no statistics', () => {
   const share = new CpuShare(() => {
     throw new Error('ENOENT');
   });

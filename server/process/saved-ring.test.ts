@@ -1,4 +1,4 @@
-/** Ring files that are older than the data beside them: told, and refused where nobody could make them good. */
+/** Ring files older than their data are logged, and rejected if no other member can bring them up to date. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,9 @@ afterEach(() => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
 
-/** Data that were last used with ring 1.9, beside ring files of ring 1.`epoch` that know of so many members. */
+/**
+ * Creates data last used with ring 1.9, and ring files for ring 1.`epoch` with the given number of members.
+ */
 async function directoryWith({ epoch, members }: { epoch: number; members: number }): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'rkv-ring-age-'));
   folders.push(directory);
@@ -62,27 +64,27 @@ async function begin(directory: string): Promise<LogEvent[]> {
 }
 
 describe('ring files that are older than the data', () => {
-  it('are told of, where other members know the rest', async () => {
+  it('are logged if other members can supply the newer ring', async () => {
     const directory = await directoryWith({ epoch: 3, members: 3 });
     expect(await begin(directory)).toContainEqual(
       expect.objectContaining({ level: 'warn', event: 'ring-file-older', file: '1.3', data: '1.9' }),
     );
-    // And again, until there is a newer one.
+    // It is logged again until a newer ring is saved.
     expect(await begin(directory)).toContainEqual(expect.objectContaining({ event: 'ring-file-older' }));
   });
 
-  it('are refused in a sentence, where they know of nobody else, and the data stay', async () => {
+  it('are rejected with a one-line error if they list no other member, and the data is kept', async () => {
     const directory = await directoryWith({ epoch: 3, members: 1 });
     await expect(begin(directory)).rejects.toThrow(
       /^The ring files in .*\/ring are older than the data: they describe ring 1\.3, but the data was last used with ring 1\.9\./,
     );
-    // As the sentence says:
+    // Follow the advice in the error.
     rmSync(join(directory, 'ring'), { recursive: true });
     for (let i = 0; i < 2; i++)
       expect((await begin(directory)).filter(({ level }) => level === 'warn')).toEqual([]);
   });
 
-  it('are none of these when they are as new, or newer', async () => {
+  it('are not reported when they are current or newer', async () => {
     for (const epoch of [9, 12]) {
       const events = await begin(await directoryWith({ epoch, members: 1 }));
       expect(events.filter(({ level }) => level === 'warn')).toEqual([]);

@@ -4,7 +4,7 @@ import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { readBytes, SocketPort } from './sockets.js';
 
-/** Runs with a server that notes in `heard` what comes, one text a connection, and in `sockets` whom it came from. */
+/** Runs with a server that records each connection's input in `heard` and its socket in `sockets`. */
 async function withServer(
   run: (server: { port: number; heard: string[]; buffers: Set<Buffer>; sockets: Socket[] }) => Promise<void>,
 ): Promise<void> {
@@ -30,7 +30,7 @@ async function withServer(
   }
 }
 
-test('connections share a buffer, and each is answered, told of its end and closed for itself', () =>
+test('connections share a buffer, but are answered and closed independently', () =>
   withServer(async ({ port, heard, buffers, sockets }) => {
     const [one, other] = [connect(port, '127.0.0.1'), connect(port, '127.0.0.1')];
     one.write('first');
@@ -50,7 +50,7 @@ test('connections share a buffer, and each is answered, told of its end and clos
     other.destroy();
   }));
 
-test('a connection that is paused is not read, and goes on where it was', () =>
+test('a paused connection is not read, and resumes where it stopped', () =>
   withServer(async ({ port, heard, sockets }) => {
     const client = connect(port, '127.0.0.1');
     client.write('a');
@@ -61,7 +61,7 @@ test('a connection that is paused is not read, and goes on where it was', () =>
     client.write(many, () => {
       isTaken = true;
     });
-    // More than all buffers between the two can take; an echo over another connection says that time has passed.
+    // More than the buffers in between can hold. An echo on another connection shows that time has passed.
     const other = connect(port, '127.0.0.1');
     other.write('c');
     await expect.poll(() => heard[1]).toBe('c');
@@ -72,7 +72,7 @@ test('a connection that is paused is not read, and goes on where it was', () =>
     other.destroy();
   }));
 
-test('a socket without a handle is read as any other', async () => {
+test('a socket without a handle is read like any other', async () => {
   const socket = new Socket();
   const heard: string[] = [];
   expect(readBytes(socket, (bytes, length) => heard.push(bytes.toString('latin1', 0, length)))).toBe(socket);
@@ -81,7 +81,7 @@ test('a socket without a handle is read as any other', async () => {
   socket.destroy();
 });
 
-test('a port tells that all is sent, also if more was written while it waited', () => {
+test('a port reports when it has drained, even if more was written while it waited', () => {
   const sending: (() => void)[] = [];
   const slow = new Writable({ write: (_chunk, _encoding, sent) => void sending.push(sent) });
   const told: number[] = [];

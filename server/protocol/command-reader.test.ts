@@ -16,8 +16,8 @@ interface Parsed {
 }
 
 /**
- * Reads chunks; every second command is read only after another `endChunk`, and every third is put back once
- * before, as when a client is held.
+ * Reads chunks as a paused client would: every second command is read only after another `endChunk`, and
+ * every third is pushed back once.
  */
 function parse(chunks: readonly Buffer[], limits?: CommandLimits): Parsed {
   const reader = new CommandReader(limits);
@@ -50,10 +50,10 @@ function parse(chunks: readonly Buffer[], limits?: CommandLimits): Parsed {
       }
     }
     reader.endChunk();
-    // The socket's buffer is used again for the next chunk.
+    // The socket's buffer is reused for the next chunk.
     copy.fill(0xff);
   }
-  // What was put back with the last chunk.
+  // Commands pushed back with the last chunk.
   for (reader.beginChunk(Buffer.alloc(0), 0, 0); ; ) {
     const found = reader.next();
     if (found === readError) return { commands, error: reader.error };
@@ -87,7 +87,7 @@ const word = fc.oneof(
 const cuts = fc.array(fc.nat(2000), { maxLength: 30 });
 
 describe('the command reader', () => {
-  it('skips commands with an argument that is too long, and reads on behind them', () => {
+  it('skips commands with an oversized argument and continues after them', () => {
     const limits = { ...commandLimitsDefault, argumentBytesMax: 300 };
     const long = fc.tuple(fc.integer({ min: 301, max: 900 }), fc.array(word, { maxLength: 3 }), fc.nat(3));
     const part = fc.oneof(
@@ -107,7 +107,7 @@ describe('the command reader', () => {
     );
   });
 
-  it('reads the same commands however the stream is cut', () => {
+  it('reads the same commands however the stream is chunked', () => {
     fc.assert(
       fc.property(
         fc.array(fc.array(word, { minLength: 1, maxLength: 12 }), { maxLength: 8 }),
@@ -120,7 +120,7 @@ describe('the command reader', () => {
     );
   });
 
-  it('reads commands of many arguments the same when it lays arguments aside', () => {
+  it('reads commands with many arguments identically when it spills arguments', () => {
     const limits = { ...commandLimitsDefault, asideBytes: 64 };
     const long = fc.array(word, { minLength: 1, maxLength: 200 });
     fc.assert(
@@ -137,7 +137,7 @@ describe('the command reader', () => {
     );
   });
 
-  it('gives a command away with the arguments that were laid aside, and keeps what is behind it', () => {
+  it('hands out a command with its spilled arguments, and keeps the input after it', () => {
     const reader = new CommandReader({ ...commandLimitsDefault, asideBytes: 64 });
     const words = Array.from({ length: 500 }, (_, i) => `word${i}`);
     const bytes = Buffer.from(encode(words) + encode(['PING']), 'latin1');
@@ -160,7 +160,7 @@ describe('the command reader', () => {
     expect(reader.heldBytes).toBe(0);
   });
 
-  it('counts what it has laid aside towards the limit of a command', () => {
+  it('counts spilled arguments towards the command size limit', () => {
     const limits = { ...commandLimitsDefault, asideBytes: 64, commandBytesMax: 2000 };
     const words = Array.from({ length: 400 }, () => 'word');
     const bytes = Buffer.from(encode(words), 'latin1');
@@ -168,7 +168,7 @@ describe('the command reader', () => {
     expect(parse(cut(bytes, places), limits).error).toMatch(/command too large: at most 2000 bytes/);
   });
 
-  it('reads any bytes the same however they are cut, errors included', () => {
+  it('reads any bytes identically however they are chunked, including errors', () => {
     const piece = fc.constantFrom(
       '*2\r\n',
       '$3\r\nGET\r\n',
@@ -200,7 +200,7 @@ describe('the command reader', () => {
     );
   });
 
-  it('reads a large value in many chunks in time linear in its length', () => {
+  it('reads a large value in many chunks in linear time', () => {
     const value = 'v'.repeat(8 * 1024 * 1024);
     const bytes = Buffer.from(encode(['SET', 'k', value]), 'latin1');
     const chunks = Array.from({ length: Math.ceil(bytes.length / 1000) }, (_, i) =>
@@ -215,7 +215,7 @@ describe('the command reader', () => {
     expect(parse([Buffer.from(inline)]).commands).toEqual([['set', 'a bA\n', "it's"], ['PING']]);
   });
 
-  // The texts are those of redis-server 7.0.15.
+  // The error texts are from redis-server 7.0.15.
   it.each([
     ['*abc\r\n', 'invalid multibulk length'],
     ['*99999999999\r\n', 'invalid multibulk length'],
@@ -243,7 +243,7 @@ describe('the command reader', () => {
     },
   );
 
-  it('keeps each of its limits', () => {
+  it('enforces each of its limits', () => {
     const limits: CommandLimits = {
       argumentsMax: 3,
       argumentBytesMax: 10,

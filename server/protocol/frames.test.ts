@@ -19,7 +19,7 @@ import {
 
 const checksum = (bytes: Buffer) => crc32(bytes);
 
-/** A message as plain data, to be compared. */
+/** A message as plain data, for comparison. */
 type Told = Record<string, unknown>;
 
 const ref = fc.record({ slot: fc.nat(0x7fffffff), generation: fc.nat(0xffffffff) });
@@ -39,7 +39,7 @@ function record(versionBytes: Buffer, value: Buffer, tombstone: boolean): Record
   };
 }
 
-/** Half of the records end some time. */
+/** Half of the records have an expiry. */
 function endOf(stamp: Buffer): number {
   return stamp[0]! < 128 ? 0 : stamp.readUIntBE(0, 6);
 }
@@ -172,11 +172,11 @@ const message: fc.Arbitrary<Message> = fc.oneof(
       told: {
         kind: messageKind.heartbeat,
         flags: heardMs === undefined ? 0 : flagHeard,
-        // In 32 bits with a sign, as all slots are read.
+        // A signed 32-bit integer, as all slots are read.
         slot: nowMs | 0,
         generation: heardMs ?? 0,
       },
-      // Only the last 32 bits of a time are sent.
+      // Only the low 32 bits of a time are sent.
       write: (writer) => writer.heartbeat(2 ** 32 + nowMs + 0.5, heardMs),
     }),
   ),
@@ -300,7 +300,7 @@ function framesOf(batches: readonly Message[][]): Buffer {
 }
 
 describe('frames between nodes', () => {
-  it('carry every message as it was, however the stream is cut', () => {
+  it('round-trip every message, however the stream is chunked', () => {
     fc.assert(
       fc.property(
         fc.array(fc.array(message, { maxLength: 20 }), { maxLength: 5 }),
@@ -315,20 +315,20 @@ describe('frames between nodes', () => {
     );
   });
 
-  it('are refused when one bit is wrong, or wait for more, but never tell something else', () => {
+  it('are rejected or left incomplete after a single-bit error, but never misread', () => {
     fc.assert(
       fc.property(fc.array(message, { minLength: 1, maxLength: 10 }), fc.nat(), (batch, bit) => {
         const stream = framesOf([batch]);
         const at = bit % (stream.length * 8);
         stream[at >> 3]! ^= 1 << (at & 7);
-        // The fourth byte of the header means nothing yet, so that a later version may use it.
+        // The fourth header byte is reserved for later versions.
         if (at >> 3 === 3) return;
         expect(readAll([stream]).told).toEqual([]);
       }),
     );
   });
 
-  it('never fail on a body of any bytes', () => {
+  it('never throw on an arbitrary body', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (array) => {
         const body = Buffer.from(array);

@@ -16,7 +16,7 @@ describe('the reply writer', () => {
     expect(written((writer) => writer.ok())).toBe('+OK\r\n');
     expect(written((writer) => writer.status('PONG'))).toBe('+PONG\r\n');
     expect(written((writer) => writer.error('ERR a\r\nb'))).toBe('-ERR a  b\r\n');
-    // Of U+010D, Latin-1 would leave a line end.
+    // Latin-1 would truncate U+010D to a carriage return.
     expect(written((writer) => writer.error('ERR \u010d'))).toBe(
       Buffer.from('-ERR \u010d\r\n').toString('latin1'),
     );
@@ -27,7 +27,7 @@ describe('the reply writer', () => {
     expect(written((writer) => writer.text('é'))).toBe('$2\r\n\xc3\xa9\r\n');
   });
 
-  it('writes integers that read back', () => {
+  it('writes integers that round-trip', () => {
     fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         expect(written((writer) => writer.integer(value))).toBe(`:${value}\r\n`);
@@ -35,7 +35,7 @@ describe('the reply writer', () => {
     );
   });
 
-  it('writes bulk strings of any length, through any number of growths', () => {
+  it('writes bulk strings of any length, however often the buffer grows', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 6000 })), (values) => {
         const writer = new ReplyWriter();
@@ -49,7 +49,7 @@ describe('the reply writer', () => {
     );
   });
 
-  it('never writes again into a buffer that somebody still uses', () => {
+  it('never overwrites a buffer that is still in use', () => {
     const writer = new ReplyWriter();
     writer.status('first');
     const first = writer.take()!;
@@ -61,7 +61,7 @@ describe('the reply writer', () => {
 });
 
 describe('the word table', () => {
-  it('finds words in any mix of cases and nothing else', () => {
+  it('matches words case-insensitively, and nothing else', () => {
     const words = ['get', 'set', 'rkv.ping', 'command'];
     const table = new WordTable(words);
     words.forEach((word, number) => {

@@ -16,7 +16,7 @@ import {
 const sizes = [8, 16, 32, 64, 128, 256, 512, 1024];
 
 describe('partition', () => {
-  it('has the indexes of Riak Core', () => {
+  it('has the same indexes as Riak Core', () => {
     expect(partitionName(7, 64)).toBe('159851741583067506678528028578343455274867621888');
     expect(partitionName(30, 64)).toBe('685078892498860742907977265335757665463718379520');
     expect(partitionName(15, 16)).toBe('1370157784997721485815954530671515330927436759040');
@@ -38,7 +38,7 @@ describe('partition', () => {
     ]);
   });
 
-  it('finds the position of each index again', () => {
+  it('maps each index back to its position', () => {
     for (const size of sizes) {
       for (let position = 0; position < size; position++) {
         expect(positionOfPartition(partitionIndex(position, size), size)).toBe(position);
@@ -46,14 +46,14 @@ describe('partition', () => {
     }
   });
 
-  it('refuses an index that is no boundary', () => {
+  it('rejects an index that is not a boundary', () => {
     for (const index of [1n, -1n, hashSpace, partitionIndex(1, 16) - 1n, partitionIndex(1, 32)]) {
       expect(() => positionOfPartition(index, 16)).toThrow(RingError);
     }
     expect(() => positionOfPartition(5n, 16)).toThrow(/^5 is not a partition in a ring of size 16/);
   });
 
-  it('refuses a ring size that cannot be, and names the right ones', () => {
+  it('rejects an invalid ring size and lists the valid ones', () => {
     for (const size of [0, -8, 4, 12, 2048, 16.5, Number.NaN, Number.POSITIVE_INFINITY]) {
       expect(() => partitionName(0, size)).toThrow(RingError);
     }
@@ -76,7 +76,7 @@ describe('partition id', () => {
     expect(ids.size).toBe(8 + 16 + 32 + 64 + 128 + 256 + 512 + 1024);
   });
 
-  it('is valid only for the ring sizes that are allowed', () => {
+  it('is valid only for supported ring sizes', () => {
     expect([0, 7, partitionIdEnd].map(isPartitionId)).toEqual([false, false, false]);
   });
 });

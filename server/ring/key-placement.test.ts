@@ -30,7 +30,7 @@ describe('key placement', () => {
     expect(vectors.length).toBe(75);
   });
 
-  it('gives each key the first 52 bits of its hash as its point, from which its partition follows', () => {
+  it("uses the first 52 bits of a key's hash as its point, which determines its partition", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.constantFrom(8, 64, 1024), (array, ringSize) => {
         const key = Buffer.from(array);
@@ -99,7 +99,7 @@ describe('key placement', () => {
     expect(new KeyPlacement(64).position(buffer, 2, 7)).toBe(7);
   });
 
-  it('gives the same position again after a longer and a shorter key', () => {
+  it('returns the same position after hashing a longer and a shorter key', () => {
     const placement = new KeyPlacement(1024);
     const keys = ['a', 'b'.repeat(39), '', 'c'.repeat(40), 'd'.repeat(20)].map((key) => Buffer.from(key));
     const first = keys.map((key) => placement.position(key, 0, key.length));

@@ -8,8 +8,8 @@ import { createRing, type Ring } from './ring.js';
 const tutorialRing = ringOf(16, 3);
 
 describe('preference list', () => {
-  it('is that of Riak Core on the ring of the tutorial, with no node, one node and two nodes down', () => {
-    // With three members no list of three can do better than Riak's, so here the two agree.
+  it('matches Riak Core on the tutorial ring with zero, one and two nodes down', () => {
+    // With three members, no list of three can improve on Riak's, so the two agree.
     const expected: [key: string, up: string, list: string][] = [
       ['k23', 'abc', '10b 11c 12a'],
       ['k23', 'bc', '10b 11c 12b*'],
@@ -35,7 +35,7 @@ describe('preference list', () => {
     }
   });
 
-  it('is that of Riak Core for four members on a ring of 8', () => {
+  it('matches Riak Core for four members on a ring of 8', () => {
     const ring = ringOf(8, 4);
     expect(describeList(ring, 0, 3, 'abcd')).toBe('0a 1b 2c');
     expect(describeList(ring, 0, 3, 'bcd')).toBe('1b 2c 0d*');
@@ -43,9 +43,9 @@ describe('preference list', () => {
     expect(describeList(ring, 0, 3, 'ab')).toBe('0a 1b 2a*');
   });
 
-  it('differs from Riak Core on purpose: it passes over members that are in the list already', () => {
+  it('intentionally differs from Riak Core by skipping members already in the list', () => {
     const ring = ringOf(16, 5); // abce abde acde abcd
-    // Behind a, b and c come e, a, b, d. Riak Core takes e and then a a second time; we go on to d.
+    // After a, b and c come e, a, b, d. Riak Core takes e and then a again, while rkv continues to d.
     expect(describeList(ring, 0, 3, 'ade')).toBe('0a 1e* 2d*');
   });
 
@@ -53,13 +53,13 @@ describe('preference list', () => {
     expect(describeList(ringOf(16, 5), 0, 3, 'ae')).toBe('0a 1e* 2a*');
   });
 
-  it('has at most as many entries as the ring, and no fallback when all of it is primaries', () => {
+  it('has no more entries than the ring, and no fallback if all partitions are primaries', () => {
     const ring = ringOf(8, 2);
     expect(describeList(ring, 3, 100, 'ab')).toBe('3b 4a 5b 6a 7b 0a 1b 2a');
     expect(describeList(ring, 3, 100, 'a')).toBe('4a 6a 0a 2a');
   });
 
-  it('keeps what it promises on every ring, with anyone down', () => {
+  it('keeps its invariants on every ring, with any members down', () => {
     const ring = fc
       .record({ ringSize: fc.constantFrom(8, 16, 64), members: fc.integer({ min: 1, max: 9 }) })
       .map(({ ringSize, members }) => ringOf(ringSize, members));
@@ -83,7 +83,7 @@ describe('preference list', () => {
         expect(fallbacks.map(({ position }) => position)).toEqual(downSteps.slice(0, fallbacks.length));
         expect(fallbacks.length <= (anyUp ? downSteps.length : 0)).toBe(true);
 
-        // As many distinct members as there can be: all primaries that are up, then one more per fallback.
+        // As many distinct members as possible: all live primaries, then one more per fallback.
         const distinct = new Set(list.map(({ member }) => member)).size;
         const distinctPrimaries = new Set(primaries.map(({ member }) => member)).size;
         const rest = new Set(
@@ -114,7 +114,10 @@ function entries(ring: Ring, position: number, n: number, isUp: Uint8Array) {
   }));
 }
 
-/** Position and member of each entry, with a star for a fallback; `up` is the letters of those who are up. */
+/**
+ * Formats each entry as position and member, with a star for a fallback. `up` lists the letters of the live
+ * members.
+ */
 function describeList(ring: Ring, position: number, n: number, up: string): string {
   const isUp = Uint8Array.from(ring.members, (member) => Number(up.includes(member[0]!)));
   return entries(ring, position, n, isUp)

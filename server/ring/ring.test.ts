@@ -13,7 +13,7 @@ describe('ring', () => {
     expect([ring.clusterId, ring.epoch, ring.ringSize, ring.hashVersion]).toEqual(['rkv', 1, 16, 1]);
   });
 
-  it('refuses members that cannot be, cluster ids and sizes that cannot be', () => {
+  it('rejects invalid members, cluster IDs and sizes', () => {
     const create = (members: string[], clusterId = 'rkv', ringSize = 16) => {
       return () => createRing({ clusterId, ringSize, members: members.map(nodeName) });
     };
@@ -47,7 +47,7 @@ describe('node name', () => {
 });
 
 describe('ring text', () => {
-  it('reads back as the ring that was written', () => {
+  it('round-trips', () => {
     const member = fc.integer({ min: 1, max: 30 }).map((i) => nodeName(`node${i}@127.0.0.1`));
     const members = fc.uniqueArray(member, { minLength: 1, maxLength: 12 });
     fc.assert(
@@ -73,7 +73,7 @@ describe('ring text', () => {
     }
   });
 
-  it('is refused with a sentence that says what is wrong', () => {
+  it('is rejected with an error that names the problem', () => {
     const changed = (change: object) => JSON.stringify({ ...JSON.parse(encodeRing(ring)), ...change });
     const cases: [text: string, message: RegExp][] = [
       ['', /^The ring is not valid JSON: .*\.$/],

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { sha1BlockMessageBytesMax, sha1BlockTop } from './sha1-block.js';
 
 describe('SHA-1 of one block', () => {
-  it('is the SHA-1 of node:crypto for every message that fits', () => {
+  it('matches node:crypto for every message that fits', () => {
     const message = fc.uint8Array({ maxLength: sha1BlockMessageBytesMax });
     fc.assert(
       fc.property(message, (bytes) => {
@@ -14,7 +14,7 @@ describe('SHA-1 of one block', () => {
     );
   });
 
-  it('gives the digest of abc that the standard gives', () => {
+  it("returns the standard's digest for abc", () => {
     expect(sha1BlockTop(padded(Buffer.from('abc')))).toBe(0xa9993e36);
   });
 });

@@ -19,7 +19,7 @@ describe('striped owners', () => {
     expect(counts(16, 3)).toEqual([6, 5, 5]);
   });
 
-  it('gives every member as many partitions as any other, or one more', () => {
+  it('balances partitions across members to within one', () => {
     fc.assert(
       fc.property(ringSize, fc.integer({ min: 1, max: 1100 }), (size, members) => {
         const owned = counts(size, members);
@@ -31,7 +31,7 @@ describe('striped owners', () => {
     );
   });
 
-  it('never gives one member two of four neighbouring partitions, when there are four members or more', () => {
+  it('never gives one member two of four adjacent partitions with four or more members', () => {
     for (const size of [8, 16, 32, 64, 128, 256, 512, 1024]) {
       for (let members = targetN; members <= 20; members++) {
         expect([size, members, windowsWithRepeats(stripe(size, members), targetN)]).toEqual([
@@ -59,7 +59,7 @@ function counts(size: number, members: number): number[] {
   return owned;
 }
 
-/** The number of windows of neighbours, also around the wrap, that name an owner twice. */
+/** Counts the windows of adjacent partitions, including across the wrap, that repeat an owner. */
 function windowsWithRepeats(owners: Int16Array, width: number): number {
   let count = 0;
   for (let start = 0; start < owners.length; start++) {

@@ -21,7 +21,7 @@ afterEach(() => {
   for (const end of endings.splice(0)) end();
 });
 
-/** Two ends of one connection on loopback: who connected, and who accepted. */
+/** Returns both ends of a loopback connection: the initiator and the acceptor. */
 async function pair(): Promise<[Socket, Socket]> {
   const server = createServer();
   server.listen(0, '127.0.0.1');
@@ -52,17 +52,17 @@ async function proving(
   return await problem.finally(() => socket.off('data', take));
 }
 
-/** The bytes that come next, so many of them. */
+/** Reads the given number of bytes. */
 async function read(socket: Socket, bytes: number): Promise<Buffer> {
   let taken = Buffer.alloc(0);
   while (taken.length < bytes) taken = Buffer.concat([taken, (await once(socket, 'data'))[0] as Buffer]);
   return taken;
 }
 
-describe('a node with a second secret, while that of the cluster is being changed', () => {
+describe('a node with a second secret during rotation', () => {
   const both = right.with(wrong);
 
-  it('links with nodes that have either, whoever connects', async () => {
+  it('links with nodes that have either secret, whichever side connects', async () => {
     for (const secret of [right, wrong]) {
       const [one, other] = await pair();
       expect(
@@ -75,7 +75,7 @@ describe('a node with a second secret, while that of the cluster is being change
     ).toEqual([undefined, undefined]);
   });
 
-  it('refuses every other secret', async () => {
+  it('rejects every other secret', async () => {
     const [one, other] = await pair();
     const stranger = clusterSecretOf('the secret of a stranger', 'a test');
     expect(
@@ -84,8 +84,8 @@ describe('a node with a second secret, while that of the cluster is being change
   });
 });
 
-describe('two nodes with one secret', () => {
-  it('prove it to each other, and leave the connection to what comes behind', async () => {
+describe('two nodes with the same secret', () => {
+  it('authenticate each other and leave later bytes unread', async () => {
     const [one, other] = await pair();
     expect(
       await Promise.all([proving(proveAsConnector, one, right), proving(proveAsAcceptor, other, right)]),
@@ -94,7 +94,7 @@ describe('two nodes with one secret', () => {
     expect((await read(other, 7)).toString()).toBe('a frame');
   });
 
-  it('do so however slowly the bytes come', async () => {
+  it('authenticate however slowly the bytes arrive', async () => {
     const [one, other] = await pair();
     const accepted = proving(proveAsAcceptor, other, right);
     const own = freshNonce();
@@ -112,8 +112,8 @@ describe('two nodes with one secret', () => {
   });
 });
 
-describe('a node with another secret', () => {
-  it('is told so, and so is the other', async () => {
+describe('a node with a different secret', () => {
+  it('gets an error, as does its peer', async () => {
     const [one, other] = await pair();
     const [ofConnector, ofAcceptor] = await Promise.all([
       proving(proveAsConnector, one, wrong),
@@ -123,7 +123,7 @@ describe('a node with another secret', () => {
     expect(ofAcceptor).toBe('it uses a different cluster secret');
   });
 
-  it('is found out when it lets everybody in', async () => {
+  it('is detected even if it accepts any proof', async () => {
     const [one, other] = await pair();
     const connected = proving(proveAsConnector, one, right);
     await read(other, 41);
@@ -134,8 +134,8 @@ describe('a node with another secret', () => {
   });
 });
 
-describe('somebody who has listened', () => {
-  it('gets nowhere with a proof of before', async () => {
+describe('an eavesdropper', () => {
+  it('cannot replay an earlier proof', async () => {
     const [first, firstEnd] = await pair();
     const accepted = proving(proveAsAcceptor, firstEnd, right);
     const own = freshNonce();
@@ -151,11 +151,11 @@ describe('somebody who has listened', () => {
     const answer = read(second, 1);
     second.write(overheard);
     expect(await again).toBe('it uses a different cluster secret');
-    // Refused, and nothing that depends on the secret.
+    // Rejected, with nothing derived from the secret in the reply.
     expect(await answer).toEqual(Buffer.from([0]));
   });
 
-  it('gets nowhere by sending back what it was sent', async () => {
+  it('cannot authenticate by reflecting what it received', async () => {
     const [one, other] = await pair();
     const connected = proving(proveAsConnector, one, right);
     const hello = await read(other, 41);
@@ -167,7 +167,7 @@ describe('somebody who has listened', () => {
   });
 });
 
-describe('what is no proof', () => {
+describe('an invalid proof', () => {
   const hello = Buffer.concat([magic, freshNonce()]);
   it.each([
     ['a frame of a node without a secret', Buffer.from('0000001c00000000ff', 'hex')],
@@ -182,7 +182,7 @@ describe('what is no proof', () => {
     one.destroy();
   });
 
-  it('is refused when it does not come in time, or when the connection ends', async () => {
+  it('is rejected on timeout or when the connection closes', async () => {
     const [one, other] = await pair();
     one.write(hello.subarray(0, 20));
     expect(await proving(proveAsAcceptor, other, right, 30)).toContain('it did not authenticate');
@@ -195,7 +195,7 @@ describe('what is no proof', () => {
 });
 
 describe('a cluster secret', () => {
-  it('is long enough, and blanks around it do not count', () => {
+  it('has a minimum length and ignores surrounding whitespace', () => {
     expect(() => clusterSecretOf(' short \n', 'FILE')).toThrow(
       'The cluster secret in FILE must be 16 to 4096 bytes long, got 5',
     );
@@ -205,7 +205,7 @@ describe('a cluster secret', () => {
     expect(one!.proof(connector!)).toEqual(other!.proof(connector!));
   });
 
-  it('proves other parts otherwise, wherever one ends and the next begins', () => {
+  it('gives different proofs for different parts, even if only their boundaries differ', () => {
     const [a, b] = [Buffer.from('ab'), Buffer.from('c')];
     expect(right.proof(connector!, a, b)).not.toEqual(
       right.proof(connector!, Buffer.from('a'), Buffer.from('bc')),

@@ -32,7 +32,7 @@ describe('a secret in a file', () => {
     ]);
   });
 
-  it('is the same with the mark that Windows puts before it', async () => {
+  it('ignores a byte order mark', async () => {
     const marked = await fileWith('marked', 0o600, `\ufeff${'s'.repeat(32)}\r\n`);
     const plain = await fileWith('plain', 0o600, 's'.repeat(32));
     const proofs = await Promise.all(
@@ -46,7 +46,7 @@ describe('a secret in a file', () => {
     ]);
   });
 
-  it('that is no text is refused, with the name of the file', async () => {
+  it('is rejected with the file name if it is not text', async () => {
     const broken = await fileWith('broken', 0o600, Buffer.from([0x70, 0xe4, 0x70]));
     await expect(readClusterSecret(broken)).rejects.toThrow(
       `The cluster secret file ${broken} is not text in UTF-8`,

@@ -13,7 +13,7 @@ const login = (check: PasswordCheck, user: string, password: string) =>
   new Promise<LoginResult>((resolve) => check.verify(user, Buffer.from(password), resolve));
 
 describe('a password hash', () => {
-  it('is another one each time, and fits its password alone', async () => {
+  it('differs each time and matches only its password', async () => {
     const [first, second] = [
       await hashPassword(Buffer.from('secret')),
       await hashPassword(Buffer.from('secret')),
@@ -25,7 +25,7 @@ describe('a password hash', () => {
     expect(await isPassword(Buffer.from('Secret'), hash)).toBe(false);
   });
 
-  it('is the one of RFC 7914 for its example', async () => {
+  it('matches the RFC 7914 test vector', async () => {
     const key =
       '7023bdcb3afd7348461c06cd81fd38ebfda8fbba904f8e3ea9b543f6545da1f2d5432955613f0fcf62d49705242a9af9e61e85dc0d651e40dfcf017b45575887';
     const hash = {
@@ -49,7 +49,7 @@ describe('a password hash', () => {
 });
 
 describe('checking passwords', () => {
-  it('knows who has the right one, and nobody else', async () => {
+  it('accepts only the correct password', async () => {
     const check = new PasswordCheck([await userWithPassword('secret')], {
       limits: { loginFailureDelayMs: 1 },
     });
@@ -60,7 +60,7 @@ describe('checking passwords', () => {
     expect(await login(check, 'default', 'wrong')).toEqual({ kind: 'wrong' });
   });
 
-  it('lets those in who were in before, while somebody guesses, and lets few guesses wait', async () => {
+  it('accepts earlier logins during a guessing attack, and limits queued guesses', async () => {
     const limits = { loginsCheckedMax: 1, loginsWaitingMax: 3, loginFailureDelayMs: 1 };
     const check = new PasswordCheck([await userWithPassword('secret')], { limits });
     await login(check, 'default', 'secret');
@@ -74,7 +74,7 @@ describe('checking passwords', () => {
     await Promise.all(guesses);
     expect(order.sort()).toEqual(['busy', 'busy', 'wrong', 'wrong', 'wrong', 'wrong']);
   });
-  it('takes users again: who has the same password stays who it is, and nobody else', async () => {
+  it('keeps only users with an unchanged password on reload', async () => {
     const [one, two] = [await userWithPassword('one'), await userWithPassword('two')];
     let next: readonly User[] | Error = [];
     const read = async () => {
@@ -98,7 +98,7 @@ describe('checking passwords', () => {
       { ...one, name: 'a', rights: 3 },
       { ...two, name: 'b' },
     ];
-    // A password that is being checked meanwhile is one of the users before.
+    // A check that is in progress during the reload belongs to the old users.
     const late = login(check, 'c', 'one');
     expect(await reload()).toBeUndefined();
     expect(await late).toEqual({ kind: 'wrong' });

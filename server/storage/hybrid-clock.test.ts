@@ -4,13 +4,13 @@ import { HybridClock } from './hybrid-clock.js';
 import { compareVersions, formatVersion, versionBytes, versionMs } from './version.js';
 
 describe('hybrid clock', () => {
-  it('issues the time of the wall clock, the node and its incarnation', () => {
+  it('issues the wall-clock time, the node and its incarnation', () => {
     const { clock } = clockAt(1_764_000_000_000.9);
     expect(formatVersion(next(clock), 0)).toBe('1764000000000.0@ffffffff#3');
     expect(formatVersion(next(clock), 0)).toBe('1764000000000.1@ffffffff#3');
   });
 
-  it('goes up whatever the wall clock does, and whatever it observes', () => {
+  it('increases whatever the wall clock does and whatever it observes', () => {
     const step = fc.oneof(
       fc.record({ kind: fc.constant('wall' as const), value: fc.integer({ min: -5000, max: 5000 }) }),
       fc.record({ kind: fc.constant('observe' as const), value: fc.integer({ min: -1000, max: 1000 }) }),
@@ -35,7 +35,7 @@ describe('hybrid clock', () => {
     );
   });
 
-  it('goes up when the counter of a millisecond is full and the wall clock stands still', () => {
+  it('increases when the counter overflows and the wall clock is stopped', () => {
     const { clock } = clockAt(1000);
     let previous = next(clock);
     for (let i = 0; i < 70_000; i++) {
@@ -46,7 +46,7 @@ describe('hybrid clock', () => {
     expect(formatVersion(previous, 0)).toBe('1001.4464@ffffffff#3');
   });
 
-  it('goes on above a version that it observed', () => {
+  it('continues above an observed version', () => {
     const { clock } = clockAt(1000);
     const seen = Buffer.alloc(versionBytes, 255);
     seen.writeUIntBE(1400, 0, 6);
@@ -54,7 +54,7 @@ describe('hybrid clock', () => {
     expect(formatVersion(next(clock), 0)).toBe('1401.0@ffffffff#3');
   });
 
-  it('goes on above a version of its own millisecond', () => {
+  it('continues above a version from the same millisecond', () => {
     const { clock } = clockAt(1000);
     next(clock);
     const seen = Buffer.from('0000000003e8000900000001'.padEnd(32, '0'), 'hex');
@@ -64,7 +64,7 @@ describe('hybrid clock', () => {
     expect(formatVersion(next(clock), 0)).toBe('1000.11@ffffffff#3');
   });
 
-  it('refuses a version from too far ahead, and does not follow it', () => {
+  it('rejects a version too far in the future and does not advance to it', () => {
     const { clock, wall } = clockAt(1000);
     const seen = next(clockAt(1501).clock);
     expect(clock.observe(seen, 0)).toBe(false);
@@ -73,7 +73,7 @@ describe('hybrid clock', () => {
     expect(clock.observe(seen, 0)).toBe(true);
   });
 
-  it('begins above the floor that a node stored before it ended', () => {
+  it('starts above the floor that a node stored before it stopped', () => {
     const clock = new HybridClock({ nowMs: () => 1000, nodeId: 1, incarnation: 2, floorMs: 5000 });
     expect(versionMs(next(clock), 0)).toBe(5001);
     expect(clock.latestMs).toBe(5001);

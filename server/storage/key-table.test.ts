@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { KeyTable } from './key-table.js';
 
 describe('key table', () => {
-  it('does what a map of lists does, when hashes collide, crowd and split segments', () => {
-    // Hashes that share their low bits crowd in one segment; those that share their high bits split it often.
+  it('behaves like a map of lists when hashes collide, cluster and split segments', () => {
+    // Hashes with equal low bits cluster in one segment. Hashes with equal high bits cause many splits.
     const hash = fc.oneof(
       fc.nat(20),
       fc.nat(40).map((i) => i << 24),
@@ -46,7 +46,7 @@ describe('key table', () => {
     expect(all(table, 5)).toEqual([2]);
   });
 
-  it('splits until a segment whose hashes differ in one bit only has room', () => {
+  it('keeps splitting a segment whose hashes differ in only one bit until it has space', () => {
     const table = new KeyTable(16);
     for (let i = 0; i < 100; i++) {
       while (table.find(i << 16) !== 0) table.findNext();
@@ -55,7 +55,7 @@ describe('key table', () => {
     for (let i = 0; i < 100; i++) expect(all(table, i << 16)).toEqual([i + 1]);
   });
 
-  it('holds many entries of one hash, which no split can part', () => {
+  it('holds many entries with the same hash, which no split can separate', () => {
     const table = new KeyTable(16);
     for (let i = 1; i <= 100; i++) {
       for (let address = table.find(7); address !== 0; ) address = table.findNext();
@@ -65,7 +65,7 @@ describe('key table', () => {
   });
 });
 
-/** All addresses of a hash; leaves the cursor behind the last. */
+/** Returns all addresses for a hash, leaving the cursor after the last. */
 function all(table: KeyTable, hash: number): number[] {
   const addresses: number[] = [];
   for (let address = table.find(hash); address !== 0; address = table.findNext()) addresses.push(address);

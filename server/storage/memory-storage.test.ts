@@ -10,8 +10,8 @@ storageConformance('memory storage with tiny segments', () => {
   return new MemoryStorage({ segmentSlotsMax: 16, hashSeed: { low: 123, high: 456 } });
 });
 
-describe('memory storage and its memory', () => {
-  it('tells apart keys that share a hash', () => {
+describe('memory storage allocation', () => {
+  it('distinguishes keys with the same hash', () => {
     const storage = new MemoryStorage();
     const pairs = collidingPairs(8);
     const keys = pairs.flat();
@@ -25,7 +25,7 @@ describe('memory storage and its memory', () => {
     }
   });
 
-  it('visits every record once and in one order, however many a scan takes at a time, keys with equal hashes too', () => {
+  it('visits every record once in a stable order for any batch size, even with equal hashes', () => {
     const storage = new MemoryStorage();
     const keys = [
       ...Array.from({ length: 6000 }, (_, i) => Buffer.from(`k${i}`)),
@@ -38,12 +38,12 @@ describe('memory storage and its memory', () => {
     expect(walks[0]).toHaveLength(keys.length);
   });
 
-  it('costs a node little for a partition that is empty', () => {
+  it('uses little memory for an empty partition', () => {
     const storage = new MemoryStorage();
     expect(storage.bytesReserved).toBeLessThan(1024);
   });
 
-  it('gives memory back to what is written next, however sizes change', () => {
+  it('reuses freed memory, however sizes change', () => {
     const storage = new MemoryStorage();
     const sizes = fc.sample(fc.nat(3000), { numRuns: 20_000, seed: 1 });
     sizes.forEach((bytes, i) => {
@@ -53,7 +53,7 @@ describe('memory storage and its memory', () => {
     expect(storage.bytesReserved).toBeLessThan(storage.bytesUsed * 1.5);
   });
 
-  it('gives everything back when the last record is deleted', () => {
+  it('frees all memory when the last record is deleted', () => {
     const storage = new MemoryStorage();
     const keys = Array.from({ length: 2000 }, (_, i) => Buffer.from(`key${i}`));
     for (const key of keys) storage.put(key, 0, key.length, view(Buffer.alloc(1000)));
@@ -61,7 +61,7 @@ describe('memory storage and its memory', () => {
     expect(storage.bytesReserved).toBeLessThan(1024);
   });
 
-  it('frees a large value when a tombstone takes its place', () => {
+  it('frees a large value when a tombstone replaces it', () => {
     const storage = new MemoryStorage();
     const key = Buffer.from('key');
     storage.put(key, 0, 3, view(Buffer.alloc(1_000_000)));
@@ -69,7 +69,7 @@ describe('memory storage and its memory', () => {
     expect(storage.bytesReserved).toBeLessThan(10_000);
   });
 
-  it('refuses a change by a visitor', () => {
+  it('rejects changes from a visitor', () => {
     const storage = new MemoryStorage();
     const key = Buffer.from('key');
     storage.put(key, 0, 3, view(key));
@@ -80,7 +80,7 @@ describe('memory storage and its memory', () => {
     expect(storage.delete(key, 0, 3)).toBe(true);
   });
 
-  it('finds the right record when a put names a key at the place of the one just found', () => {
+  it('finds the right record when a put reuses the key buffer of the last lookup', () => {
     const storage = new MemoryStorage();
     const buffer = Buffer.from('aaaa');
     storage.put(buffer, 0, 4, view(Buffer.from('first')));
@@ -92,8 +92,8 @@ describe('memory storage and its memory', () => {
   });
 });
 
-describe('the hash of a key', () => {
-  it('is HalfSipHash-1-3, with the vectors that Linux tests its own with', () => {
+describe('the key hash', () => {
+  it('is HalfSipHash-1-3 and matches the Linux test vectors', () => {
     const message = Buffer.from(Array.from({ length: 8 }, (_, i) => i));
     const hashes = Array.from(
       { length: 8 },
@@ -105,7 +105,7 @@ describe('the hash of a key', () => {
   });
 });
 
-/** Pairs of keys of the same 32-bit hash under the default seed, found by looking at many. */
+/** Finds pairs of keys with the same 32-bit hash under the default seed, by brute force. */
 function collidingPairs(count: number): [Buffer, Buffer][] {
   const seen = new Map<number, Buffer>();
   const pairs: [Buffer, Buffer][] = [];
@@ -130,7 +130,7 @@ function readValue(storage: MemoryStorage, key: Buffer): string | undefined {
     : undefined;
 }
 
-/** The keys that scans of so many records visit, one after the other. */
+/** Returns the keys visited by consecutive scans of the given batch size. */
 function walk(storage: MemoryStorage, limit: number): string[] {
   const visited: string[] = [];
   let after: Buffer | undefined;

@@ -4,7 +4,7 @@ import { blockBytesMax, SlabHeap, slabOf, wordOf } from './slab-heap.js';
 import { StorageError } from './storage.js';
 
 describe('slab heap', () => {
-  it('never gives two blocks the same bytes, and gives all slabs but one back', () => {
+  it('never overlaps two blocks, and releases all slabs but one', () => {
     const bytes = fc.oneof({ weight: 9, arbitrary: fc.nat(700) }, fc.nat(70_000));
     const step = fc.tuple(bytes, fc.boolean(), fc.nat());
     fc.assert(
@@ -32,20 +32,20 @@ describe('slab heap', () => {
     );
   });
 
-  it('merges neighbours that are free, in whichever order they were freed', () => {
+  it('merges adjacent free blocks in any order of freeing', () => {
     fc.assert(
       fc.property(fc.shuffledSubarray([0, 1, 2, 3, 4], { minLength: 5 }), (order) => {
         const heap = new SlabHeap();
         const blocks = Array.from({ length: 5 }, () => heap.allocate(96));
         heap.allocate(96);
         for (const i of order) heap.free(blocks[i]!);
-        // One block as large as the five finds its place where they were.
+        // One block as large as all five fits in the space they used.
         expect(heap.allocate(5 * 96)).toBe(blocks[0]);
       }),
     );
   });
 
-  it('grows slab by slab with what it holds, so that little is reserved in advance', () => {
+  it('grows one slab at a time, so little is reserved in advance', () => {
     const heap = new SlabHeap();
     for (let i = 0; i < 20_000; i++) {
       heap.allocate(144);
@@ -54,7 +54,7 @@ describe('slab heap', () => {
     expect(heap.bytesReserved - heap.bytesUsed).toBeLessThan(256 * 1024);
   });
 
-  it('refuses a block above its limit, and goes on', () => {
+  it('rejects a block above its limit and keeps working', () => {
     const heap = new SlabHeap();
     expect(() => heap.allocate(blockBytesMax + 1)).toThrow(StorageError);
     expect(() => heap.allocate(2 ** 33)).toThrow(StorageError);
@@ -67,7 +67,7 @@ function release(heap: SlabHeap, block: { address: number; mark: number }): void
   heap.free(block.address);
 }
 
-/** All of a block but its first word. */
+/** The whole block except its first word. */
 function userWords(heap: SlabHeap, address: number): Int32Array {
   const word = wordOf(address);
   return heap.slabs[slabOf(address)]!.words.subarray(word + 1, word + heap.capacity(address) / 4);

@@ -30,7 +30,7 @@ describe('version', () => {
     }
   });
 
-  it('compares as its bytes do, wherever they are', () => {
+  it('compares like its bytes at any offset', () => {
     const bytes = fc.uint8Array({ minLength: versionBytes, maxLength: versionBytes });
     fc.assert(
       fc.property(bytes, bytes, fc.nat(9), (a, b, offset) => {
@@ -48,7 +48,7 @@ describe('version', () => {
 });
 
 describe('expiry', () => {
-  it('reads back as it was written', () => {
+  it('round-trips', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: expiryMsMax }), fc.nat(9), (expiresMs, at) => {
         const bytes = Buffer.alloc(at + expiryBytes);
@@ -58,7 +58,7 @@ describe('expiry', () => {
     );
   });
 
-  it('ends a value at its millisecond, and no value without one', () => {
+  it('expires a value at the exact millisecond, and never without an expiry', () => {
     expect([999, 1000, 1001].map((nowMs) => isExpired(1000, nowMs))).toEqual([false, true, true]);
     expect(isExpired(neverExpires, expiryMsMax)).toBe(false);
   });

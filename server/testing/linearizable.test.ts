@@ -16,7 +16,7 @@ const read = (value: string | undefined, call: number, end: number): RegisterOpe
 });
 const never = Number.POSITIVE_INFINITY;
 
-/** Small histories with crowded times, so that about half of them are linearizable. */
+/** Small histories with overlapping times, so about half of them are linearizable. */
 const histories = fc
   .array(
     fc.record({
@@ -37,8 +37,8 @@ const histories = fc
     });
   });
 
-describe('the check of a register', () => {
-  it('agrees with a search through all orders', () => {
+describe('the register linearizability check', () => {
+  it('agrees with a brute-force search', () => {
     let linearizable = 0;
     const count = 20_000;
     fc.assert(
@@ -49,12 +49,12 @@ describe('the check of a register', () => {
       }),
       { numRuns: count },
     );
-    // Neither answer is rare, so that agreeing means something.
+    // Both results must be common, or agreement would prove little.
     expect(linearizable).toBeGreaterThan(count / 10);
     expect(linearizable).toBeLessThan((count * 9) / 10);
   });
 
-  it('finds a stale read, a read that goes back, and a value from nowhere', () => {
+  it('finds a stale read, a non-monotonic read, and a value that was never written', () => {
     expect(linearizableMistake([write('1', 0, 1), write('2', 2, 3), read('1', 4, 5)])).toMatch(
       /within the time/,
     );
@@ -74,7 +74,7 @@ describe('the check of a register', () => {
     expect(linearizableMistake([write('1', 0, never), read('1', 5, 6), read(undefined, 7, 8)])).toBeDefined();
   });
 
-  it('goes through two hundred thousand operations at once', () => {
+  it('handles 200,000 operations', () => {
     const history: RegisterOperation[] = [];
     for (let i = 0; i < 100_000; i++)
       history.push(write(`${i}`, i * 2, i * 2 + 1), read(`${i}`, i * 2 + 1, i * 2 + 2));
@@ -85,13 +85,13 @@ describe('the check of a register', () => {
 });
 
 describe('the search', () => {
-  it('takes deletes, which write nothing many times', () => {
+  it('supports deletes, which write the same empty value many times', () => {
     const gone = { ...write('', 4, 5), value: undefined };
     expect(searchLinearizable([write('1', 0, 1), gone, read(undefined, 6, 7)])).toBe(true);
     expect(searchLinearizable([write('1', 0, 1), gone, read('1', 6, 7)])).toBe(false);
   });
 
-  it('says unknown rather than guess', () => {
+  it('returns unknown rather than guessing', () => {
     const crowd = Array.from({ length: 30 }, (_, i) => write(`${i}`, 0, 100));
     expect(searchLinearizable([...crowd, read('none', 101, 102)], 1000)).toBe('unknown');
   });

@@ -35,7 +35,7 @@ function read(storage: Storage, key: string): string | undefined {
 const isDurable = (storage: Storage, key: string) => storage.isDurable(Buffer.from(key), 0, key.length);
 
 describe('a simulated disk', () => {
-  it('keeps over a crash what was synced and nothing else', () => {
+  it('keeps only synced data across a crash', () => {
     const { queue, disk } = simulation();
     const storage = disk.createStorage(3);
     put(storage, 'a', 'one');
@@ -52,7 +52,7 @@ describe('a simulated disk', () => {
     expect([disk.positions(), disk.incarnation, isDurable(after, 'a')]).toEqual([[3], 2, true]);
   });
 
-  it('may keep the oldest of what was not synced, and lets a sync wait for the one before', () => {
+  it('may keep the oldest unsynced writes, and serializes syncs', () => {
     const { queue, disk } = simulation();
     const storage = disk.createStorage(0);
     const told: number[] = [];
@@ -71,7 +71,7 @@ describe('a simulated disk', () => {
     expect(['c', 'd', 'e'].map((key) => read(after, key))).toEqual(['3', '4', undefined]);
   });
 
-  it('reports a failure to all callers, but nothing to those from before a crash', () => {
+  it('reports a failure to all callers except those from before a crash', () => {
     const { queue, disk } = simulation();
     const told: (string | undefined)[] = [];
     put(disk.createStorage(0), 'a', '1');
@@ -88,7 +88,7 @@ describe('a simulated disk', () => {
     expect(() => put(storage, 'b', '3')).toThrow('no more');
   });
 
-  it('keeps how far the clock may go', () => {
+  it('stores the clock reservation', () => {
     const { queue, disk } = simulation();
     disk.reserveClock(1000, () => {});
     queue.runUntil(4);

@@ -11,7 +11,7 @@ const placement = new KeyPlacement(ringSize);
 const graceMs = 1000;
 
 describe('an expired value', () => {
-  it('becomes a tombstone of its version after the grace, and not before', () => {
+  it('becomes a tombstone with the same version after the grace period, and not before', () => {
     const { put, read, vnodes, values, pass } = node();
     put(0, 'ends', 7, 5000);
     put(0, 'ends later', 8, 50_000);
@@ -36,7 +36,7 @@ describe('an expired value', () => {
     expect(bytesUsed(vnodes)).toBeLessThan(before / 5);
   });
 
-  it('is found in a storage that has records from before', () => {
+  it('is found in a storage with existing records', () => {
     const storage = new MemoryStorage();
     storage.put(Buffer.from('k'), 0, 1, record(3, 2000));
     const { read, pass } = node(() => storage, [0]);
@@ -52,7 +52,7 @@ describe('an expired value', () => {
     expect(read(0, 'k')).toMatchObject({ version: 2, tombstone: false });
   });
 
-  it('costs a vnode nothing in which none is due', () => {
+  it('costs nothing in a vnode where no value is due', () => {
     const { put, vnodes, pass } = node();
     put(0, 'k', 1, 0);
     put(1, 'k', 1, 1e9);
@@ -71,7 +71,7 @@ describe('an expired value', () => {
 });
 
 describe('among replicas, an expired value', () => {
-  it('is deleted everywhere in the end, and leaves nothing to repair', () => {
+  it('is eventually deleted everywhere, and leaves nothing to repair', () => {
     const net = cluster();
     for (let i = 0; i < 20; i++) end(net, `k${i}`, 2, 500);
     net.run(30_000);

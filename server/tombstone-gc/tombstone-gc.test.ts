@@ -1,4 +1,7 @@
-/** Tombstones are deleted when all members have agreed twice, and stay while any may have an older record. */
+/**
+ * Tombstones are deleted once all members have agreed twice, and kept while any member may have an older
+ * record.
+ */
 import { describe, expect, it } from 'vitest';
 import { requestLimitsDefault } from '../coordinator/index.js';
 import { reapQuarantineMs } from '../node/node-handoff.js';
@@ -27,7 +30,7 @@ describe('tombstones', () => {
     expect(reaped(net)).toBe(120);
   });
 
-  it('stay until they are old enough, and for ever where that is the setting', () => {
+  it('stay until they are old enough, or forever if configured', () => {
     const net = cluster();
     bury(net, 'k', Math.floor(net.nowMs) + 20_000);
     net.run(longMs);
@@ -51,7 +54,7 @@ describe('tombstones', () => {
     }
   });
 
-  it('stay while a member that is marked down is away, which no request waits for', () => {
+  it('stay while a member is marked down, though no request waits for it', () => {
     const net = cluster();
     bury(net, 'k', 2);
     const [away] = net.nodes.filter((node) => !replicas(net, 'k').some(([one]) => one === node));
@@ -61,13 +64,13 @@ describe('tombstones', () => {
     expect(reaped(net)).toBe(0);
   });
 
-  it('stay while a fallback has an older record, and hide it when it comes', () => {
+  it('stay while a fallback has an older record, and hide it when it arrives', () => {
     const net = cluster();
     const [, [primary, position]] = replicas(net, 'k') as [unknown, [HandoffNode, number]];
     const fallback = net.nodes.find((node) => !replicas(net, 'k').some(([one]) => one === node))!;
     fallback.write(position, 'k', 1);
     bury(net, 'k', 2);
-    // The owner takes nothing, so the fallback keeps what it has.
+    // The owner accepts nothing, so the fallback keeps its records.
     primary.handoff.setLimits({ incomingMax: 0 });
     net.run(longMs);
     expect(reaped(net)).toBe(0);
@@ -89,7 +92,7 @@ describe('tombstones', () => {
     }
   });
 
-  it('are brought to a primary that lacks them, and go then', () => {
+  it('are copied to a primary that lacks them, and then deleted', () => {
     const net = cluster({ treeExchangeMs: 100 });
     const [first, second, third] = replicas(net, 'k');
     for (const [node, position] of [first!, second!]) node.write(position, 'k', 2, '', true);
@@ -99,7 +102,7 @@ describe('tombstones', () => {
     expect(held(net, 'k')).toEqual([undefined, undefined, undefined]);
   });
 
-  it('stay when a link broke in the quarantine, though it is up again at the second check', () => {
+  it('stay if a link failed during quarantine, even if it is up at the second check', () => {
     const net = cluster();
     bury(net, 'k', 2);
     runUntil(net, (kind) => kind === transferMessageKind.reapRequest);
@@ -113,7 +116,7 @@ describe('tombstones', () => {
     expect(held(net, 'k')).toEqual([undefined, undefined, undefined]);
   });
 
-  it('stay when the key was written in the quarantine', () => {
+  it('stay if the key was written during quarantine', () => {
     const net = cluster();
     bury(net, 'k', 2);
     runUntil(net, (kind) => kind === transferMessageKind.reapRequest);
@@ -123,18 +126,18 @@ describe('tombstones', () => {
     expect(reaped(net)).toBe(0);
   });
 
-  it('stay when an older record was on its way at the first check, and came in the quarantine', () => {
+  it('stay if an older record was in flight at the first check and arrived during quarantine', () => {
     const net = cluster();
     bury(net, 'k', 2);
     runUntil(net, (kind) => kind === transferMessageKind.reapRequest);
     const [, [node, position]] = replicas(net, 'k') as [unknown, [HandoffNode, number]];
-    // A put from before the delete, which the network has kept for a while.
+    // A put from before the delete, delayed by the network.
     node.write(position, 'k', 1);
     net.run(longMs);
     expect(held(net, 'k')).toEqual([undefined, undefined, undefined]);
   });
 
-  // Found by npm run sim -- --seed 6 --minutes 2 --nodes 5: what was handed over came back after a power loss.
+  // Found by npm run sim -- --seed 6 --minutes 2 --nodes 5: handed-off records reappeared after a power loss.
   it('are deleted only when the deletes of older records are durable', () => {
     const net = cluster();
     const [, [, position]] = replicas(net, 'k') as [unknown, [HandoffNode, number]];
@@ -157,7 +160,7 @@ describe('tombstones', () => {
     expect(held(net, 'k')).toEqual([undefined, undefined, undefined]);
   });
 
-  it('stay where they are not durable', () => {
+  it('stay if they are not durable', () => {
     const net = cluster();
     const slow = replicas(net, 'k')[1]![0];
     slow.disk.sync = () => {};
@@ -168,7 +171,7 @@ describe('tombstones', () => {
 });
 
 describe('the quarantine', () => {
-  it('is longer than everything together that may have an older record', () => {
+  it('is longer than all delays that can hold an older record, combined', () => {
     const { quorumTimeoutMsMax, lingerMs, repair } = requestLimitsDefault;
     const longest = quorumTimeoutMsMax + lingerMs + repair.delayMs + repair.timeoutMs;
     expect(handoffLimitsDefault.reapQuarantineMs).toBeGreaterThan(longest + linkTimesDefault.lateMs);
@@ -222,7 +225,7 @@ function reaped(net: HandoffNet): number {
   );
 }
 
-/** Until a message of a kind is on its way; it is delivered. */
+/** Runs until a message of the given type is in flight, and delivers it. */
 function runUntil(net: HandoffNet, isMeant: (kind: number) => boolean): void {
   for (let i = 0; i < longMs; i++) {
     net.pass(1);

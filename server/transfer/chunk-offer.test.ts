@@ -20,7 +20,7 @@ function chunkOf(all: readonly string[]): Buffer {
     const value = Buffer.from(`value of ${key}`);
     const version = Buffer.alloc(versionBytes, key.length);
     const record = { ...emptyRecordView(), version, value, valueEnd: value.length };
-    // Some values end, and have eight bytes more.
+    // Some values have an expiry, which adds eight bytes.
     chunk.add(Buffer.from(key), 0, key.length, { ...record, expiresMs: key.length % 2 });
   }
   return chunk.bytes;
@@ -32,8 +32,8 @@ function keysOf(chunk: Buffer): string[] {
   return found;
 }
 
-describe('an offer of a chunk', () => {
-  it('brings the missing records, complete and in their order', () => {
+describe('a chunk offer', () => {
+  it('delivers the missing records intact and in order', () => {
     fc.assert(
       fc.property(keys, fc.func(fc.boolean()), fc.nat(), (all, isThere, number) => {
         const chunk = chunkOf(all);
@@ -52,14 +52,14 @@ describe('an offer of a chunk', () => {
     );
   });
 
-  it('is refused when it cannot be read, whatever its bytes', () => {
+  it('is rejected if it is malformed, whatever its bytes', () => {
     fc.assert(
       fc.property(keys, fc.nat(), fc.nat(255), (all, at, byte) => {
         const offer = offerContent(0, chunkOf(all));
         expect(wantContent(offer.subarray(0, at % offer.length), () => true)).toBeUndefined();
         const damaged = Buffer.from(offer);
         damaged[at % offer.length] = byte;
-        // Whether it can be read or not, nothing is read that is not there.
+        // Valid or not, it never causes an out-of-bounds read.
         wantContent(damaged, (_, start, end) => {
           expect(start <= end && end <= offer.length).toBe(true);
           return true;

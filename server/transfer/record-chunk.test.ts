@@ -11,7 +11,7 @@ const record = fc.record({
   expiresMs: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })),
 });
 
-it('a chunk returns its records, complete, and no part of a chunk is one', () => {
+it('a chunk round-trips its records, and a truncated chunk is invalid', () => {
   fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 8 }), fc.nat(), (records, cut) => {
       const builder = new ChunkBuilder(10_000);

@@ -1,7 +1,4 @@
-/**
- * A transfer that broke off since one side ended continues where it was: records that have arrived are not sent
- * again.
- */
+/** A transfer interrupted by a restart resumes without resending records that have arrived. */
 import { describe, expect, it } from 'vitest';
 import { HandoffNet } from '../testing/handoff-net.js';
 import { transferMessageKind } from './transfer-message.js';
@@ -10,8 +7,8 @@ const [a, b] = ['a@host', 'b@host'] as const;
 const partition = 1;
 const records = 200;
 
-describe('a partition whose transfer was broken off', () => {
-  it('continues behind the records of the receiver when the receiver has restarted', () => {
+describe('an interrupted partition transfer', () => {
+  it('resumes after the received records when the receiver restarts', () => {
     const { next, arrive } = brokenOff();
     next.crash();
     next.restart();
@@ -20,7 +17,7 @@ describe('a partition whose transfer was broken off', () => {
     expect(arrive()).toBe(records - durable);
   });
 
-  it('continues behind the records of the receiver when the owner has restarted', () => {
+  it('resumes after the received records when the owner restarts', () => {
     const { owner, next, arrive } = brokenOff();
     owner.crash(Number.POSITIVE_INFINITY);
     owner.restart();
@@ -38,7 +35,7 @@ describe('a partition whose transfer was broken off', () => {
     for (let i = 0; i < 10; i++) expect(next.versionOf(partition, `k${i}`)).toBe(2);
   });
 
-  it('continues though every message comes twice', () => {
+  it('resumes even if every message is duplicated', () => {
     const { net, owner, next } = brokenOff();
     next.crash();
     next.restart();
@@ -60,7 +57,7 @@ describe('a partition whose transfer was broken off', () => {
     expect(chunks).toBeGreaterThan(50);
   });
 
-  it('counts no record as arrived that a receiver might lose with its power', () => {
+  it('counts no record as delivered that the receiver could lose in a power failure', () => {
     let syncMs = 1;
     const { net, next, owner } = pair(() => syncMs);
     owner.write(partition, 'k', 1);
@@ -85,7 +82,7 @@ function pair(syncMs = () => 1) {
   return { net, owner: net.node(a), next: net.node(b) };
 }
 
-/** More than half of a partition is at its next owner; `arrive` brings the rest, and counts what is sent for it. */
+/** Transfers more than half of a partition. `arrive` transfers the rest and counts what is sent. */
 function brokenOff() {
   const { net, owner, next } = pair();
   for (let i = 0; i < records; i++) owner.write(partition, `k${i}`, 1);
@@ -101,7 +98,7 @@ function brokenOff() {
   return { net, owner, next, arrive };
 }
 
-/** Lets time pass, and counts the owner's messages meanwhile: offers, chunks, and the records in those. */
+/** Advances time and counts the owner's offers, chunks and records. */
 function deliver(net: HandoffNet, ms: number, isDoubled = false) {
   const told = { offers: 0, chunks: 0, sent: 0 };
   for (let i = 0; i < ms; i++) {

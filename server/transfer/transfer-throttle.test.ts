@@ -1,9 +1,9 @@
-/** Transfers must give way to requests, finish all the same, and take everything when there are none. */
+/** Transfers must yield to requests, still finish, and run at full speed when there are no requests. */
 import { describe, expect, it } from 'vitest';
 import { HandoffNet, type HandoffNode } from '../testing/handoff-net.js';
 import { handoffLimitsDefault, TransferThrottle } from './transfer-throttle.js';
 
-describe('the throttle of transfers', () => {
+describe('the transfer throttle', () => {
   it('is open without requests, however much time was spent', () => {
     const { throttle, work } = throttleOf({ isBusy: false });
     for (let i = 0; i < 10; i++) work(20);
@@ -14,24 +14,24 @@ describe('the throttle of transfers', () => {
     ]);
   });
 
-  it('gives its share of the time and no more, with requests', () => {
+  it('limits transfers to their time share while there are requests', () => {
     const { busyShare } = handoffLimitsDefault;
     expect(shareTaken({ isBusy: true }) / busyShare).toBeCloseTo(1, 0.7);
-    // Where processors are scarce, what has time waits.
+    // When CPU is scarce, non-urgent work waits.
     const cpuShare = 0.5;
     expect((shareTaken({ isBusy: true, cpuShare }) / busyShare) * 4).toBeCloseTo(1, 0.7);
     expect((shareTaken({ isBusy: true, cpuShare: 0.1 }) / busyShare) * 4).toBeCloseTo(1, 0.7);
     expect(shareTaken({ isBusy: true, cpuShare, isUrgent: true }) / busyShare).toBeCloseTo(1, 0.7);
   });
 
-  it('begins slowly, unless a transfer is urgent', () => {
+  it('starts slowly unless a transfer is urgent', () => {
     const soon = (isUrgent: boolean) =>
       shareTaken({ isBusy: true, isUrgent }, 0, 2000) / handoffLimitsDefault.busyShare;
     expect(soon(false)).toBeLessThan(0.4);
     expect(soon(true)).toBeGreaterThan(0.7);
   });
 
-  it('forgets the time of one long piece of work after a while', () => {
+  it('eventually forgets the cost of one long task', () => {
     const at = throttleOf({ isBusy: true });
     at.work(60_000);
     at.nowMs += 600;
@@ -99,10 +99,7 @@ describe('a transfer while both sides have requests', () => {
   });
 });
 
-/**
- * The part of a time that goes to as many small pieces of work as the throttle lets through, some time after the
- * first.
- */
+/** Returns the fraction of time spent on small tasks that the throttle allows, measured after a warm-up. */
 function shareTaken(options: ThrottleSetting, laterMs = 20_000, forMs = 60_000): number {
   const at = throttleOf(options);
   at.work(1);
@@ -125,7 +122,7 @@ interface ThrottleSetting {
   isUrgent?: boolean;
 }
 
-/** A throttle on a clock that only work and the test move. */
+/** Creates a throttle on a clock that only tasks and the test advance. */
 function throttleOf({ isBusy, cpuShare = 1, isUrgent = false }: ThrottleSetting) {
   const at = {
     nowMs: 1000,

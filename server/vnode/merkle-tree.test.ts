@@ -1,4 +1,4 @@
-/** The tree of a vnode says what the storage holds, whatever happens to it and whenever the tree is built. */
+/** A vnode's Merkle tree matches its storage after any changes, whenever the tree is built. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KeyPlacement } from '../ring/index.js';
@@ -41,7 +41,7 @@ describe('the Merkle tree of a vnode', () => {
     );
   });
 
-  it('is undefined until it is built from the storage, and found wrong if the storage was changed behind it', () => {
+  it('is undefined until built, and detected as stale if the storage was changed directly', () => {
     const vnode = newVnode();
     for (let i = 0; i < 100; i++) put(vnode, `k${i}`, 1);
     const tree = new VnodeTree(options, vnode.storage);

@@ -36,7 +36,7 @@ function node(copies: number, recordsPerStep: number) {
   keys.forEach((key, i) => {
     for (let copy = 0; copy < copies; copy++) put(key, first(key) + copy, 2 + i);
   });
-  /** Positions behind the first one at which a key is, and the time of its record there. */
+  /** A key's positions after the first, with the time of its record at each. */
   const copiesOf = (key: Buffer) =>
     Array.from({ length: ringSize }, (_, distance) => {
       const record = emptyRecordView();
@@ -62,7 +62,7 @@ describe('a cluster that grows', () => {
       });
       expect(done).toEqual([400]);
       expect(spread.copies).toBe(3);
-      // Whoever owns them must be given them.
+      // They must be handed to their owners.
       expect(vnodes.running().every(({ hasHints }) => hasHints)).toBe(true);
     }
   });
@@ -71,7 +71,7 @@ describe('a cluster that grows', () => {
     const { spread, put, first, copiesOf } = node(2, 100);
     const [key, other] = [keys[0]!, keys[1]!];
     put(key, first(key) + 2, 1000);
-    // A leftover of a larger cluster is no source of copies.
+    // Leftovers from a larger cluster are not copied.
     put(other, first(other) + 5, 1000);
     spread.setCopies(3);
     while (spread.isBusy) spread.step();
@@ -83,7 +83,7 @@ describe('a cluster that grows', () => {
     expect(copiesOf(other).map(([distance]) => distance)).toEqual([0, 1, 2, 5]);
   });
 
-  it('begins again after the cluster has shrunk in between', () => {
+  it('restarts after the cluster has shrunk in between', () => {
     const { spread, copiesOf } = node(1, 1);
     spread.setCopies(3);
     spread.setCopies(1);

@@ -25,7 +25,7 @@ describe('retired vnodes', () => {
     isSettled = true;
     for (let step = 0; step < 40; step++) former.step();
     expect(former.isEmpty).toBe(true);
-    // By somebody who has not heard of it.
+    // A write from a node with a stale ring.
     write('late', 3);
     for (let step = 0; step < 5; step++) former.step();
     expect([former.isEmpty, ...versionsOf(to, 'late')]).toEqual([true, 3, 3]);

@@ -12,7 +12,7 @@ import {
 
 const bytesMax = 100;
 
-/** Sends a call from one node to another, in the middle of a frame, and returns the value that the key gets and the reply. */
+/** Sends a call between two nodes in the middle of a frame. Returns the key's new value and the reply. */
 function call(command: Partial<VnodeCommand>, value?: string, ...args: string[]) {
   const { bytes } = encodeCall(
     'my.command',
@@ -40,7 +40,7 @@ function throwing(thrown: unknown): () => never {
   };
 }
 
-describe('a command of a user', () => {
+describe('a custom command', () => {
   it('gets the value and the arguments byte for byte, whatever they are', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 5 }), (args) => {
@@ -65,7 +65,7 @@ describe('a command of a user', () => {
     expect(call({ run: (value) => ({ reply: value ?? null }) })).toEqual(['kept', '$-1\r\n']);
   });
 
-  it('writes nothing when it throws, or returns what it must not', () => {
+  it('writes nothing if it throws or returns an invalid result', () => {
     const problems: [Partial<VnodeCommand>, RegExp][] = [
       [
         {
@@ -95,14 +95,14 @@ describe('a command of a user', () => {
     for (const [command, message] of problems) expect(call(command, 'a')).toMatch(message);
   });
 
-  it('is refused by a member that does not have it', () => {
+  it('is rejected by a member that does not define it', () => {
     const result = runCall(new Map(), encodeCall('my.command', [], 1), undefined);
     expect(result).toEqual({
       refusal: expect.stringMatching(/^UNAVAILABLE .* MY\.COMMAND: .* nothing was done\.$/),
     });
   });
 
-  it('replies with every kind of value, in the form of the protocol', () => {
+  it('encodes every type of reply value in the protocol', () => {
     const replies: [VnodeReply, string][] = [
       [5, ':5\r\n'],
       [-1, ':-1\r\n'],

@@ -1,4 +1,4 @@
-/** What a store does when its disk does not do what it should. */
+/** How a store behaves on a faulty disk. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -24,8 +24,8 @@ import type { DurableStore } from './store-options.js';
 afterEach(endTrial);
 
 /**
- * Until the test ends, tables have room for so many more writes; a transaction that has not is refused as a whole, and
- * then somebody may free some more.
+ * Limits tables to the given number of further writes until the test ends. A transaction that does not fit
+ * fails as a whole, after which more space may be freed.
  */
 function tablesWithRoomFor(writes: number): { writes: number; freed: number } {
   const room = { writes, freed: 0 };
@@ -56,7 +56,7 @@ function tablesWithRoomFor(writes: number): { writes: number; freed: number } {
 }
 
 describe('a disk', () => {
-  it('that is full refuses what it has no room for, keeps what it has taken, and goes on when there is room', async () => {
+  it('that is full rejects writes that do not fit, keeps accepted ones, and recovers when there is space', async () => {
     const { faults, openDisk } = faultyDisk();
     const directory = folder();
     const store = await open({ directory, openDisk });
@@ -80,7 +80,7 @@ describe('a disk', () => {
     expect([read(after.storageOf(0), 'k'), after.storageOf(0).count]).toEqual(['newest', 3]);
   });
 
-  it('that others have filled at the last moment gets what the store has taken when there is room', async () => {
+  it('that another program fills at the last moment receives the accepted writes once there is space', async () => {
     const disk = { isFull: true, refused: 0 };
     const openDisk = diskWith(({ write }) => ({
       write(file, buffers, offset, done) {
@@ -99,13 +99,13 @@ describe('a disk', () => {
     expect(await isSynced).toBeUndefined();
     expect(read((await open({ directory: crashCopy(directory) })).storageOf(0), 'k')).toBe('v');
 
-    // Nobody waits for room at the end: what was never acknowledged is told.
+    // Closing does not wait for space. Unacknowledged writes are reported as failed.
     disk.isFull = true;
     put(store.storageOf(0), 'late', 'v');
     await expect(store.close()).rejects.toThrow('no room');
   });
 
-  it('that has no room for the table is closed in order: the log keeps all for the next start', async () => {
+  it('with no space for the table closes cleanly, and the log keeps everything for the next start', async () => {
     const directory = folder();
     const store = await open({ directory });
     put(store.storageOf(0), 'k', 'v');
@@ -119,7 +119,7 @@ describe('a disk', () => {
     expect(read((await open({ directory })).storageOf(0), 'k')).toBe('v');
   });
 
-  it('that is full at the start keeps no store from serving what it has, and it takes writes when there is room', async () => {
+  it('that is full at startup still serves existing data, and accepts writes when there is space', async () => {
     const directory = folder();
     const first = await open({ directory });
     const [zero, one] = [first.storageOf(0), first.storageOf(1)];
@@ -136,7 +136,7 @@ describe('a disk', () => {
     const expected = contents(first);
     expect(new Set(expected.slice(0, 3300))).toEqual(new Set(['of the table', 'of the log', undefined]));
 
-    // Room for what a store notes of itself, and for a part of what is in the log.
+    // Enough space for the store's metadata and part of the log.
     const disk = tablesWithRoomFor(1100);
     const refused = expect.objectContaining({ code: 'storage-full', definite: true });
     let copy = crashCopy(directory);
@@ -168,7 +168,7 @@ describe('a disk', () => {
     expect(contents(after)).toEqual(expected);
   });
 
-  it('that stopped a checkpoint still takes deletes, and recovers through them', async () => {
+  it('that interrupted a checkpoint still accepts deletes, and recovers through them', async () => {
     const directory = folder();
     const store = await open({ directory });
     const storage = store.storageOf(0);
@@ -186,7 +186,7 @@ describe('a disk', () => {
     expect([read(after, 'key0'), read(after, 'key1'), after.count]).toEqual(['value', undefined, 1]);
   });
 
-  it('that is full at times, whenever that is, keeps every write that it has taken', async () => {
+  it('that is intermittently full keeps every accepted write', async () => {
     const life = fc.record({
       room: fc.oneof(fc.nat(40), fc.constant(Number.POSITIVE_INFINITY)),
       freed: fc.constantFrom(0, 0, 1, 20),
@@ -238,7 +238,7 @@ describe('a disk', () => {
     expect(held).toBeGreaterThan(0);
   });
 
-  it('gets what has come meanwhile before those who waited are answered, and nothing touches what it writes', async () => {
+  it('gets the next batch before waiters are answered, and in-flight buffers are not modified', async () => {
     const held: (() => void)[] = [];
     let writes = 0;
     let touched = 0;
@@ -256,7 +256,7 @@ describe('a disk', () => {
     }));
     const store = await open({ directory: folder(), openDisk });
     endings.push(() => {
-      // Nothing holds up the end.
+      // Nothing blocks shutdown.
       held.push = (release) => {
         release();
         return 0;
@@ -266,7 +266,7 @@ describe('a disk', () => {
     const value = 'v'.repeat(60_000);
     const wentOn: boolean[] = [];
     let writesBefore = 0;
-    // That the loop is at work is a matter of a moment, in which the machine may stand still.
+    // The loop is busy only briefly, and the machine may stall during that time.
     for (let round = 0; round < 60; round++) {
       put(store.storageOf(0), `key${round}`, value);
       store.sync(() => wentOn.push(writes > writesBefore));
@@ -279,7 +279,7 @@ describe('a disk', () => {
     expect(touched).toBe(0);
   });
 
-  it('is told to flush what was on its way when it flushed last', async () => {
+  it('is synced again for writes that were in flight during the last sync', async () => {
     const gate = { isShut: false, open: () => {} };
     let flushes = 0;
     const openDisk = diskWith((disk) => ({
@@ -303,7 +303,7 @@ describe('a disk', () => {
     await vi.waitFor(() => expect(flushes).toBe(2), 10_000);
   });
 
-  it('is not told to flush again before it has answered, whatever is written meanwhile', async () => {
+  it('is not synced again while a sync is in progress, whatever is written meanwhile', async () => {
     const held: (() => void)[] = [];
     let writes = 0;
     const openDisk = diskWith((disk) => ({
@@ -336,7 +336,7 @@ describe('a disk', () => {
     await vi.waitFor(() => expect(held).toHaveLength(1), 10_000);
   });
 
-  it('is told to flush for a checkpoint, whoever else waits for a flush', async () => {
+  it('is synced for a checkpoint even if others are waiting for a sync', async () => {
     const held: (() => void)[] = [];
     let flushes = 0;
     const openDisk = diskWith((disk) => ({
@@ -354,7 +354,7 @@ describe('a disk', () => {
     for (const release of held) release();
   });
 
-  it('that hangs gets no more writes than fit into memory, and all of them can be read', async () => {
+  it('that hangs accepts no more writes than fit in memory, and all of them are readable', async () => {
     const held: (() => void)[] = [];
     const openDisk = diskWith((disk) => ({ write: (...asked) => held.push(() => disk.write(...asked)) }));
     const store = await open({ directory: folder(), openDisk, limits: { pendingBytesMax: 100_000 } });
@@ -376,7 +376,7 @@ describe('a disk', () => {
     await store.close();
   });
 
-  it('that hangs holds up the clock for a moment, and has its newest time when it answers again', async () => {
+  it('that hangs stalls the clock briefly, and stores the newest time when it recovers', async () => {
     const directory = folder();
     const store = await open({ directory });
     const { commit } = RecordTable.prototype;
@@ -387,7 +387,7 @@ describe('a disk', () => {
         asked.push(() => void commit.call(this, writes).then(resolve, reject)),
       );
     };
-    // A node begins when its first time is noted, however long that takes.
+    // A node starts only once its first time is stored, however long that takes.
     let hasBegun = false;
     const first = reserved(store, 500).then((error) => {
       hasBegun = true;
@@ -401,7 +401,7 @@ describe('a disk', () => {
     const overdue = { code: 'overloaded', definite: false };
     expect(await reserved(store, 1000)).toMatchObject(overdue);
     for (let ms = 2000; ms < 9000; ms += 1000) expect(await reserved(store, ms)).toMatchObject(overdue);
-    // One at a time, or they would take all threads that Node.js has for files.
+    // One at a time, or they would use up the Node.js thread pool.
     expect([asked.length, store.clockCeilingMs]).toEqual([1, 500]);
     const answer = setInterval(() => asked.shift()?.(), 1);
     endings.push(() => clearInterval(answer));
@@ -410,7 +410,7 @@ describe('a disk', () => {
     expect((await open({ directory: crashCopy(directory) })).clockFloorMs).toBe(9000);
   });
 
-  it('that fails once is not tried again: nobody knows what it has', async () => {
+  it('that fails once is not retried, since its contents are unknown', async () => {
     const { faults, openDisk } = faultyDisk();
     const failures: string[] = [];
     const onFailed = (error: StorageError) => failures.push(error.code);
@@ -427,7 +427,7 @@ describe('a disk', () => {
     await expect(store.close()).rejects.toThrow(/EIO/);
   });
 
-  it('that has changed a record is found out: the record is refused, left out of walks, and healed by a put', async () => {
+  it('that corrupted a record is detected: the record is rejected, skipped in scans, and healed by a put', async () => {
     const directory = folder();
     const first = await open({ directory });
     put(first.storageOf(0), 'bad', 'the value that will be damaged');
@@ -450,7 +450,7 @@ describe('a disk', () => {
     expect([read(storage, 'bad'), storage.count]).toEqual(['healed', 2]);
   });
 
-  it('that has lost what it had flushed is found out at the start', async () => {
+  it('that lost synced data is detected at startup', async () => {
     const directory = folder();
     const store = await open({ directory });
     for (const key of ['one', 'two', 'three']) {

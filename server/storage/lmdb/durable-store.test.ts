@@ -1,4 +1,4 @@
-/** What a store keeps, and whose it is. */
+/** Durability and ownership of a store. */
 import { chmodSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, test } from 'vitest';
@@ -36,7 +36,7 @@ describe('a store after a crash', () => {
     expect(after.recovery).toMatchObject({ operationsReplayed: 100, groupsLost: 0 });
   });
 
-  it('begins no version below what its clock had reserved, but where it was closed in order', async () => {
+  it('issues no version below its clock reservation, unless it was closed cleanly', async () => {
     const directory = folder();
     const store = await open({ directory });
     await reserved(store, 5000);
@@ -46,7 +46,7 @@ describe('a store after a crash', () => {
     expect((await open({ directory })).clockFloorMs).toBe(4321);
   });
 
-  it('writes what is put together with one write', async () => {
+  it('batches concurrent puts into one write', async () => {
     const { faults, openDisk } = faultyDisk();
     const store = await open({ directory: folder(), openDisk });
     for (let i = 0; i < 64; i++) put(store.storageOf(i), 'key', 'value');
@@ -55,7 +55,7 @@ describe('a store after a crash', () => {
   });
 });
 
-test('only the owner can read the store, whatever the modes were, and other files stay as they are', async () => {
+test('makes the store readable only by its owner, and leaves other files unchanged', async () => {
   const directory = folder();
   const modes = () =>
     readdirSync(directory).map((name) => [name, statSync(join(directory, name)).mode & 0o777]);
@@ -70,9 +70,9 @@ test('only the owner can read the store, whatever the modes were, and other file
 });
 
 describe('a checkpoint', () => {
-  it('keeps every record, and what is counted, whatever is written and removed before, while and after it', async () => {
+  it('keeps every record and count, whatever is written and removed before, during and after it', async () => {
     const directory = folder();
-    // So small that there are many checkpoints, each of several transactions.
+    // Small enough to cause many checkpoints, each with several transactions.
     const limits = { checkpointBytes: 100_000, checkpointMs: 1, segmentBytes: 150_000 };
     const store = await open({ directory, durability: { kind: 'os' }, limits });
     const expected = new Map<string, string>();
@@ -106,7 +106,7 @@ describe('a checkpoint', () => {
     expect(contents(await open({ directory }))).toEqual(seen);
   });
 
-  it('that a full disk has stopped in the midst goes on when there is room', async () => {
+  it('that was interrupted by a full disk resumes when there is space', async () => {
     const directory = folder();
     const store = await open({ directory });
     for (let i = 0; i < 2500; i++) put(store.storageOf(i % 4), `key${i}`, `value${i}`);
@@ -137,7 +137,7 @@ describe('a checkpoint', () => {
 });
 
 describe('a data directory', () => {
-  it('belongs to one node and one cluster, and knows the size of its ring', async () => {
+  it('belongs to one node and one cluster, and records its ring size', async () => {
     const directory = folder();
     const store = await open({ directory });
     await store.bind({ clusterId: 'one', ringSize: 64 });
@@ -159,7 +159,7 @@ describe('a data directory', () => {
     expect(await refusal({ directory })).toMatch(/^in-use: .* is in use by another process\.$/);
   });
 
-  it('says what is wrong with a path that cannot be one', async () => {
+  it('reports why a path is unusable', async () => {
     const file = join(folder(), 'file');
     writeFileSync(file, '');
     expect(await refusal({ directory: file })).toMatch(/^unusable: .* a file with that name exists\.$/);

@@ -16,7 +16,7 @@ beforeAll(async () => {
     directory,
     nodeId: 'node-1',
     durability: { kind: 'os' },
-    // Often enough that a test meets records in the table, in the overlay, and on the way between.
+    // Frequent enough that tests see records in the table, in the overlay, and mid-checkpoint.
     limits: { checkpointBytes: 64 * 1024, checkpointMs: 5, segmentBytes: 256 * 1024 },
   });
 });

@@ -1,4 +1,4 @@
-/** The files of the log on a real disk. */
+/** Log files on a real disk. */
 import { readdirSync, statSync, write } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -18,8 +18,8 @@ const written = (disk: LogDisk, buffers: readonly Buffer[], offset: number) =>
     disk.write(0, buffers, offset, (error) => (error === undefined ? resolve() : reject(error))),
   );
 
-it('keeps what is written while the file grows, however much comes at once', async () => {
-  // Zeroes that come late must not overwrite what was written meanwhile.
+it('keeps writes while the file grows, however large the burst', async () => {
+  // Late zero-filling must not overwrite newer writes.
   const disk = open({
     writeZeroes: (file, bytes, offset, done) =>
       void setTimeout(() => write(file, Buffer.alloc(bytes), 0, bytes, offset, done), 20),
@@ -27,7 +27,7 @@ it('keeps what is written while the file grows, however much comes at once', asy
   const writes: Promise<void>[] = [];
   let end = 0;
   for (let i = 0; i < 60; i++) {
-    // From a few bytes to more than the file has ahead of its writes.
+    // From a few bytes to more than the preallocated space.
     const bytes = i % 10 === 9 ? 6_000_000 : 1 + ((i * 77_777) % 500_000);
     disk.grow(0, end + bytes);
     writes.push(written(disk, [Buffer.alloc(bytes, 1 + (i % 255))], end));
@@ -40,19 +40,19 @@ it('keeps what is written while the file grows, however much comes at once', asy
   expect(content.subarray(0, end).indexOf(0)).toBe(-1);
 });
 
-it('has room ahead of the writes, so that nobody waits for it', async () => {
+it('preallocates space so that writes do not wait', async () => {
   const disk = open();
   disk.grow(0, 600_000);
   const grown = async () => (await disk.read(0)).length >= 2 * 2 ** 20;
   await vi.waitFor(async () => expect(await grown()).toBe(true), 30_000);
 });
 
-describe('a burst that needs more room than there is', () => {
+describe('a burst larger than the preallocated space', () => {
   const sizes = (directory: string) =>
     readdirSync(directory).map((name) => statSync(join(directory, name)).size);
   const burst = Buffer.alloc(3_000_000, 1);
 
-  it('waits for nothing that the disk does, and takes the room with its write', async () => {
+  it('does not wait for the disk, and allocates space with its write', async () => {
     const directory = folder();
     const held: (() => void)[] = [];
     const disk = open(
@@ -72,7 +72,7 @@ describe('a burst that needs more room than there is', () => {
     for (const release of held.splice(0)) release();
   });
 
-  it('takes it before it is accepted where the disk is nearly full, since it must not be refused later', () => {
+  it('allocates space up front on a nearly full disk, since it cannot be rejected later', () => {
     const directory = folder();
     open({ freeBytes: () => 10_000_000 }, directory).grow(0, burst.length);
     expect(Math.max(...sizes(directory))).toBeGreaterThanOrEqual(burst.length);
