@@ -105,7 +105,7 @@ describe.skipIf(opensslMissing)('a server with a certificate', () => {
     expect((await (await connected(server, { ca: ca() })).get('k')).value).toBeNull();
   });
 
-  it('causes a one-line error in a TLS client when it is absent', async () => {
+  it('gives a one-line error when a TLS client reaches a plaintext server', async () => {
     const server = await startTestServer({});
     endings.push(() => server.stop());
     await expect(connected(server, { ca: ca() })).rejects.toThrow(
