@@ -5,11 +5,28 @@ import { describe, expect, test } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
+/** Lists the table cells that are hidden, cut off or outside the window. */
+const clippedCells = `[...document.querySelectorAll('tbody td')].filter((cell) => {
+  const { left, right, width } = cell.getBoundingClientRect();
+  return width === 0 || left < 0 || right > innerWidth || cell.scrollWidth > cell.clientWidth + 1;
+}).map((cell) => cell.textContent)`;
+
 describe.skipIf(!hasBrowser)('rkv ui', () => {
-  test('lists runs, filters them, shows one, and compares two', async () => {
+  test('lists runs, filters them, shows one, and compares three', async () => {
     await withFolder(async (folder) => {
-      for (const name of ['before', 'after', 'other']) {
-        const words = ['--driver', 'null', '--duration', '300ms', '--report-interval', '50ms'];
+      for (const name of ['before', 'after', 'other', 'before']) {
+        const words = [
+          '--driver',
+          'null',
+          '--rate',
+          '484',
+          '--duration',
+          '300ms',
+          '--report-interval',
+          '50ms',
+          '--tag',
+          'x'.repeat(60),
+        ];
         const charts = name === 'other' ? [] : ['--no-charts'];
         expect((await runRkv(['bench', 'run', ...words, ...charts, '--name', name], folder)).code).toBe(0);
       }
@@ -19,20 +36,47 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
         const { page, errors } = await newPage(browser);
         await page.goto(address);
         const rows = page.locator('tbody tr');
-        await rows.nth(2).waitFor();
+        await rows.nth(3).waitFor();
+        for (const width of [390, 1440]) {
+          await page.setViewportSize({ width, height: 900 });
+          expect(await page.evaluate(clippedCells), `at ${width} px`).toEqual([]);
+        }
         await page.getByRole('searchbox').fill('other');
         await expect.poll(() => rows.count()).toBe(1);
         await page.getByRole('link', { name: 'other' }).click();
         await page.getByRole('heading', { name: 'other' }).waitFor();
+        expect(await page.locator('.heat-key').textContent()).toMatch(/^Operations per cell \D+1/);
         await page.getByRole('link', { name: 'Report' }).click();
         // Its own script runs here, too.
         await page.locator('.report .panel canvas').first().waitFor();
         await page.goBack();
         await page.goBack();
-        await page.getByRole('checkbox', { name: 'Compare before' }).check();
+        for (const box of await page.getByRole('checkbox', { name: 'Compare before' }).all())
+          await box.check();
         await page.getByRole('checkbox', { name: 'Compare after' }).check();
         await page.getByRole('button', { name: 'Compare' }).click();
-        await page.getByText(/95 ?% interval/).waitFor();
+        await page.getByRole('heading', { name: 'before #1 vs. before #2 vs. after' }).waitFor();
+        // Each run has its own color, which is the same in the table and in every panel.
+        const colors = (selector: string, property: string) =>
+          page.evaluate<string[]>(
+            `[...document.querySelectorAll('${selector}')].map((one) => getComputedStyle(one).${property})`,
+          );
+        const swatches = await colors('.comparison .swatch', 'backgroundColor');
+        expect(new Set(swatches).size).toBe(3);
+        const panels = await page.locator('.panel').count();
+        expect(await colors('.u-series:not(:first-child) .u-marker', 'borderTopColor')).toEqual(
+          Array.from({ length: panels }, () => swatches).flat(),
+        );
+        // All three runs are too short, which is said once.
+        const warnings = await page.locator('.warnings li').allTextContents();
+        expect(
+          warnings.filter((text) => text.startsWith('before #1 and before #2 and after are ')),
+        ).not.toEqual([]);
+        expect(new Set(warnings).size).toBe(warnings.length);
+        await page.setViewportSize({ width: 390, height: 900 });
+        expect(await page.evaluate(clippedCells)).toEqual([]);
+        await page.getByRole('link', { name: 'use as baseline' }).last().click();
+        await page.getByRole('heading', { name: /^after vs/ }).waitFor();
         expect(errors).toEqual([]);
       });
       ui.child.kill('SIGINT');

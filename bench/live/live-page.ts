@@ -41,7 +41,7 @@ export class LivePage implements RunWatch {
       runs: {
         list: async () => [],
         read: async (id) => page.#live.run?.id === id && page.#live.run,
-        folderOf: (id) => page.#folders.get(id),
+        folderOf: async (id) => page.#folders.get(id),
       },
     });
     return page;

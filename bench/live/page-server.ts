@@ -21,13 +21,17 @@ interface RunControl {
 
 /** Access to completed runs. */
 export interface StoredRuns {
-  list(): Promise<unknown>;
+  /** Lists the runs outside of sweeps, or those of one sweep. */
+  list(sweepId?: string): Promise<unknown>;
+  sweeps?(): Promise<unknown>;
+  /** Renders the report of a sweep as it stands. Resolves with undefined if `id` is not a sweep. */
+  sweepReport?(id: string): Promise<string | undefined>;
   /** Rejects with an Error whose message can be shown to the user. */
   read(id: string): Promise<unknown>;
   /** Omitted if the page cannot compare runs. */
   compare?(ids: readonly string[]): Promise<unknown>;
-  /** Returns the folder of a run, or undefined if there is no such run. */
-  folderOf(id: string): string | undefined;
+  /** Resolves with the folder of a run or sweep, or undefined if there is none. */
+  folderOf(id: string): Promise<string | undefined>;
 }
 
 interface PageParts {
@@ -118,17 +122,19 @@ class OpenPage implements PageServer {
     if (request.method !== 'GET') return sendJson(response, 405, { problem: 'use GET or POST' });
     const { live, runs } = this.#parts;
     if (pathname === '/api/events' && live !== undefined) return this.#stream(live, response);
-    if (pathname === '/api/runs' && runs !== undefined) return sendJson(response, 200, await runs.list());
+    if (pathname === '/api/runs' && runs !== undefined)
+      return sendJson(response, 200, await runs.list(searchParams.get('sweep') ?? undefined));
+    if (pathname === '/api/sweeps') return sendJson(response, 200, (await runs?.sweeps?.()) ?? []);
     if (pathname === '/api/compare' && runs?.compare !== undefined)
       return sendJson(response, 200, await runs.compare(searchParams.getAll('run')));
     const [, area, id = '', file] = /^\/(api\/runs|files)\/([^/]+)(?:\/([^/]+))?$/.exec(pathname) ?? [];
     if (area === 'api/runs' && runs !== undefined)
       return sendJson(response, 200, await runs.read(decodeURIComponent(id)));
-    if (area === 'files' && file !== undefined) {
-      const folder = runs?.folderOf(decodeURIComponent(id));
-      if (folder !== undefined)
-        return sendFile(response, join(folder, basename(decodeURIComponent(file))), reportHeaders);
-    }
+    if (area === 'files' && file !== undefined && runs !== undefined)
+      return sendResult(response, runs, {
+        id: decodeURIComponent(id),
+        file: basename(decodeURIComponent(file)),
+      });
     const own = pageFiles[pathname];
     if (own !== undefined) return sendFile(response, join(pageFolder, own));
     if (pathname.startsWith('/api/') || pathname.startsWith('/files/') || extname(pathname) !== '')
@@ -197,6 +203,22 @@ const reportHeaders = {
 function sendJson(response: ServerResponse, status: number, value: unknown): void {
   response.writeHead(status, { ...safeHeaders, 'content-type': contentTypes['.json'] });
   response.end(JSON.stringify(value));
+}
+
+/** Sends a file of a run or sweep. A sweep's report is rendered on request, so that it exists before the sweep ends. */
+async function sendResult(
+  response: ServerResponse,
+  runs: StoredRuns,
+  { id, file }: { id: string; file: string },
+): Promise<void> {
+  const report = file === 'report.html' ? await runs.sweepReport?.(id) : undefined;
+  if (report !== undefined) {
+    response.writeHead(200, { ...reportHeaders, 'content-type': contentTypes['.html'] }).end(report);
+    return;
+  }
+  const folder = await runs.folderOf(id);
+  if (folder === undefined) return sendJson(response, 404, { problem: `there is no run or sweep ${id}` });
+  return sendFile(response, join(folder, file), reportHeaders);
 }
 
 async function sendFile(response: ServerResponse, path: string, headers = safeHeaders): Promise<void> {

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { PageRun, RunSummary } from '../../charts/page/page-run.js';
+import { type PageRun, type RunSummary, toneOf } from '../../charts/page/page-run.js';
 import { storedPageRun } from '../../charts/stored-page-run.js';
 import { type HistogramWindow, readHistograms } from '../../results/histogram-windows.js';
 import { readResults, readRun } from '../../results/read-run.js';
@@ -23,9 +23,17 @@ export async function readPageRun(folder: string): Promise<PageRun> {
 }
 
 export function summaryOf(results: Results): RunSummary {
-  const { outcome, headline } = conclusionOf(results);
+  const conclusion = conclusionOf(results);
+  const { outcome, headline } = conclusion;
   const { opsPerSecond, responseTimeMs, failed } = results.total;
-  return { outcome, headline, opsPerSecond, p99Ms: responseTimeMs?.p99 ?? null, failed };
+  return {
+    outcome,
+    headline,
+    tone: toneOf(conclusion),
+    opsPerSecond,
+    p99Ms: responseTimeMs?.p99 ?? null,
+    failed,
+  };
 }
 
 /** The search for a previous run covers only this many of the newest folders. */

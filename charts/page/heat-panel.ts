@@ -1,14 +1,17 @@
-// The latency heat map has one column per window and one cell per latency bucket. Darker cells hold more
-// operations. It is rendered to an offscreen image with one pixel per column and then scaled, so that zooming
+// The latency heat map has one column per window and one cell per latency bucket. Color shows the number
+// of operations. It is rendered to an offscreen image with one pixel per column and then scaled, so that zooming
 // needs no recount.
 import type uPlot from 'uplot';
 import { stepUs } from '../../results/latency-steps.js';
 import { channelsOf, heatChannels } from '../heat-color.js';
+import { element } from './dom.js';
 import { ink } from './ink.js';
 import type { HeatColumn } from './page-run.js';
 import type { Line } from './time-panel.js';
 
 export class HeatMapImage {
+  /** The color key, which `update` keeps current. */
+  readonly key: HTMLElement = element('div', { className: 'heat-key' });
   readonly #picture = document.createElement('canvas');
   #spans: readonly EvenSpan[] = [];
   #lowest = 0;
@@ -33,6 +36,7 @@ export class HeatMapImage {
     this.#lowest = lowest;
     this.#rows = Math.max(0, highest - lowest + 1);
     this.#paint(counted, most);
+    this.key.replaceChildren(...(this.#rows === 0 ? [] : colorKey(most)));
     const seconds = columns.map(({ from, to }) => (from + to) / 2);
     const edge = (pick: (steps: number[]) => number, above: number) =>
       counted.map((cells) => (cells.size === 0 ? null : stepUs(pick([...cells.keys()]) + above)));
@@ -80,6 +84,19 @@ export class HeatMapImage {
       }
     context.putImageData(pixels, 0, 0);
   }
+}
+
+/** Colors are logarithmic in the count, so the middle of the gradient is the square root of the maximum. */
+function colorKey(most: number): HTMLElement[] {
+  const { heat } = ink();
+  const counts = most === 1 ? [1] : most < 9 ? [1, most] : [1, Math.round(Math.sqrt(most)), most];
+  const scale = element(
+    'span',
+    { className: 'scale' },
+    ...counts.map((count) => element('span', {}, count.toLocaleString('en-US'))),
+  );
+  scale.style.backgroundImage = `linear-gradient(to right, ${most === 1 ? [heat[0], heat[0]] : heat})`;
+  return [element('span', {}, 'Operations per cell (log scale)'), scale];
 }
 
 /** A run of adjacent columns with equal duration, which can be drawn in one call. */

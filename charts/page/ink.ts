@@ -1,6 +1,6 @@
 // Colors and number formats of the page. The colors match the PNG charts (charts/theme.ts), with lighter ones
 // in dark mode.
-import { heatColors, inkColors } from '../theme.js';
+import { heatColors, inkColors, runColors } from '../theme.js';
 
 interface Ink {
   readonly text: string;
@@ -39,9 +39,16 @@ export function ink(): Ink {
   return darkQuery.matches ? dark : light;
 }
 
-/** Calls back when the user switches between light and dark mode. */
+/** Returns a different color for every run of a comparison. The first six match the PNG charts. */
+export function runColor(index: number): string {
+  if (index === 0) return ink().strong;
+  // Steps of the golden angle never repeat a hue, and keep consecutive hues far apart.
+  return runColors[index] ?? `hsl(${((index - runColors.length) * 137.508 + 325) % 360} 65% 50%)`;
+}
+
+/** Calls back when the user switches between light and dark mode. Replaces the previous callback. */
 export function onInkChange(change: () => void): void {
-  darkQuery.addEventListener('change', change);
+  darkQuery.onchange = change;
 }
 
 /** Formats a rate, for example `12,345` or `0.42`. */
@@ -58,4 +65,9 @@ export function formatDuration(seconds: number): string {
   if (whole < 60) return `${whole} s`;
   if (whole < 3600) return `${Math.floor(whole / 60)} min ${two(whole % 60)} s`;
   return `${Math.floor(whole / 3600)} h ${two(Math.floor((whole % 3600) / 60))} min`;
+}
+
+/** Formats a start time in the reader's locale and time zone. */
+export function formatStart(startedAt: string): string {
+  return new Date(startedAt).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' });
 }

@@ -93,10 +93,18 @@ export interface PageCluster {
 
 /** The results of a completed run. They are copied from results.json and never recomputed from windows. */
 export interface RunSummary extends Pick<Conclusion, 'outcome' | 'headline'> {
+  readonly tone: Tone;
   readonly opsPerSecond: number;
   /** The p99 response time of all operations together, or null if none succeeded. */
   readonly p99Ms: number | null;
   readonly failed: number;
+}
+
+/** The color of a conclusion. `qualified` means that it passed, but a check that was not required did not. */
+export type Tone = Conclusion['outcome'] | 'qualified';
+
+export function toneOf({ outcome, checks }: Conclusion): Tone {
+  return outcome === 'passed' && checks.some((check) => check.outcome !== 'passed') ? 'qualified' : outcome;
 }
 
 /** A row in the list of runs. */
@@ -109,6 +117,51 @@ export interface RunEntry extends RunSummary {
   readonly store: string;
   readonly load: string;
   readonly verdict: string;
+}
+
+/** A row in the list of sweeps. */
+export interface SweepEntry {
+  readonly id: string;
+  readonly title: string;
+  /** The start time in ISO 8601 format. */
+  readonly startedAt: string;
+  readonly load: string;
+  /** Which store leads where on the main metric, and what limits that answer. */
+  readonly answer: string;
+  readonly cautions: readonly string[];
+  readonly runs: number;
+  readonly plannedRuns: number;
+  readonly headline: string;
+  readonly tone: Tone;
+}
+
+/** A comparison of stored runs, with all numbers already formatted. */
+export interface PageComparison {
+  readonly headline: string;
+  readonly tone: Tone;
+  readonly metrics: readonly string[];
+  /** The first run is the baseline. */
+  readonly runs: readonly ComparedRun[];
+  readonly warnings: readonly string[];
+  /** Explains the intervals. */
+  readonly note: string;
+}
+
+export interface ComparedRun {
+  /** The name that the headline and the warnings use for this run. */
+  readonly label: string;
+  /** The settings that differ from the baseline's. */
+  readonly differences: readonly string[];
+  /** One entry per metric, or null if the metric could not be compared. */
+  readonly values: readonly (ComparedValue | null)[];
+}
+
+export interface ComparedValue {
+  readonly value: number;
+  readonly text: string;
+  /** The change from the baseline, and its confidence interval if it has one. */
+  readonly change?: string;
+  readonly interval?: string;
 }
 
 /** An incremental update to a live run. */

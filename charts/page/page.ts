@@ -1,12 +1,22 @@
-// The page's entry point. Depending on the URL, it shows a live run, the list of stored runs, one of them, or
-// a comparison.
+// The page's entry point. Depending on the URL, it shows a live run, the list of stored sweeps and runs, one
+// run, or a comparison.
+import { showComparison } from './comparison-view.js';
 import { element } from './dom.js';
-import { onInkChange } from './ink.js';
-import { applyUpdate, type PageRun, type PageUpdate, type RunEntry } from './page-run.js';
-import { type OverlaidRun, RunCharts } from './run-charts.js';
+import { comparePath, runPath, sweepRunsPath } from './links.js';
+import {
+  applyUpdate,
+  type PageComparison,
+  type PageRun,
+  type PageUpdate,
+  type RunEntry,
+  type SweepEntry,
+} from './page-run.js';
+import { PanelStack } from './panel-stack.js';
+import { RunCharts } from './run-charts.js';
 import { type Command, RunHeader } from './run-header.js';
 import { RunSide } from './run-side.js';
 import { RunsList } from './runs-list.js';
+import { sweepsList } from './sweeps-list.js';
 
 /** The token is in the URL fragment, which browsers never send to a server. */
 const token = location.hash.slice(1);
@@ -14,28 +24,24 @@ const token = location.hash.slice(1);
 class RunPage {
   readonly header: RunHeader;
   readonly #charts: RunCharts;
+  readonly #panels: PanelStack;
   readonly #side = new RunSide();
 
-  constructor(run: PageRun, behind: readonly OverlaidRun[], command?: Command) {
+  constructor(run: PageRun, command?: Command) {
     this.header = new RunHeader(command);
-    this.#charts = new RunCharts(run, behind);
-    const columns = element('div', { className: 'columns' }, this.#charts.element, this.#side.element);
+    this.#charts = new RunCharts(run);
+    this.#panels = new PanelStack(this.#charts);
+    const columns = element('div', { className: 'columns' }, this.#panels.element, this.#side.element);
     document.body.replaceChildren(element('main', {}, this.header.element, columns));
-    this.header.update(run);
-    this.#side.update(run);
-    this.#charts.build();
-    new ResizeObserver(() => this.#charts.resize()).observe(this.#charts.element);
-    onInkChange(() => this.#charts.build());
-    document.onkeydown = (event) => {
-      const isTyping = event.target instanceof HTMLInputElement;
-      if (!isTyping && this.#charts.press(event.key)) event.preventDefault();
-    };
+    this.update(run);
+    this.#panels.show();
   }
 
   update(run: PageRun): void {
     this.header.update(run);
     this.#side.update(run);
-    this.#charts.update(run);
+    this.#charts.run = run;
+    this.#panels.update();
   }
 }
 
@@ -78,7 +84,7 @@ function showLiveRun(): void {
       if (update.kind === 'log') waiting.textContent = update.line.text;
       return;
     }
-    if (page === undefined || isNew) page = new RunPage(run, behindOf(run), canControl ? command : undefined);
+    if (page === undefined || isNew) page = new RunPage(run, canControl ? command : undefined);
     else page.update(run);
   };
   events.onerror = () => {
@@ -87,51 +93,57 @@ function showLiveRun(): void {
   };
 }
 
-function behindOf({ last }: PageRun): OverlaidRun[] {
-  return last === undefined ? [] : [{ run: last, isFaint: true }];
+function allRunsLink(): HTMLElement {
+  return element('nav', {}, element('a', { href: '/runs' }, 'All runs'));
+}
+
+function readRun(id: string): Promise<PageRun> {
+  return fetchJson(`/api${runPath(id)}`);
+}
+
+async function showRun(id: string): Promise<void> {
+  new RunPage(await readRun(id)).header.element.before(allRunsLink());
 }
 
 async function showRuns(ids: readonly string[]): Promise<void> {
-  const read = ids.map((id) => fetchJson<PageRun>(`/api/runs/${encodeURIComponent(id)}`));
-  const runs = withOwnTitles(await Promise.all(read));
-  const [first, ...others] = runs;
-  if (first === undefined) return showList();
-  new RunPage(
-    first,
-    others.map((run) => ({ run, isFaint: false })),
-  );
-  if (others.length === 0) return;
-  const query = ids.map((id) => `run=${encodeURIComponent(id)}`).join('&');
-  const { text } = await fetchJson<{ text: string }>(`/api/compare?${query}`);
-  document.querySelector('main > header')?.after(element('pre', { className: 'comparison' }, text));
+  if (ids.length < 2) return ids[0] === undefined ? showList(null) : showRun(ids[0]);
+  const [comparison, runs] = await Promise.all([
+    fetchJson<PageComparison>(`/api${comparePath(ids)}`),
+    Promise.all(ids.map(readRun)),
+  ]);
+  showComparison(comparison, runs, allRunsLink());
 }
 
-/** Appends the start time to the titles of runs that share a name. */
-function withOwnTitles(runs: readonly PageRun[]): PageRun[] {
-  return runs.map((run) => {
-    const isAlone = runs.filter(({ title }) => title === run.title).length === 1;
-    return isAlone ? run : { ...run, title: `${run.title}, ${new Date(run.startedAt).toLocaleTimeString()}` };
-  });
-}
-
-async function showList(): Promise<void> {
-  const runs = await fetchJson<RunEntry[]>('/api/runs');
+/** Lists all sweeps and runs, or the runs of one sweep. */
+async function showList(sweepId: string | null): Promise<void> {
+  const [runs, sweeps] = await Promise.all([
+    fetchJson<RunEntry[]>(`/api${sweepId === null ? '/runs' : sweepRunsPath(sweepId)}`),
+    fetchJson<SweepEntry[]>('/api/sweeps'),
+  ]);
+  const shown = sweeps.filter(({ id }) => sweepId === null || id === sweepId);
   document.title = 'Runs – rkv';
-  const open = (ids: readonly string[]): void => {
-    location.assign(`/compare?${ids.map((id) => `run=${encodeURIComponent(id)}`).join('&')}`);
-  };
-  document.body.replaceChildren(new RunsList(runs, open).element);
+  document.body.replaceChildren(
+    element(
+      'main',
+      {},
+      sweepId === null ? null : allRunsLink(),
+      shown.length === 0 ? null : sweepsList(shown),
+      runs.length === 0 && shown.length > 0 ? null : new RunsList(runs).element,
+    ),
+  );
 }
 
 async function show(): Promise<void> {
   const { pathname, search } = location;
+  const query = new URLSearchParams(search);
   const [, id] = /^\/runs\/([^/]+)$/.exec(pathname) ?? [];
-  if (id !== undefined) await showRuns([decodeURIComponent(id)]);
-  else if (pathname === '/compare') await showRuns(new URLSearchParams(search).getAll('run'));
-  else if (pathname === '/runs') await showList();
+  if (id !== undefined) await showRun(decodeURIComponent(id));
+  else if (pathname === '/compare') await showRuns([...new Set(query.getAll('run'))]);
+  else if (pathname === '/runs') await showList(query.get('sweep'));
   else showLiveRun();
 }
 
 show().catch((error: Error) => {
-  document.body.replaceChildren(element('p', { className: 'problem', role: 'alert' }, error.message));
+  const problem = element('p', { className: 'problem', role: 'alert' }, error.message);
+  document.body.replaceChildren(element('main', {}, allRunsLink(), problem));
 });

@@ -1,20 +1,16 @@
 // Enhances the HTML report: zoomable panels replace the static time series charts, and tables become
 // sortable. The report is complete without this script.
 import { element } from './dom.js';
-import { onInkChange } from './ink.js';
 import { type PackedRun, unpackRun } from './packed-run.js';
+import { PanelStack } from './panel-stack.js';
 import { RunCharts } from './run-charts.js';
 
 function showPanels(place: Element, data: Element): void {
-  const charts = new RunCharts(unpackRun(JSON.parse(data.textContent ?? '') as PackedRun), []);
-  place.replaceChildren(charts.element);
+  const run = unpackRun(JSON.parse(data.textContent ?? '') as PackedRun);
+  const panels = new PanelStack(new RunCharts(run));
+  place.replaceChildren(panels.element);
   document.body.classList.add('live');
-  charts.build();
-  new ResizeObserver(() => charts.resize()).observe(charts.element);
-  onInkChange(() => charts.build());
-  document.addEventListener('keydown', (event) => {
-    if (charts.press(event.key)) event.preventDefault();
-  });
+  panels.show();
 }
 
 /** Sorts by the first number in each cell, taking its unit into account, or else by the text. */

@@ -1,187 +1,117 @@
 // The time series panels of one run: throughput, errors, latency and the heat map, for all operations or for
-// one. Other runs can be overlaid, such as the previous run with the same name or the runs of a comparison.
+// one. The previous run with the same name is drawn behind it.
 import type uPlot from 'uplot';
-import { latencySeries, offeredColor, outcomeColors, runColors } from '../theme.js';
-import { element } from './dom.js';
+import { latencySeries, offeredColor, outcomeColors } from '../theme.js';
 import { HeatMapImage } from './heat-panel.js';
 import { ink } from './ink.js';
-import { type PageOperation, type PageRun, type PageWindow, untilNow } from './page-run.js';
-import { type Line, PanelGroup, type PanelOptions, TimePanel } from './time-panel.js';
+import { type PageRun, type PageWindow, untilNow } from './page-run.js';
+import type { PanelSource, PlannedPanel } from './panel-stack.js';
+import type { Line, PanelContent } from './time-panel.js';
+import { failuresOf, latencyOf, lineOf, rateOf } from './window-lines.js';
 
-interface OpenPanel {
-  readonly panel: TimePanel;
-  lines(): Line[];
-}
-
-export interface OverlaidRun {
-  readonly run: PageRun;
-  readonly isFaint: boolean;
-}
-
-export class RunCharts {
-  readonly element: HTMLElement;
-  readonly #choice = element('div', { className: 'choice', role: 'group', 'aria-label': 'Operation' });
-  readonly #charts = element('div', { className: 'charts' });
-  readonly #group = new PanelGroup();
+export class RunCharts implements PanelSource {
+  /** A live page replaces this with each update. */
+  run: PageRun;
   readonly #heat = new HeatMapImage();
-  readonly #behind: readonly OverlaidRun[];
-  #panels: OpenPanel[] = [];
-  #run: PageRun;
-  /** The selected operation, or undefined for all of them. */
-  #chosen: number | undefined;
 
-  constructor(run: PageRun, behind: readonly OverlaidRun[]) {
-    this.#run = run;
-    this.#behind = behind;
-    // Runs are compared operation by operation.
-    if (behind.some(({ isFaint }) => !isFaint)) this.#chosen = 0;
-    this.element = element('div', { className: 'panels' }, this.#choice, this.#charts);
+  constructor(run: PageRun) {
+    this.run = run;
   }
 
-  /**
-   * Call this once the element is in the document, which gives the panels their width, and again when the
-   * colors change.
-   */
-  build(): void {
-    this.#group.clear();
-    this.#panels = [];
-    this.#choice.replaceChildren(...this.#choices());
-    for (const [options, lines] of this.#planned()) {
-      const panel = new TimePanel(this.#group, options, this.#content(lines()));
-      this.#charts.append(panel.element);
-      this.#panels.push({ panel, lines });
-    }
-    this.#group.resize();
-    this.update(this.#run);
+  get operations(): readonly string[] {
+    return this.run.operations;
   }
 
-  update(run: PageRun): void {
-    this.#run = run;
-    this.#group.setEnd(endOf(run));
-    for (const { panel, lines } of this.#panels) panel.update(this.#content(lines()));
+  endSeconds(): number {
+    return endOf(this.run);
   }
 
-  resize(): void {
-    this.#group.resize();
-  }
-
-  /** Handles a key press. Returns false if the key has no function here. */
-  press(key: string): boolean {
-    if (key === 'ArrowLeft') this.#group.step(-1);
-    else if (key === 'ArrowRight') this.#group.step(1);
-    else if (key === 'Escape') this.#group.zoomTo(undefined);
-    else return false;
-    return true;
-  }
-
-  #choices(): HTMLElement[] {
-    const { operations } = this.#run;
-    if (operations.length < 2) return [];
-    const button = (text: string, chosen: number | undefined): HTMLElement =>
-      element(
-        'button',
-        {
-          'aria-pressed': String(chosen === this.#chosen),
-          onclick: () => {
-            this.#chosen = chosen;
-            this.build();
-          },
-        },
-        text,
-      );
-    return [button('all operations', undefined), ...operations.map((name, index) => button(name, index))];
-  }
-
-  #planned(): [PanelOptions, () => Line[]][] {
-    const chosen = this.#chosen;
-    const hasHeat = this.#run.heat.length > 0 || this.#run.activity !== 'ended';
-    const planned: [PanelOptions, () => Line[]][] = [
-      [
-        { title: 'Operations per second', heightPx: 200, unit: 'rate', place: 'top' },
-        () => this.#throughput(),
-      ],
-      [
-        {
-          title: 'Errors per second',
-          heightPx: 90,
-          unit: 'rate',
-          paint: (plot) => paintErrors(plot, this.#run.windows, chosen),
-        },
-        () => [errorLine(this.#run.windows, chosen)],
-      ],
-      [
-        {
-          title: chosen === undefined ? 'Latency, 99th percentile' : 'Latency',
-          ...{ heightPx: 230, unit: 'latency', ...(hasHeat ? {} : { place: 'bottom' as const }) },
-        },
-        () => this.#latencies(),
-      ],
+  panels(chosen: number | undefined): PlannedPanel[] {
+    const single = chosen ?? (this.operations.length === 1 ? 0 : undefined);
+    const panels: PlannedPanel[] = [
+      {
+        title: 'Operations per second',
+        heightPx: 210,
+        unit: 'rate',
+        content: () => this.#content(this.#throughput(chosen)),
+      },
+      {
+        title: 'Errors per second',
+        heightPx: 110,
+        unit: 'rate',
+        paint: (plot) => paintErrors(plot, this.run.windows, chosen),
+        content: () => this.#content([errorLine(this.run.windows, chosen)]),
+      },
+      {
+        title: single === undefined ? 'Latency, 99th percentile' : 'Latency',
+        heightPx: 240,
+        unit: 'latency',
+        content: () => this.#content(this.#latencies(single)),
+      },
     ];
-    if (hasHeat)
-      planned.push([
-        {
-          ...{ title: 'Latency heat map', heightPx: 240, unit: 'latency', place: 'bottom' },
-          paint: (plot) => this.#heat.draw(plot),
-        },
-        () => this.#heat.update(this.#run.heat, chosen),
-      ]);
-    return planned;
+    if (this.run.heat.length > 0 || this.run.activity !== 'ended')
+      panels.push({
+        title: 'Latency heat map',
+        heightPx: 240,
+        unit: 'latency',
+        key: this.#heat.key,
+        paint: (plot) => this.#heat.draw(plot),
+        content: () => this.#content(this.#heat.update(this.run.heat, chosen)),
+      });
+    return panels;
   }
 
-  #content(lines: readonly Line[]) {
-    const { windows, violations } = this.#run;
+  #content(lines: readonly Line[]): PanelContent {
+    const { windows, violations } = this.run;
     // A span that is still open is drawn up to the latest window.
     const now = windows.at(-1)?.to ?? 0;
-    const annotations = this.#run.annotations.map((one) =>
+    const annotations = this.run.annotations.map((one) =>
       one.toSeconds === untilNow ? { ...one, toSeconds: Math.max(now, one.fromSeconds) } : one,
     );
     return { lines, annotations, violations };
   }
 
-  #throughput(): Line[] {
-    const chosen = this.#chosen;
-    const { windows, title } = this.#run;
-    const behind = this.#behind.map(({ run, isFaint }, index) => ({
-      ...lineOf(run.title, colorBehind(index, isFaint), run.windows, (window) => rateOf(window, chosen)),
-      isFaint,
-    }));
+  #throughput(chosen: number | undefined): Line[] {
+    const { windows, title, last } = this.run;
     const offered = windows.some((window) => window.offered !== null)
       ? [lineOf('offered', offeredColor, windows, (window) => window.offered)]
       : [];
-    const name = this.#behind.length === 0 ? 'ok' : title;
-    const color = this.#behind.some(({ isFaint }) => !isFaint) ? ink().strong : outcomeColors.ok;
-    return [...behind, ...offered, lineOf(name, color, windows, (window) => rateOf(window, chosen))];
+    return [
+      ...this.#lastRun('', chosen, (operation) => (window) => rateOf(window, operation)),
+      ...offered,
+      lineOf(last === undefined ? 'ok' : title, outcomeColors.ok, windows, (window) =>
+        rateOf(window, chosen),
+      ),
+    ];
   }
 
-  /**
-   * Shows several percentiles for one operation, or the p99 of each operation, since percentiles cannot be
-   * added.
-   */
-  #latencies(): Line[] {
-    const chosen = this.#chosen;
-    const { windows, operations } = this.#run;
-    const single = chosen ?? (operations.length === 1 ? 0 : undefined);
+  /** Shows several percentiles for one operation, or the p99 of each, since percentiles cannot be added. */
+  #latencies(single: number | undefined): Line[] {
+    const { windows, operations } = this.run;
     if (single === undefined)
       return operations.map((name, index) =>
         lineOf(name, operationColor(index), windows, latencyOf(index, 'p99')),
       );
-    const behind = this.#behind.flatMap(({ run, isFaint }, index) => {
-      const operation = run.operations.indexOf(operations[single]!);
-      if (operation < 0) return [];
-      const line = lineOf(
-        `${run.title}: 99th`,
-        colorBehind(index, isFaint),
-        run.windows,
-        latencyOf(operation, 'p99'),
-      );
-      return [{ ...line, isFaint }];
-    });
     const { max, p99, median } = latencySeries;
     return [
-      ...behind,
+      ...this.#lastRun(': 99th', single, (operation) => latencyOf(operation!, 'p99')),
       lineOf(max.name, max.color, windows, latencyOf(single, 'max')),
       lineOf(p99.name, p99.color, windows, latencyOf(single, 'p99')),
       lineOf(median.name, median.color, windows, latencyOf(single, 'p50')),
+    ];
+  }
+
+  /** Returns the faint line of the previous run. Operations are matched by name, as their order may differ. */
+  #lastRun(
+    suffix: string,
+    chosen: number | undefined,
+    metricOf: (operation: number | undefined) => (window: PageWindow) => number | null,
+  ): Line[] {
+    const { last, operations } = this.run;
+    const operation = chosen === undefined ? undefined : last?.operations.indexOf(operations[chosen]!);
+    if (last === undefined || operation === -1) return [];
+    return [
+      { ...lineOf(last.title + suffix, ink().quiet, last.windows, metricOf(operation)), isFaint: true },
     ];
   }
 }
@@ -194,10 +124,6 @@ function endOf({ phases, windows, activity }: PageRun): number {
   return Math.max(reached, warmUpSeconds + measuredSeconds + coolDownSeconds);
 }
 
-function colorBehind(index: number, isFaint: boolean): string {
-  return isFaint ? ink().quiet : runColors[1 + (index % (runColors.length - 1))]!;
-}
-
 function operationColor(index: number): string {
   const colors = [
     latencySeries.median,
@@ -208,53 +134,6 @@ function operationColor(index: number): string {
     latencySeries.mean,
   ];
   return colors[index % colors.length]!.color;
-}
-
-/** Plots each value at the midpoint of its window. */
-function lineOf(
-  name: string,
-  color: string,
-  windows: readonly PageWindow[],
-  value: (window: PageWindow) => number | null,
-): Line {
-  return { name, color, seconds: middlesOf(windows), values: windows.map(value) };
-}
-
-const middles = new WeakMap<readonly PageWindow[], readonly number[]>();
-
-/** All lines of a run share one array of times, so that they need no alignment. */
-function middlesOf(windows: readonly PageWindow[]): readonly number[] {
-  const known = middles.get(windows);
-  if (known !== undefined) return known;
-  const made = windows.map(({ from, to }) => (from + to) / 2);
-  middles.set(windows, made);
-  return made;
-}
-
-function chosenOf({ operations }: PageWindow, chosen: number | undefined): readonly PageOperation[] {
-  return chosen === undefined ? operations : operations.slice(chosen, chosen + 1);
-}
-
-function perSecond(count: number, { from, to }: PageWindow): number | null {
-  return to > from ? count / (to - from) : null;
-}
-
-function rateOf(window: PageWindow, chosen: number | undefined): number | null {
-  return perSecond(
-    chosenOf(window, chosen).reduce((sum, { ok }) => sum + ok, 0),
-    window,
-  );
-}
-
-function failuresOf(window: PageWindow, chosen: number | undefined): number | null {
-  return perSecond(
-    chosenOf(window, chosen).reduce((sum, { failed }) => sum + failed, 0),
-    window,
-  );
-}
-
-function latencyOf(operation: number, figure: 'p50' | 'p99' | 'max') {
-  return (window: PageWindow): number | null => window.operations[operation]?.[figure] ?? null;
 }
 
 function errorLine(windows: readonly PageWindow[], chosen: number | undefined): Line {

@@ -3,6 +3,7 @@
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
 import { formatDuration, formatRate } from './ink.js';
+import { filePath } from './links.js';
 import type { PageRun, PageWindow } from './page-run.js';
 
 /** Sends a command to the run. Resolves with an error message, or undefined on success. */
@@ -83,7 +84,7 @@ export class RunHeader {
 
   #showConclusion({ summary, activity }: PageRun): void {
     this.#conclusion.hidden = activity !== 'ended';
-    this.#conclusion.className = `conclusion outcome ${summary?.outcome ?? 'inconclusive'}`;
+    this.#conclusion.className = `conclusion outcome ${summary?.tone ?? 'inconclusive'}`;
     this.#conclusion.textContent = summary?.headline ?? 'INCONCLUSIVE: this run has no results.json';
   }
 
@@ -113,7 +114,7 @@ function linksOf({ id, files }: PageRun): HTMLElement[] {
   };
   return Object.keys(texts)
     .filter((file) => files.includes(file))
-    .map((file) => element('a', { href: `/files/${encodeURIComponent(id)}/${file}` }, texts[file]!));
+    .map((file) => element('a', { href: filePath(id, file) }, texts[file]!));
 }
 
 function startText({ startedAt }: PageRun): string {

@@ -1,38 +1,65 @@
 // The list of stored runs. Users can filter it, sort it by a column, and select two or more runs to compare.
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
-import { formatRate } from './ink.js';
+import { formatRate, formatStart } from './ink.js';
+import { comparePath, runPath } from './links.js';
 import type { RunEntry } from './page-run.js';
 
 interface Heading {
   readonly text: string;
+  /** The CSS class of the column. */
+  readonly kind: 'name' | 'started' | 'number' | 'kind' | 'result' | 'store';
+  /** The sort key. */
   readonly value: (run: RunEntry) => string | number;
   readonly shown: (run: RunEntry) => string;
+  /** A second, smaller line. */
+  readonly detail?: (run: RunEntry) => string;
 }
 
+const started: Heading = {
+  text: 'Started',
+  kind: 'started',
+  value: ({ startedAt }) => startedAt,
+  shown: ({ startedAt }) => formatStart(startedAt),
+};
+
+/** The numbers and the verdict come before the columns of free text, which wrap to fit the window. */
 const headings: readonly Heading[] = [
   {
-    text: 'Started',
-    value: ({ startedAt }) => startedAt,
-    shown: ({ startedAt }) => new Date(startedAt).toLocaleString(),
+    text: 'Name',
+    kind: 'name',
+    value: ({ name, id }) => name ?? id,
+    shown: ({ name, id }) => name ?? id,
+    detail: ({ tags }) => tags.join(', '),
   },
-  { text: 'Name', value: ({ name }) => name ?? '', shown: ({ name, id }) => name ?? id },
-  { text: 'Result', value: ({ outcome }) => outcome, shown: ({ headline }) => headline },
-  { text: 'Tags', value: ({ tags }) => tags.join(' '), shown: ({ tags }) => tags.join(', ') },
-  { text: 'Store', value: ({ store }) => store, shown: ({ store }) => store },
-  { text: 'Load', value: ({ load }) => load, shown: ({ load }) => load },
+  started,
   {
     text: 'Ops/s',
+    kind: 'number',
     value: ({ opsPerSecond }) => opsPerSecond,
     shown: ({ opsPerSecond }) => formatRate(opsPerSecond),
   },
   {
     text: 'p99',
+    kind: 'number',
     value: ({ p99Ms }) => p99Ms ?? 0,
     shown: ({ p99Ms }) => (p99Ms === null ? '–' : formatLatency(p99Ms * 1000)),
   },
-  { text: 'Errors', value: ({ failed }) => failed, shown: ({ failed }) => failed.toLocaleString('en-US') },
-  { text: 'Verdict', value: ({ verdict }) => verdict, shown: ({ verdict }) => verdict },
+  {
+    text: 'Errors',
+    kind: 'number',
+    value: ({ failed }) => failed,
+    shown: ({ failed }) => failed.toLocaleString('en-US'),
+  },
+  { text: 'Verdict', kind: 'kind', value: ({ verdict }) => verdict, shown: ({ verdict }) => verdict },
+  { text: 'Result', kind: 'result', value: ({ tone }) => tone, shown: ({ headline }) => headline },
+  {
+    text: 'Store',
+    kind: 'store',
+    value: ({ store }) => store,
+    shown: ({ store }) => store,
+    detail: ({ load }) => load,
+  },
 ];
 
 export class RunsList {
@@ -47,17 +74,21 @@ export class RunsList {
   readonly #compare = element('button', {}, 'Compare');
   readonly #head = element('tr');
   readonly #body = element('tbody');
-  #sortedBy = headings[0]!;
+  #sortedBy = started;
   #isDescending = true;
 
-  /** `open` navigates to one run, or to a comparison of several. */
-  constructor(runs: readonly RunEntry[], open: (ids: readonly string[]) => void) {
+  constructor(runs: readonly RunEntry[]) {
     this.#runs = runs;
     this.#filter.oninput = () => this.#show();
-    this.#compare.onclick = () => open([...this.#chosen]);
-    const table = element('table', { className: 'runs' }, element('thead', {}, this.#head), this.#body);
+    this.#compare.onclick = () => location.assign(comparePath([...this.#chosen]));
+    const table = element(
+      'table',
+      { className: 'listing runs' },
+      element('thead', {}, this.#head),
+      this.#body,
+    );
     this.element = element(
-      'main',
+      'section',
       {},
       element(
         'header',
@@ -76,7 +107,9 @@ export class RunsList {
     this.#head.replaceChildren(element('th'), ...headings.map((heading) => this.#heading(heading)));
     const words = this.#filter.value.toLowerCase().split(/\s+/);
     const found = this.#runs.filter((run) => {
-      const text = [run.id, ...headings.map(({ shown }) => shown(run))].join(' ').toLowerCase();
+      const text = [run.id, ...headings.flatMap(({ shown, detail }) => [shown(run), detail?.(run)])]
+        .join(' ')
+        .toLowerCase();
       return words.every((word) => text.includes(word));
     });
     const { value } = this.#sortedBy;
@@ -96,7 +129,7 @@ export class RunsList {
     };
     return element(
       'th',
-      { scope: 'col', 'aria-sort': order },
+      { scope: 'col', className: heading.kind, 'aria-sort': order },
       element('button', { onclick: sort }, heading.text),
     );
   }
@@ -112,20 +145,26 @@ export class RunsList {
       else this.#chosen.delete(run.id);
       this.#showChoice();
     };
-    const cells = headings.map(({ text, shown }) =>
-      element(
-        'td',
-        text === 'Result' ? { className: `outcome ${run.outcome}` } : {},
-        text === 'Name'
-          ? element('a', { href: `/runs/${encodeURIComponent(run.id)}` }, shown(run))
-          : shown(run),
-      ),
-    );
-    return element('tr', {}, element('td', {}, box), ...cells);
+    const cells = headings.map((heading) => cellOf(heading, run));
+    return element('tr', {}, element('td', { className: 'pick' }, box), ...cells);
   }
 
   #showChoice(): void {
     this.#compare.disabled = this.#chosen.size < 2;
-    this.#compare.title = this.#chosen.size < 2 ? 'Select at least two runs' : '';
+    this.#compare.title =
+      this.#chosen.size < 2 ? 'Select at least two runs' : 'The run that you selected first is the baseline';
   }
+}
+
+function cellOf({ text, kind, shown, detail }: Heading, run: RunEntry): HTMLElement {
+  const colors: Partial<Record<Heading['kind'], string>> = {
+    result: `outcome ${run.tone}`,
+    kind: run.verdict === 'VALID' ? 'good' : 'bad',
+  };
+  return element(
+    'td',
+    { className: `${kind} ${colors[kind] ?? ''}`, 'data-label': text },
+    kind === 'name' ? element('a', { href: runPath(run.id) }, shown(run)) : shown(run),
+    detail === undefined ? null : element('div', { className: 'detail' }, detail(run)),
+  );
 }

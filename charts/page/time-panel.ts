@@ -17,7 +17,7 @@ export interface Line {
   readonly isFaint?: boolean;
 }
 
-interface PanelContent {
+export interface PanelContent {
   readonly lines: readonly Line[];
   readonly annotations: readonly Annotation[];
   readonly violations: readonly PageViolation[];
@@ -29,8 +29,10 @@ export interface PanelOptions {
   readonly unit: 'rate' | 'latency';
   /** Draws on top of the lines or instead of them, in canvas pixels. */
   paint?(plot: uPlot): void;
-  /** The top panel labels the shaded spans and the crosshair's time. The bottom panel has the time axis. */
-  readonly place?: 'top' | 'bottom';
+  /** The top panel labels the shaded spans and the crosshair's time. */
+  readonly isTop?: boolean;
+  /** A color key to show below the plot. */
+  readonly key?: HTMLElement;
 }
 
 /** All axes have the same width, so that the plots line up. */
@@ -91,6 +93,7 @@ export class TimePanel {
     this.#axis = valueAxis(content.lines, options.unit);
     this.element.className = 'panel';
     this.#plot = this.#create();
+    if (options.key !== undefined) this.element.append(options.key);
     group.add(this);
   }
 
@@ -130,7 +133,7 @@ export class TimePanel {
   }
 
   #create(): uPlot {
-    const { title, heightPx, unit, place } = this.#options;
+    const { title, heightPx, unit, isTop = false } = this.#options;
     const { grid, quiet } = ink();
     const axis = { stroke: quiet, font: '12px system-ui, sans-serif', ticks: { show: false } };
     const lines = this.#content.lines;
@@ -139,8 +142,13 @@ export class TimePanel {
         title,
         width: Math.max(this.#width, 320),
         height: heightPx,
-        cursor: { sync: { key: 'run', scales: ['x', null] }, drag: { x: true, y: false }, y: false },
-        padding: [8, 16, 4, 0],
+        cursor: {
+          sync: { key: 'run', scales: ['x', null] },
+          drag: { x: true, y: false },
+          y: false,
+          dataIdx: nearestPoint,
+        },
+        padding: [8, 20, 0, 0],
         legend: { live: lines.length > 0 },
         scales: {
           x: { time: false },
@@ -150,8 +158,9 @@ export class TimePanel {
           {
             ...axis,
             grid: { show: false },
-            show: place === 'bottom',
-            size: 30,
+            size: 24,
+            gap: 3,
+            ticks: { stroke: grid, width: 1, size: 4 },
             values: (_, at) => at.map(timeText),
           },
           {
@@ -164,13 +173,13 @@ export class TimePanel {
           },
         ],
         series: [
-          place === 'top'
+          isTop
             ? { label: 'at', value: (_, seconds) => (seconds == null ? '–' : timeText(seconds)) }
             : { value: () => '' },
           ...lines.map((line) => this.#series(line)),
         ],
         hooks: {
-          drawClear: [(plot) => shade(plot, this.#content.annotations, place === 'top')],
+          drawClear: [(plot) => shade(plot, this.#content.annotations, isTop)],
           draw: [
             (plot) => this.#options.paint?.(plot),
             (plot) => markViolations(plot, this.#content.violations),
@@ -235,6 +244,16 @@ function alignedData(lines: readonly Line[]): uPlot.AlignedData {
   if (lines.every(({ seconds }) => seconds === first.seconds))
     return [first.seconds, ...lines.map(({ values }) => values)] as unknown as uPlot.AlignedData;
   return uPlot.join(tables);
+}
+
+/**
+ * Finds a line's own point near the crosshair. The windows of different runs end at different times, so after
+ * alignment each line is undefined at the times of the others.
+ */
+function nearestPoint({ data }: uPlot, series: number, index: number): number {
+  for (let distance = 0; distance < data.length; distance++)
+    for (const at of [index - distance, index + distance]) if (data[series]?.[at] !== undefined) return at;
+  return index;
 }
 
 const labelHeightPx = 14;

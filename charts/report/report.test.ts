@@ -1,5 +1,5 @@
-// The report as its reader gets it: whole, safe whatever the names in it, and in need of nothing else. With a Chromium on
-// the machine it is opened in one as well.
+// The report must be complete, self-contained, and safe whatever names it contains. If Chromium is installed, the
+// tests also open it there.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../../bench/testing/browser.js';
+import { type Check, conclude } from '../../results/checks.js';
 import type { RunTables } from '../../results/read-run.js';
 import { type Results, resultsSchema } from '../../results/schema.js';
 import { latencyChart } from '../operation-chart.js';
@@ -86,7 +87,7 @@ const curves = [
 ];
 
 describe('report.html', () => {
-  it('says everything that results.json does', async () => {
+  it('shows every section of results.json', async () => {
     const run = { ...sampleRun(), results: fullResults(), violations: [...sampleViolations] };
     const page = await pageOf(run);
     for (const part of [
@@ -106,7 +107,47 @@ describe('report.html', () => {
     expect(page.match(/<svg /g)).toHaveLength(4);
   });
 
-  it('takes no name for HTML, and needs nothing from anywhere', async () => {
+  const bare = (results: Results): string =>
+    reportHtml({
+      run: { ...sampleRun(), results },
+      histograms: new Map(),
+      curves: [],
+      figures: { run: [], operations: [] },
+      assets: { style: '', script: '' },
+    });
+
+  it('tells a store that did not recover from a run that cannot tell', () => {
+    const results = fullResults();
+    const fault = results.faults![0]!;
+    const effect = { ...fault.effect!, backSeconds: null };
+    const faults = [
+      fault,
+      { ...fault, effect },
+      { ...fault, effect: { ...effect, inconclusive: 'too short' } },
+    ];
+    const page = bare({ ...results, faults });
+    for (const cell of ['recovered after 3.2 s', 'not recovered', 'cannot tell: too short'])
+      expect(page).toContain(`>${cell}</td>`);
+  });
+
+  it('is green only if every check passed, whether or not it was required', () => {
+    const met: Check = {
+      kind: 'threshold',
+      name: 'p99 < 1ms',
+      outcome: 'passed',
+      reason: '',
+      required: true,
+    };
+    const classOf = (...checks: Check[]) =>
+      /class="conclusion outcome (\w+)">PASSED/.exec(
+        bare({ ...fullResults(), conclusion: conclude(checks) }),
+      )?.[1];
+    expect(classOf(met)).toBe('passed');
+    expect(classOf(met, { ...met, outcome: 'failed', required: false })).toBe('qualified');
+    expect(classOf(met, { ...met, outcome: 'inconclusive', required: false })).toBe('qualified');
+  });
+
+  it('escapes names, and loads no external resources', async () => {
     const run = { ...sampleRun(), results: fullResults() };
     run.operations[0]!.name = nasty;
     const page = await pageOf(run);
@@ -115,7 +156,7 @@ describe('report.html', () => {
     expect(page.replaceAll(/ xmlns(:xlink)?="[^"]*"/g, '')).not.toMatch(/https?:\/\/|\bsrc=|@import/);
   });
 
-  it('gives no two shapes one name, so that pictures do not clip each other', async () => {
+  it('has unique ids, so that charts do not clip each other', async () => {
     const run = sampleRun();
     const page = await pageOf(run);
     const ids = [...page.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id!);
@@ -123,7 +164,7 @@ describe('report.html', () => {
     for (const [, id] of page.matchAll(/url\(#([^)]+)\)/g)) expect(ids).toContain(id);
   });
 
-  it('is drawn of a folder of basho_bench too, which has no results.json', async () => {
+  it('works for a basho_bench folder, which has no results.json', async () => {
     const run = { ...sampleRun(), results: null };
     const page = await pageOf(run);
     expect(page).toContain('without results.json');
@@ -132,7 +173,7 @@ describe('report.html', () => {
 });
 
 describe.skipIf(!hasBrowser)('in a browser (needs Chromium)', () => {
-  /** Opens the report from a file, as somebody who got it by mail. */
+  /** Opens the report from a file, as a recipient of an email would. */
   async function withReport(
     options: BrowserContextOptions,
     use: (page: Page) => Promise<void>,
@@ -157,6 +198,10 @@ describe.skipIf(!hasBrowser)('in a browser (needs Chromium)', () => {
   it('can be zoomed, and its tables sorted', async () => {
     await withReport({}, async (page) => {
       await page.locator('.panel canvas').first().waitFor();
+      const chart = (await page.locator('.panel canvas').first().boundingBox())!;
+      expect(chart.y + chart.height, 'the chart is on the first screen').toBeLessThan(
+        page.viewportSize()!.height,
+      );
       expect(await page.locator('.over-time:visible').count()).toBe(0);
       const failed = page.getByRole('button', { name: 'failed', exact: true }).first();
       await failed.click();

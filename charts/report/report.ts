@@ -20,6 +20,7 @@ import {
   machineSection,
   operationsSection,
   scheduleSection,
+  summarySection,
   verdictSection,
   verificationSection,
   violationsSection,
@@ -54,9 +55,8 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
   const of = (write: (of: NonNullable<RunTables['results']>) => Html): Html =>
     results === null ? nothing : write(results);
   const sections = [
-    of(checksSection),
-    of(operationsSection),
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
+    ...[of(verdictSection), of(checksSection), of(operationsSection)],
     ...[of(scheduleSection), of(errorsSection), annotationsSection(run)],
     ...[of(faultsSection), of(verificationSection), violationsSection(run)],
     ...figures.operations.map((one) =>
@@ -85,8 +85,8 @@ ${contents(sections)}
 <main>
 <header>
 <h1>${title}</h1>
-<p class="load">${start === '' ? '' : `${start} · `}${describeRun(results)?.line ?? 'results.json is missing, so only the CSV tables are shown'}</p>
-${of(verdictSection)}
+<p class="load">${describeRun(results)?.line ?? 'results.json is missing, so only the CSV tables are shown'}</p>
+${of(summarySection)}
 </header>
 ${sections}
 <footer>Made by rkv from the files of the run folder; every number is in results.json and the CSV files beside it.</footer>

@@ -1,33 +1,40 @@
 // The report's tables and lists, built from results.json. Sections that do not apply to a run are omitted.
 
+import { recoveryOf } from '../../bench/faults/recovery-checks.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
-import { formatRate, isSupported, type Percentile } from '../../results/format.js';
+import { counted, formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { RunTables } from '../../results/read-run.js';
-import type { LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
+import type { FaultReport, LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { formatLatency } from '../axes.js';
+import { toneOf } from '../page/page-run.js';
 import { facts, type Html, html, nothing, section, table } from './html.js';
 
-/** The summary at the top: the conclusion, throughput, p99 and verdict. */
-export function verdictSection({ verdict, total, steadyState, conclusion }: Results): Html {
-  const isValid = verdict.kind === 'VALID';
+/** The summary above the chart: the conclusion, then throughput, p99 and the kind of verdict. */
+export function summarySection({ verdict, total, conclusion }: Results): Html {
   const p99 = total.responseTimeMs;
-  const reasons = verdict.reasons.map((reason) => html`<li>${reason}</li>`);
-  const untested = steadyState?.notTested;
-  const isClean = conclusion?.checks.every(({ outcome }) => outcome === 'passed') === true;
   const hasP99 =
     p99 !== null &&
     isSupported('p99', p99.count) &&
     !isLowerBound(total, { time: 'response', statistic: 'p99' });
-  return html`${conclusion === undefined ? nothing : html`<div class="verdict ${isClean ? 'good' : 'bad'}"><strong>${conclusion.headline}</strong></div>`}
+  return html`${conclusion === undefined ? nothing : html`<p class="conclusion outcome ${toneOf(conclusion)}">${conclusion.headline}</p>`}
 <div class="headline">
 <span><strong>${formatRate(total.opsPerSecond)}</strong> operations per second</span>
 ${hasP99 ? html`<span><strong>${formatMs(p99.p99)}</strong> p99 latency</span>` : nothing}
 ${total.failed === 0 ? nothing : html`<span class="bad"><strong class="bad">${count(total.failed)}</strong> failed</span>`}
-</div>
-<div class="verdict ${isValid ? 'good' : 'bad'}"><strong>${verdict.kind}</strong>${isValid ? ': no problem with the measurement was found' : ''}
-<ul>${reasons}</ul></div>
-${typeof untested === 'string' ? html`<p>Steady state was not tested: ${untested}.</p>` : nothing}`;
+<span><strong class="${verdict.kind === 'VALID' ? '' : 'bad'}">${verdict.kind}</strong> <a href="#verdict">measurement verdict</a></span>
+</div>`;
+}
+
+export function verdictSection({ verdict, steadyState }: Results): Html {
+  const isValid = verdict.kind === 'VALID';
+  const untested = steadyState?.notTested;
+  return section(
+    'Verdict',
+    html`<div class="verdict ${isValid ? 'good' : 'bad'}"><strong>${verdict.kind}</strong>${isValid ? ': no problem with the measurement was found' : ''}
+<ul>${verdict.reasons.map((reason) => html`<li>${reason}</li>`)}</ul></div>`,
+    typeof untested === 'string' ? html`<p>Steady state was not tested: ${untested}.</p>` : nothing,
+  );
 }
 
 export function operationsSection({ total, operations, config }: Results): Html {
@@ -144,24 +151,32 @@ export function faultsSection({ faults = [] }: Results): Html {
     value === null || value === undefined ? '–' : `${value.toFixed(1)} s`;
   const rate = (value: number | null | undefined): string =>
     value === null || value === undefined ? '–' : count(value);
-  const rows = faults.map(({ label, target, state, message, fromSeconds, toSeconds, effect }) => [
-    label,
-    target.join(' '),
-    message === null ? state : `${state}: ${message}`,
-    seconds(fromSeconds),
-    seconds(toSeconds),
-    rate(effect?.beforePerSecond),
-    rate(effect?.lowestPerSecond),
-    rate(effect?.errors),
-    seconds(effect?.firstErrorSeconds),
-    effect?.worstLatencyMs == null ? '–' : formatMs(effect.worstLatencyMs),
-    seconds(effect?.backSeconds),
-  ]);
+  const rows = faults.map((fault) => {
+    const { label, target, state, message, fromSeconds, toSeconds, effect } = fault;
+    return [
+      label,
+      target.join(' '),
+      message === null || state === 'failed' ? state : `${state}: ${message}`,
+      seconds(fromSeconds),
+      seconds(toSeconds),
+      rate(effect?.beforePerSecond),
+      rate(effect?.lowestPerSecond),
+      rate(effect?.errors),
+      seconds(effect?.firstErrorSeconds),
+      effect?.worstLatencyMs == null ? '–' : formatMs(effect.worstLatencyMs),
+      recoveryText(fault),
+    ];
+  });
   const headings = [
     ...['fault', 'target', 'state', 'from', 'to', 'ops/s before', 'worst second', 'errors'],
-    ...['first error after', 'worst latency', 'recovered after'],
+    ...['first error after', 'worst latency', 'recovery'],
   ];
   return section('Faults', table(headings, rows));
+}
+
+function recoveryText(fault: FaultReport): string {
+  const { outcome, reason } = recoveryOf(fault);
+  return outcome === 'inconclusive' ? `cannot tell: ${reason}` : reason;
 }
 
 export function verificationSection({ verification }: Results): Html {
@@ -240,7 +255,7 @@ export function machineSection({ machine, versions, target, generator, run }: Re
     facts([
       ['measured', target.description],
       ['endpoints', target.endpoints.join(', ') || 'none'],
-      ['CPU', `${machine.cpu}, ${machine.cpus} of them`],
+      ['CPU', `${machine.cpu}, ${counted(machine.cpus, 'core')}`],
       ['memory', `${count(machine.memoryBytes / 2 ** 30)} GiB`],
       ['system', machine.os],
       ['versions', `rkv ${versions.rkv}, Node.js ${versions.node}`],

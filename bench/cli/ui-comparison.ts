@@ -1,0 +1,89 @@
+// Compares stored runs with the engine of `rkv bench compare`, and formats the result for the page's table.
+import { type ComparedValue, type PageComparison, toneOf } from '../../charts/page/page-run.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import { formatChangeInterval } from '../../results/findings.js';
+import type { MetricComparison, SideComparison } from '../compare/comparison.js';
+import { comparisonRow, levelText, methodNotes, unmetChecks } from '../compare/comparison-text.js';
+import { compareFolders } from '../compare/index.js';
+import { type Metric, parseMetric } from '../statistics/index.js';
+
+const headings = { rate: 'Throughput', p50: 'p50', p99: 'p99', errors: 'Errors' };
+const confidence = 0.95;
+
+export interface ListedRun {
+  readonly folder: string;
+  /** The ID in results.json. */
+  readonly runId: string;
+  readonly name: string | undefined;
+}
+
+/** The first run is the baseline. */
+export async function pageComparison(runs: readonly ListedRun[]): Promise<PageComparison> {
+  if (runs.length < 2) throw new RkvError('a comparison needs at least two runs');
+  const metrics = Object.keys(headings).map((name) => parseMetric(name) as Metric);
+  const comparison = await compareFolders(
+    runs.map(({ folder }) => folder),
+    { metrics, confidence },
+  );
+  const { baseline, sides, cautions, conclusion } = comparison;
+  const named = namer(
+    runs,
+    [baseline, ...sides].map(({ label }) => label),
+  );
+  const valuesOf = (among: readonly SideComparison[], format: typeof sideValue) =>
+    metrics.map(({ name }) => {
+      for (const side of among)
+        for (const one of side.metrics) if (one.metric === name) return format(one, side);
+      return null;
+    });
+  return {
+    headline: named(conclusion.headline),
+    tone: toneOf(conclusion),
+    metrics: Object.values(headings),
+    runs: [
+      { label: named(baseline.label), differences: [], values: valuesOf(sides, baselineValue) },
+      ...sides.map((side) => ({
+        label: named(side.label),
+        differences: side.loadDifferences,
+        values: valuesOf([side], sideValue),
+      })),
+    ],
+    // The headline already gives the reason of one check.
+    warnings: [
+      ...unmetChecks(conclusion.checks.filter(({ reason }) => !conclusion.headline.includes(reason))),
+      ...cautions,
+    ].map(named),
+    note: `Changes are relative to the baseline, with ${levelText(confidence)} intervals. ${methodNotes(comparison)[0]}`,
+  };
+}
+
+/**
+ * Returns a function that replaces run IDs in a text with names, so that the table, legends and warnings all call a run
+ * the same. The comparison itself labels runs by their IDs unless all names are distinct; here equal names get a number.
+ */
+function namer(runs: readonly ListedRun[], labels: readonly string[]): (text: string) => string {
+  const replacements = runs.flatMap((run, index): [string, string][] => {
+    const { runId, name = runId } = run;
+    const label = labels[index]!;
+    if (label !== runId) return [[`run ${runId} of ${label}`, label]];
+    const namesakes = runs.filter((other) => (other.name ?? other.runId) === name);
+    const own = namesakes.length === 1 ? name : `${name} #${namesakes.indexOf(run) + 1}`;
+    return [
+      [`run ${runId}`, own],
+      [runId, own],
+    ];
+  });
+  return (text) => replacements.reduce((result, [from, to]) => result.split(from).join(to), text);
+}
+
+function baselineValue(one: MetricComparison, side: SideComparison): ComparedValue {
+  const [, text = ''] = comparisonRow(one, side);
+  return { value: one.a, text };
+}
+
+function sideValue(one: MetricComparison, side: SideComparison): ComparedValue {
+  const [, , text = '', change = ''] = comparisonRow(one, side);
+  if (one.a === 0 && one.b === 0) return { value: 0, text };
+  const interval = formatChangeInterval(one.interval);
+  return { value: one.b, text, change, ...(interval !== undefined && { interval }) };
+}

@@ -1,0 +1,59 @@
+// The time series panels of a comparison. Each panel has one line per run, and a run has the same color in all
+// of them.
+import { runColor } from './ink.js';
+import type { PageRun, PageWindow } from './page-run.js';
+import type { PanelSource, PlannedPanel } from './panel-stack.js';
+import type { PanelContent } from './time-panel.js';
+import { failuresOf, latencyOf, lineOf, rateOf } from './window-lines.js';
+
+/** The overview has a latency panel for this many operations. The others are reached through their buttons. */
+const overviewOperationsMax = 4;
+
+type MetricOf = (operation: number | undefined) => (window: PageWindow) => number | null;
+
+export function comparisonCharts(runs: readonly PageRun[]): PanelSource {
+  const operations = [...new Set(runs.flatMap((run) => run.operations))];
+  // Operations are matched by name, because runs may list them in different orders.
+  const contentOf = (name: string | undefined, metricOf: MetricOf) => (): PanelContent => ({
+    lines: runs.flatMap((run, index) => {
+      const operation = name === undefined ? undefined : run.operations.indexOf(name);
+      return operation === -1 ? [] : [lineOf(run.title, runColor(index), run.windows, metricOf(operation))];
+    }),
+    annotations: runs.flatMap(({ annotations, title }) =>
+      annotations
+        .filter(({ kind }) => kind === 'fault')
+        .map((one) => ({ ...one, label: `${one.label} (${title})` })),
+    ),
+    violations: [],
+  });
+  const latency = (name: string, metric: 'p50' | 'p99'): PlannedPanel => ({
+    title: `${metric} latency of ${name}`,
+    heightPx: 210,
+    unit: 'latency',
+    content: contentOf(name, (operation) => latencyOf(operation!, metric)),
+  });
+  return {
+    operations,
+    endSeconds: () => Math.max(...runs.map(({ windows }) => windows.at(-1)?.to ?? 0)),
+    panels: (chosen) => {
+      const name = operations.length === 1 ? operations[0] : operations[chosen ?? -1];
+      return [
+        {
+          title: 'Operations per second',
+          heightPx: 230,
+          unit: 'rate',
+          content: contentOf(name, (operation) => (window) => rateOf(window, operation)),
+        },
+        ...(name === undefined
+          ? operations.slice(0, overviewOperationsMax).map((one) => latency(one, 'p99'))
+          : [latency(name, 'p50'), latency(name, 'p99')]),
+        {
+          title: 'Errors per second',
+          heightPx: 120,
+          unit: 'rate',
+          content: contentOf(name, (operation) => (window) => failuresOf(window, operation)),
+        },
+      ];
+    },
+  };
+}

@@ -1,0 +1,86 @@
+// A stack of time series panels with a shared zoom and crosshair, and buttons that select an operation.
+import { element } from './dom.js';
+import { onInkChange } from './ink.js';
+import { type PanelContent, PanelGroup, type PanelOptions, TimePanel } from './time-panel.js';
+
+export interface PlannedPanel extends PanelOptions {
+  content(): PanelContent;
+}
+
+/** What a stack shows: one run, or a comparison. */
+export interface PanelSource {
+  readonly operations: readonly string[];
+  endSeconds(): number;
+  /** Returns the panels for one operation, given as an index into `operations`, or for all of them. */
+  panels(chosen: number | undefined): PlannedPanel[];
+}
+
+export class PanelStack {
+  readonly #choice = element('div', { className: 'choice', role: 'group', 'aria-label': 'Operation' });
+  readonly #charts = element('div', { className: 'charts' });
+  readonly element: HTMLElement = element('div', { className: 'panels' }, this.#choice, this.#charts);
+  readonly #group = new PanelGroup();
+  readonly #source: PanelSource;
+  #panels: { panel: TimePanel; planned: PlannedPanel }[] = [];
+  #chosen: number | undefined;
+
+  constructor(source: PanelSource) {
+    this.#source = source;
+  }
+
+  /**
+   * Draws the panels. Call this once the element is in the document, which gives them their width. `recolor`
+   * is called when the user switches between light and dark mode.
+   */
+  show(recolor?: () => void): void {
+    this.#build();
+    new ResizeObserver(() => this.#group.resize()).observe(this.element);
+    onInkChange(() => {
+      this.#build();
+      recolor?.();
+    });
+    document.onkeydown = (event) => {
+      if (!(event.target instanceof HTMLInputElement) && this.#press(event.key)) event.preventDefault();
+    };
+  }
+
+  /** Redraws the panels after the source's data has changed. */
+  update(): void {
+    this.#group.setEnd(this.#source.endSeconds());
+    for (const { panel, planned } of this.#panels) panel.update(planned.content());
+  }
+
+  #build(): void {
+    this.#group.clear();
+    this.#choice.replaceChildren(...this.#choices());
+    this.#panels = this.#source.panels(this.#chosen).map((planned, index) => ({
+      planned,
+      panel: new TimePanel(this.#group, { ...planned, isTop: index === 0 }, planned.content()),
+    }));
+    this.#charts.append(...this.#panels.map(({ panel }) => panel.element));
+    this.#group.resize();
+    this.update();
+  }
+
+  /** Handles a key press. Returns false if the key has no function here. */
+  #press(key: string): boolean {
+    if (key === 'ArrowLeft') this.#group.step(-1);
+    else if (key === 'ArrowRight') this.#group.step(1);
+    else if (key === 'Escape') this.#group.zoomTo(undefined);
+    else return false;
+    return true;
+  }
+
+  #choices(): HTMLElement[] {
+    const { operations } = this.#source;
+    if (operations.length < 2) return [];
+    const button = (text: string, chosen: number | undefined): HTMLElement => {
+      const onclick = (): void => {
+        this.#chosen = chosen;
+        this.#build();
+      };
+      return element('button', { 'aria-pressed': String(chosen === this.#chosen), onclick }, text);
+    };
+    return [button('all operations', undefined), ...operations.map((name, index) => button(name, index))];
+  }
+}
