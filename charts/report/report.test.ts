@@ -167,7 +167,7 @@ describe('report.html', () => {
   it('works for a basho_bench folder, which has no results.json', async () => {
     const run = { ...sampleRun(), results: null };
     const page = await pageOf(run);
-    expect(page).toContain('without results.json');
+    expect(page).toContain('results.json is missing');
     expect(page.match(/<svg /g)).toHaveLength(4);
   });
 });
