@@ -6,7 +6,7 @@ import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 /** Lists the table cells that are hidden, cut off or outside the window. */
-const clippedCells = `[...document.querySelectorAll('tbody td')].filter((cell) => {
+const clippedCells = `[...document.querySelectorAll('.listing td')].filter((cell) => {
   const { left, right, width } = cell.getBoundingClientRect();
   return width === 0 || left < 0 || right > innerWidth || cell.scrollWidth > cell.clientWidth + 1;
 }).map((cell) => cell.textContent)`;
