@@ -29,7 +29,7 @@ function options(yargs: Argv): Argv {
         'rkv charts summary [-i DIR] [-o FILE]\n' +
         'rkv charts compare DIR DIR.. [-o FILE]\n' +
         'rkv charts compare -i DIR [-j TAG] -k DIR [-l TAG] [-o FILE]\n\n' +
-        'Draws all charts and report.html into each run folder, or the chart of a search or a comparison into its folder. ' +
+        'Draws all charts and report.html into the folder of each run or sweep, or the chart of a search or a comparison into its folder. ' +
         'The subcommands draw one chart. <csv> is a _latencies.csv or _single.csv file. ' +
         'Files from basho_bench and rcl_bench work too.',
     )

@@ -9,6 +9,7 @@ import { historyCommand } from '../runs/history-command.js';
 import { runsCommand } from '../runs/runs-command.js';
 import { showCommand } from '../runs/show-command.js';
 import { searchCommand } from '../search/search-command.js';
+import { sweepCommand } from '../sweep/sweep-command.js';
 import { checkCommand } from './check-command.js';
 import { driversCommand, listCommand } from './list-command.js';
 
@@ -19,6 +20,7 @@ export const benchCommand: CommandModule = {
     yargs
       .command(runCommand)
       .command(fromCommand)
+      .command(sweepCommand)
       .command(compareCommand)
       .command(replayCommand)
       .command(traceCommand)

@@ -5,7 +5,7 @@ import { type Metric, parseMetric } from '../statistics/index.js';
 import { type CompareOptions, compareSides } from './compare-sides.js';
 import { comparisonMarkdown } from './comparison-markdown.js';
 import { comparisonText } from './comparison-text.js';
-import { turns } from './measure-sides.js';
+import { turns } from './interleave.js';
 import { noiseFloor } from './noise-floor.js';
 import { runsNeeded } from './test-difference.js';
 import { flawedRuns, noisyRuns, syntheticRun, syntheticStatistics } from './testing/synthetic-runs.js';

@@ -1,22 +1,12 @@
 // Measures several configurations on this machine: first the baseline against itself to estimate noise, then all of them
 // interleaved. Each run is an ordinary run with its own folder, so the folders can be compared again later.
 import { basename, extname, join } from 'node:path';
-import { isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
-import type { BenchPlan } from '../config/bench-plan.js';
-import type { FoundDriver } from '../load/find-driver.js';
-import { runBench } from '../run/run-bench.js';
-import { formatMetric, formatMetricOf } from '../statistics/index.js';
 import type { Side } from './comparison.js';
-
-interface PlannedSide {
-  /** Also the name of the side's folder, so it must be unique and must not be `noise`. */
-  readonly label: string;
-  readonly plan: BenchPlan;
-  readonly found: FoundDriver;
-}
+import { type PlannedSide, progressText, turnRunner, turns } from './interleave.js';
 
 interface MeasureOptions {
+  /** A label is also the name of the side's folder, so it must be unique and must not be `noise`. */
   readonly sides: readonly PlannedSide[];
   /** Receives one folder for each side, and one for the noise runs. */
   readonly folder: string;
@@ -40,22 +30,12 @@ export async function measureSides(
     ...Array.from({ length: noisePairs * 2 }, () => ({ side: 0, isNoise: true })),
     ...turns(sides.length, rounds).map((side) => ({ side, isNoise: false })),
   ];
-  const announced = new Set<number>();
+  const runTurn = turnRunner({ signal, note });
   for (const [index, { side, isNoise }] of order.entries()) {
     const { label, plan, found } = sides[side]!;
-    const outcome = await runBench({
-      plan: { ...plan, testDir: join(options.folder, isNoise ? 'noise' : label) },
-      found,
-      signal,
-      note: () => {},
-      onWrites: (line) => {
-        if (!announced.has(side)) note(`${label}: ${line}`);
-        announced.add(side);
-      },
-      live: undefined,
-      charts: false,
-    });
-    if (outcome === undefined || signal.aborted) break;
+    const testDir = join(options.folder, isNoise ? 'noise' : label);
+    const outcome = await runTurn({ label, plan: { ...plan, testDir }, found });
+    if (outcome === undefined) break;
     const name = isNoise ? `noise of ${label}` : label;
     note(`${`${index + 1}`.padStart(3)}/${order.length}  ${name}: ${progressText(outcome.results)}`);
     (isNoise ? noise : measured[side]!).push(outcome.results);
@@ -74,22 +54,4 @@ export function sideLabels(files: readonly string[]): string[] {
   return names.map((name, index) =>
     names.indexOf(name) === names.lastIndexOf(name) && name !== 'noise' ? name : `${name}-${index + 1}`,
   );
-}
-
-/**
- * Returns the side of each run. Rounds alternate between forward and reverse order (A B B A), so that a machine that drifts
- * affects all sides equally.
- */
-export function turns(sides: number, rounds: number): number[] {
-  const forwards = Array.from({ length: sides }, (_, side) => side);
-  const backwards = [...forwards].reverse();
-  return Array.from({ length: rounds }, (_, round) => (round % 2 === 0 ? forwards : backwards)).flat();
-}
-
-function progressText({ total }: Results): string {
-  const rate = formatMetric(total.opsPerSecond, 'rate');
-  const failed = total.failed === 0 ? '' : `, ${total.failed} failed`;
-  if (total.responseTimeMs === null) return rate + failed;
-  const { p99, count } = total.responseTimeMs;
-  return `${rate}, p99 ${formatMetricOf(p99, 'p99', isSupported('p99', count) ? undefined : count)}${failed}`;
 }

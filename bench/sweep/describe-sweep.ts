@@ -1,0 +1,64 @@
+// Describes the load, stores, machine and command line of a sweep for its report. Reports are shared, so secrets are redacted.
+import { counted } from '../../results/format.js';
+import type { Results } from '../../results/schema.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import { describeMode, describePhases, describeWorkers } from '../config/describe-load.js';
+import { withoutPasswordsOf } from '../config/store-url.js';
+import { formatBytes } from '../formats.js';
+import { describeSpec } from '../generators/index.js';
+import { commandWithoutSecrets, textWithoutSecrets } from '../output/index.js';
+
+export function redacted(text: string): string {
+  return textWithoutSecrets(withoutPasswordsOf(text.split(/[\s,;]/), text));
+}
+
+/** Returns the command that repeats the sweep from the start, quoted for a POSIX shell. */
+export function commandLine(words: readonly string[]): string {
+  const fresh = words.filter((word, i) => !/^--resume(?:=|$)/.test(word) && words[i - 1] !== '--resume');
+  const quoted = commandWithoutSecrets(fresh)
+    .map(redacted)
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`));
+  return ['rkv', ...quoted].join(' ');
+}
+
+export function loadFacts(plan: BenchPlan): Record<string, string> {
+  return {
+    operations: plan.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
+    workers: describeWorkers(plan),
+    mode: describeMode(plan.mode),
+    phases: `${describePhases(plan)} per run`,
+    keys: `keys ${describeSpec(plan.keyGenerator)}${plan.preload === undefined ? '' : ' (preloaded)'}`,
+    values: `values ${describeSpec(plan.valueGenerator)}`,
+  };
+}
+
+/** Joins the facts that are the same in all loads. The others are what the sweep varies. */
+export function sharedLoad([first = {}, ...others]: readonly Record<string, string>[]): string {
+  const shared = Object.entries(first).filter(([name, text]) => others.every((load) => load[name] === text));
+  return redacted(shared.map(([, text]) => text).join(', '));
+}
+
+/** Returns what a run says about its store and about how it was reached. */
+export function storeFacts({ store, config }: Results): Record<string, string> {
+  const settings = Object.entries(store?.settings ?? {}).map(([name, value]) => [
+    name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
+    value,
+  ]);
+  const connections = { 'per-worker': 'one per worker', shared: 'shared by the workers' }[config.connections];
+  const { pinning } = store ?? {};
+  return {
+    version: [store?.product, store?.version].filter(Boolean).join(' ') || 'unknown',
+    driver: config.driver,
+    ...Object.fromEntries(settings),
+    connections: connections ?? config.connections,
+    state: store?.started || config.cluster ? 'fresh for every run' : 'not restarted between runs',
+    'CPU pinning': pinning ? `store on ${pinning.store}, generator on ${pinning.generator}` : 'none',
+  };
+}
+
+export function environmentOf({ machine, versions }: Results): Record<string, string> {
+  return {
+    Machine: `${machine.cpu}, ${counted(machine.cpus, 'core')}, ${formatBytes(machine.memoryBytes)}, ${machine.os}`,
+    Versions: `rkv ${versions.rkv}, Node.js ${versions.node}`,
+  };
+}

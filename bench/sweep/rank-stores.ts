@@ -1,0 +1,159 @@
+// Estimates each cell of a sweep and ranks the stores at each point. It is pure.
+//
+// The permutation test of `compare` cannot reach significance with three repeats, so a sweep uses Student's t on logarithms.
+// A variance from three runs is often too small by accident, which would name false winners. So a pair of stores is assumed
+// to be at least as noisy as the sweep's typical cell, and in return borrows degrees of freedom from the other cells.
+import {
+  type Estimate,
+  type Gap,
+  type MeasuredSweep,
+  type Ranking,
+  type SweepCell,
+  type SweepMetric,
+  type SweepRun,
+  sweepMetricNames,
+  sweepVerdicts,
+} from '../../results/sweep.js';
+import { mean, meanInterval, studentQuantile } from '../statistics/index.js';
+
+/** Smaller differences are never reported, however well they repeat. */
+const differenceMin = 0.01;
+/** Latencies are recorded in whole microseconds, so equal values in every repeat do not prove that there is no noise. */
+const latencyStepMs = 0.001;
+/** Stands in for zero, which has no logarithm. */
+const valueMin = 1e-4;
+
+/** A load generator at its limit distorts these metrics, but not what the store spends or keeps. */
+const loadMetrics: readonly SweepMetric[] = ['ops_per_second', 'p50_ms', 'p99_ms'];
+
+/** The runs of one store at one point. */
+type CellRuns = readonly [SweepRun, ...SweepRun[]];
+
+export function isUsable({ verdict }: Pick<SweepRun, 'verdict'>): boolean {
+  return verdict !== 'FAILED' && verdict !== 'INVALID';
+}
+
+function groupRuns({ runs, stores }: MeasuredSweep): CellRuns[] {
+  const positions = new Map(stores.map(({ label }, position) => [label, position]));
+  const cells = new Map<number, CellRuns>();
+  for (const run of runs) {
+    const cell = run.point * stores.length + positions.get(run.store)!;
+    cells.set(cell, [...(cells.get(cell) ?? []), run] as unknown as CellRuns);
+  }
+  return [...cells].sort(([a], [b]) => a - b).map(([, own]) => own);
+}
+
+export function estimateCells(sweep: MeasuredSweep): SweepCell[] {
+  return groupRuns(sweep).map((runs) => {
+    const severity = ({ verdict }: SweepRun): number => sweepVerdicts.indexOf(verdict);
+    const { point, store, verdict, reason } = runs.reduce((a, b) => (severity(b) > severity(a) ? b : a));
+    const estimates = sweepMetricNames.flatMap((metric) => {
+      const values = runs.filter(isUsable).flatMap((run) => run.values[metric] ?? []);
+      return values.length === 0 ? [] : [[metric, estimate(values, metric, sweep.confidence)] as const];
+    });
+    return {
+      ...{ point, store, runs: runs.length, verdict },
+      ...(reason !== undefined && { reason }),
+      errors: runs.reduce((sum, { errors }) => sum + (errors ?? 0), 0),
+      estimates: Object.fromEntries(estimates),
+    };
+  });
+}
+
+function estimate(values: readonly number[], metric: SweepMetric, confidence: number): Estimate {
+  if (values.length === 1) return { value: values[0]!, low: null, high: null };
+  const isShare = metric === 'miss_ratio';
+  const samples = isShare ? values : values.map(logarithm);
+  const back = isShare ? (share: number) => Math.min(1, Math.max(0, share)) : Math.exp;
+  const { low, high } = meanInterval(samples, confidence);
+  return { value: back(mean(samples)), low: back(low), high: back(high) };
+}
+
+function logarithm(value: number): number {
+  return Math.log(Math.max(value, valueMin));
+}
+
+/** The logarithms of one metric in one cell. */
+interface Sample {
+  readonly point: number;
+  readonly store: string;
+  readonly count: number;
+  readonly mean: number;
+  readonly variance: number;
+  readonly isGeneratorBound: boolean;
+}
+
+/** A cell with a failed run has no sample, because its remaining runs are the lucky ones. */
+function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
+  const logs = runs.flatMap((run) => {
+    const value = run.values[metric];
+    return value === undefined || !isUsable(run) || run.unreliable.includes(metric) ? [] : [logarithm(value)];
+  });
+  if (logs.length < Math.max(2, runs.length)) return [];
+  const center = mean(logs);
+  const variance = logs.reduce((sum, one) => sum + (one - center) ** 2, 0) / (logs.length - 1);
+  const rounding = metric.endsWith('_ms') ? (latencyStepMs / 2 / Math.exp(center)) ** 2 : 0;
+  const isGeneratorBound =
+    loadMetrics.includes(metric) && runs.some(({ verdict }) => verdict === 'GENERATOR-BOUND');
+  const { point, store } = runs[0];
+  return [
+    { point, store, count: logs.length, mean: center, variance: variance + rounding, isGeneratorBound },
+  ];
+}
+
+/** Ranks the stores by each of `metrics`. The first metric gets half of the allowed false positive rate. */
+export function rankStores(sweep: MeasuredSweep, metrics: readonly SweepMetric[]): Ranking[] {
+  const cells = groupRuns(sweep);
+  const pairs = (sweep.points.length * sweep.stores.length * (sweep.stores.length - 1)) / 2;
+  return metrics.flatMap((metric, position) => {
+    const share = metrics.length === 1 ? 1 : position === 0 ? 0.5 : 0.5 / (metrics.length - 1);
+    const samples = cells.flatMap((runs) => sampleOf(runs, metric));
+    const test = { ...typicalNoise(samples), alpha: ((1 - sweep.confidence) * share) / pairs };
+    const byPoint = new Map<number, Sample[]>();
+    for (const sample of samples) byPoint.set(sample.point, [...(byPoint.get(sample.point) ?? []), sample]);
+    const sign = metric === 'ops_per_second' ? -1 : 1;
+    return [...byPoint].flatMap(([point, rivals]) => {
+      const [best, ...others] = rivals.sort((a, b) => sign * (a.mean - b.mean));
+      if (best === undefined || others.length === 0) return [];
+      return [{ point, metric, best: best.store, gaps: others.map((other) => gapOf(best, other, test)) }];
+    });
+  });
+}
+
+interface Noise {
+  readonly variance: number;
+  /** The degrees of freedom of all cells together. */
+  readonly degrees: number;
+}
+
+/** Uses the median, so that one disturbed run does not hide the differences at every other point. */
+function typicalNoise(samples: readonly Sample[]): Noise {
+  // The median of a sample variance is below the true variance by this factor (Wilson and Hilferty, 1931).
+  const variances = samples.map(({ variance, count }) => variance / (1 - 2 / (9 * (count - 1))) ** 3);
+  const degrees = samples.reduce((sum, { count }) => sum + count - 1, 0);
+  const sorted = variances.sort((a, b) => a - b);
+  // With a single pair there is nothing to borrow, and the test is the ordinary two-sample t-test.
+  const middle = mean([sorted[(sorted.length - 1) >> 1] ?? 0, sorted[sorted.length >> 1] ?? 0]);
+  return { variance: samples.length > 2 ? middle : 0, degrees };
+}
+
+function gapOf(best: Sample, other: Sample, test: Noise & { alpha: number }): Gap {
+  const ownDegrees = best.count + other.count - 2;
+  const own = ((best.count - 1) * best.variance + (other.count - 1) * other.variance) / ownDegrees;
+  // A pair that is much noisier than the rest learns nothing from them.
+  const borrowed = own > 4 * test.variance ? 0 : Math.min(2 * ownDegrees, test.degrees - ownDegrees);
+  const error = Math.sqrt(Math.max(own, test.variance) * (1 / best.count + 1 / other.count));
+  // The limit keeps the bounds finite, because JSON has no infinity.
+  const margin = Math.min(100, studentQuantile(1 - test.alpha / 2, ownDegrees + borrowed) * error);
+  const difference = best.mean - other.mean;
+  const isSignificant = Math.abs(difference) > Math.max(margin, Math.log1p(differenceMin));
+  // A generator-bound store may be better than it looks. It can still win, but it cannot lose or tie.
+  const isHidden = other.isGeneratorBound || (best.isGeneratorBound && !isSignificant);
+  return {
+    store: other.store,
+    ratio: Math.exp(difference),
+    low: Math.exp(difference - margin),
+    high: Math.exp(difference + margin),
+    finding: isHidden ? 'generator-bound' : isSignificant ? 'behind' : 'within noise',
+  };
+}

@@ -1,0 +1,70 @@
+// Reduces the results of a run to its row in a sweep. A sweep keeps nothing else of a run in memory.
+import type { Check } from '../../results/checks.js';
+import { oneLine } from '../../results/format.js';
+import type { Results } from '../../results/schema.js';
+import { type SweepMetric, type SweepRun, sweepMetricNames } from '../../results/sweep.js';
+import { censoringFlaw, runFlaw, sampleFlaw } from '../compare/run-evidence.js';
+import { conclusionOf } from '../run/conclude-run.js';
+import { metricValue, parseMetric } from '../statistics/index.js';
+import { busyShareMax } from '../verdict/verdict.js';
+import { redacted } from './describe-sweep.js';
+
+export type RunResult = Omit<SweepRun, 'point' | 'store' | 'repeat'>;
+
+/** The metric of a run from which each metric of a sweep is taken. */
+const sources: Readonly<Record<SweepMetric, string>> = {
+  ops_per_second: 'rate',
+  p50_ms: 'p50',
+  p99_ms: 'p99',
+  miss_ratio: 'hit_ratio',
+  store_cpu_us_per_op: 'store_cpu_us_per_op',
+  store_bytes_per_key: 'store_bytes_per_key',
+};
+
+/** The sweep judges these kinds itself, from the verdicts of all runs. */
+const verdictKinds: readonly Check['kind'][] = ['run', 'operations', 'verdict'];
+const reasonLengthMax = 400;
+
+export function measuredRow(results: Results, folder: string): RunResult {
+  const values: RunResult['values'] = {};
+  const unreliable: SweepMetric[] = [];
+  for (const name of sweepMetricNames) {
+    const metric = parseMetric(sources[name]);
+    const value = typeof metric === 'string' ? undefined : metricValue(results, metric);
+    if (typeof metric === 'string' || typeof value !== 'number' || !Number.isFinite(value)) continue;
+    values[name] = name === 'miss_ratio' ? 1 - value : value;
+    if (name.endsWith('_ms') && (sampleFlaw(results, metric) ?? censoringFlaw(results, metric)))
+      unreliable.push(name);
+  }
+  const { checks } = conclusionOf(results);
+  const { verdict, reason } = judge(results, checks);
+  return {
+    ...{ folder, verdict, values, unreliable, errors: results.total.failed },
+    ...(reason !== undefined && { reason: oneLine(reason, reasonLengthMax) }),
+    checks: checks.filter(({ kind, required }) => required && !verdictKinds.includes(kind)),
+  };
+}
+
+function judge(results: Results, checks: readonly Check[]): Pick<RunResult, 'verdict' | 'reason'> {
+  const { verdict, generator, errors, run } = results;
+  const example = errors[0] === undefined ? '' : ` (${errors[0].example})`;
+  const failure = checks.find(
+    ({ kind, outcome }) => ['run', 'operations'].includes(kind) && outcome !== 'passed',
+  );
+  if (failure !== undefined) return { verdict: 'FAILED', reason: failure.reason + example };
+  if (verdict.kind === 'INVALID') return { verdict: 'INVALID', reason: verdict.reasons[0] };
+  const flaw = runFlaw(results);
+  if (flaw !== undefined)
+    return { verdict: 'INVALID', reason: flaw.replace(`run ${run.id}`, 'the run') + example };
+  // UNSTABLE takes precedence in a run's verdict, but a saturated generator matters more for a ranking.
+  if (verdict.kind === 'UNSTABLE' && generator.loadThreadUtilization > busyShareMax)
+    return { verdict: 'GENERATOR-BOUND', reason: verdict.reasons.join('; ') };
+  return { verdict: verdict.kind, reason: verdict.reasons[0] };
+}
+
+/** For a run that left no results. The message of a store that failed to start ends with its log, whose last line is kept. */
+export function failedRow(message: string): RunResult {
+  const [first = '', ...log] = message.trim().split('\n');
+  const reason = oneLine(redacted([first, ...log.slice(-1)].join(' ')), reasonLengthMax);
+  return { folder: null, verdict: 'FAILED', reason, values: {}, unreliable: [], errors: null, checks: [] };
+}

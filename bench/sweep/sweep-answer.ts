@@ -1,0 +1,168 @@
+// Puts the rankings of a sweep into sentences: who leads where and by how much. It is pure.
+import { counted, percent } from '../../results/format.js';
+import type { Gap, Ranking, Sweep, SweepCell, SweepMetric } from '../../results/sweep.js';
+import { isLead, listed, metricTexts, pointName, shownMetrics } from '../../results/sweep-text.js';
+import { isUsable } from './rank-stores.js';
+
+type RankedSweep = Omit<Sweep, 'answer' | 'cautions' | 'differences' | 'conclusion'>;
+
+/** A place with more parts than this is given as a count of points. */
+const partsMax = 3;
+const valuesListedMax = 4;
+
+/** Returns one paragraph per metric, with the main metric first. */
+export function sweepAnswer(sweep: RankedSweep): string[] {
+  return shownMetrics(sweep).map((metric) => {
+    const measured = sweep.cells.filter(({ estimates }) => estimates[metric] !== undefined);
+    const sentences =
+      measured.length === 0
+        ? ['no usable run measured it.']
+        : sweep.stores.length === 1
+          ? [rangeSentence(sweep, measured, metric)]
+          : rankingSentences(sweep, metric);
+    return `${metricTexts[metric].title}: ${sentences.join(' ')}`;
+  });
+}
+
+/** With one store there is nothing to rank, so this describes the curve and claims nothing. */
+function rangeSentence(sweep: RankedSweep, cells: readonly SweepCell[], metric: SweepMetric): string {
+  const levelOf = ({ estimates }: SweepCell): number => estimates[metric]!.value;
+  const sorted = cells.toSorted((a, b) => levelOf(a) - levelOf(b));
+  const text = (cell: SweepCell): string => {
+    const place = sweep.parameters.length === 0 ? '' : ` at ${pointName(sweep, cell.point)}`;
+    const mark = cell.verdict === 'VALID' ? '' : ` (${cell.verdict.toLowerCase()})`;
+    return `${metricTexts[metric].format(levelOf(cell))}${place}${mark}`;
+  };
+  return sorted.length === 1
+    ? `${text(sorted[0]!)}.`
+    : `from ${text(sorted[0]!)} to ${text(sorted.at(-1)!)}.`;
+}
+
+function rankingSentences(sweep: RankedSweep, metric: SweepMetric): string[] {
+  const { stores, points } = sweep;
+  const rankings = sweep.rankings.filter((ranking) => ranking.metric === metric);
+  const leads = rankings.filter((ranking) => isLead(ranking, stores.length));
+  const open = rankings.filter((ranking) => !isLead(ranking, stores.length));
+  const has = ({ gaps }: Ranking, finding: Gap['finding']): boolean =>
+    gaps.some((gap) => gap.finding === finding);
+  const bound = open.filter((ranking) => has(ranking, 'generator-bound'));
+  const tied = open.filter((ranking) => !has(ranking, 'generator-bound') && has(ranking, 'within noise'));
+  const explained = new Set([...leads, ...bound, ...tied].map(({ point }) => point));
+  const lacking = points.flatMap((_, point) => (explained.has(point) ? [] : [{ point }]));
+  const leaders = stores
+    .map(({ label }) => leads.filter(({ best }) => best === label))
+    .filter((own) => own.length > 0)
+    .sort((a, b) => b.length - a.length);
+  const sentences = [
+    ...leaders.map((own) => leadSentence(sweep, own)),
+    ...(tied.length === 0 ? [] : [tieSentence(sweep, tied)]),
+    ...(bound.length === 0
+      ? []
+      : [`the load generator was the limit${placeOf(sweep, bound)}, so no store can be called the best.`]),
+    ...stores.flatMap(({ label }) => trailSentence(sweep, open, label)),
+    ...(lacking.length === 0
+      ? []
+      : [`the stores cannot all be ranked${placeOf(sweep, lacking)}: ${lackOf(sweep, lacking)}.`]),
+  ];
+  // A store's label keeps its case at the start of a sentence.
+  return sentences.map((text, i) => (i === 0 ? text : text.replace(/^the /, 'The ')));
+}
+
+function leadSentence(sweep: RankedSweep, leads: readonly Ranking[]): string {
+  const { best, metric } = leads[0]!;
+  const nearest = leads.map(({ gaps }) => gaps[0]!);
+  const rivals = [...new Set(nearest.map(({ store }) => store))];
+  const rival = rivals.length === 1 ? rivals[0] : 'the runner-up';
+  const direction = metric === 'ops_per_second' ? 'higher' : 'lower';
+  return `${best} leads${placeOf(sweep, leads)}, ${sizeOf(nearest)} ${direction} than ${rival}${doubtOf(sweep, leads)}.`;
+}
+
+function tieSentence(sweep: RankedSweep, ties: readonly Ranking[]): string {
+  const close = (ranking: Ranking): Gap[] => ranking.gaps.filter(({ finding }) => finding === 'within noise');
+  const groups = ties.map((ranking) => {
+    const labels = [ranking.best, ...close(ranking).map(({ store }) => store)];
+    return listed(sweep.stores.map(({ label }) => label).filter((label) => labels.includes(label)));
+  });
+  const who = new Set(groups).size === 1 ? groups[0] : 'the best stores';
+  const factor = ties.flatMap(close).reduce((most, { low, high }) => Math.max(most, high, 1 / low), 1);
+  const reach =
+    factor >= 2
+      ? 'the runs vary too much to rule out even a twofold difference'
+      : `a difference of up to ${percent(Math.max(0.01, factor - 1))} is still possible`;
+  return `the difference between ${who} is within noise${placeOf(sweep, ties)}; ${reach}.`;
+}
+
+/** Where no store leads, one may still be clearly worse than the best. */
+function trailSentence(sweep: RankedSweep, rankings: readonly Ranking[], label: string): string[] {
+  const isBehind = ({ store, finding }: Gap): boolean => store === label && finding === 'behind';
+  const own = rankings.filter(({ gaps }) => gaps.some(isBehind));
+  if (own.length === 0) return [];
+  const inverted = own.map(({ gaps }) => ({ ratio: 1 / gaps.find(isBehind)!.ratio }));
+  const direction = own[0]!.metric === 'ops_per_second' ? 'lower' : 'higher';
+  const winners = [...new Set(own.map(({ best }) => best))];
+  const winner = winners.length === 1 ? winners[0] : 'the best store';
+  return [
+    `${label} trails${placeOf(sweep, own)}, ${sizeOf(inverted)} ${direction} than ${winner}${doubtOf(sweep, own)}.`,
+  ];
+}
+
+/** Returns the range of relative differences, such as `12% to 40%`. */
+function sizeOf(gaps: readonly Pick<Gap, 'ratio'>[]): string {
+  const sizes = gaps.map(({ ratio }) => Math.abs(ratio - 1)).sort((a, b) => a - b);
+  return [...new Set([sizes[0]!, sizes.at(-1)!].map((size) => percent(size)))].join(' to ');
+}
+
+function cellsAt({ cells }: RankedSweep, places: readonly { point: number }[]): SweepCell[] {
+  const wanted = new Set(places.map(({ point }) => point));
+  return cells.filter(({ point }) => wanted.has(point));
+}
+
+function doubtOf(sweep: RankedSweep, rankings: readonly Ranking[]): string {
+  const isUnstable = cellsAt(sweep, rankings).some(({ verdict }) => verdict === 'UNSTABLE');
+  return isUnstable ? ' (includes unstable runs)' : '';
+}
+
+function lackOf(sweep: RankedSweep, places: readonly { point: number }[]): string {
+  if (sweep.repeats < 2) return 'one repeat cannot show the noise, so use --repeats 3 or more';
+  const cells = cellsAt(sweep, places);
+  const failed = [...new Set(cells.filter((cell) => !isUsable(cell)).map(({ store }) => store))];
+  if (failed.length > 0) return `runs of ${listed(failed)} failed or were invalid`;
+  const isMeasured =
+    cells.length === places.length * sweep.stores.length && cells.every(({ runs }) => runs > 1);
+  return isMeasured ? 'not every run has a reliable value' : 'runs are still missing';
+}
+
+/** Describes a set of points as briefly as possible, such as ` at workers=16 or 64`. It starts with a space or is empty. */
+function placeOf({ parameters, points }: RankedSweep, places: readonly { point: number }[]): string {
+  if (points.length === 1) return '';
+  if (places.length === points.length)
+    return points.length === 2 ? ' at both points' : ` at all ${points.length} points`;
+  const chosen = places.map(({ point }) => points[point]!);
+  const whole = productText(parameters, chosen);
+  if (whole !== undefined) return ` at ${whole}`;
+  const lines = new Map<string, string[][]>();
+  for (const point of chosen) {
+    const others = JSON.stringify(point.slice(1));
+    lines.set(others, [...(lines.get(others) ?? []), point]);
+  }
+  const parts = [...lines.values()].map((line) => productText(parameters, line));
+  const count = ` at ${places.length} of ${counted(points.length, 'point')}`;
+  return parts.length > partsMax || parts.includes(undefined) ? count : `${count} (${parts.join('; ')})`;
+}
+
+/** Returns undefined unless the points are all combinations of a few values, or of ranges of values. */
+function productText(parameters: Sweep['parameters'], chosen: readonly string[][]): string | undefined {
+  const used = parameters.map(({ values }, i) => {
+    const own = new Set(chosen.map((point) => point[i]));
+    return values.filter((value) => own.has(value));
+  });
+  if (used.reduce((size, values) => size * values.length, 1) !== chosen.length) return undefined;
+  const parts = parameters.flatMap(({ name, values }, i) => {
+    const own = used[i]!;
+    if (own.length === values.length) return [];
+    if (own.length <= valuesListedMax) return [`${name}=${listed(own, 'or')}`];
+    const isRange = values.indexOf(own.at(-1)!) - values.indexOf(own[0]!) === own.length - 1;
+    return [isRange ? `${name}=${own[0]} to ${own.at(-1)}` : undefined];
+  });
+  return parts.includes(undefined) ? undefined : parts.join(' with ');
+}

@@ -1,0 +1,64 @@
+// Renders a sweep for the terminal and as Markdown.
+import { notableChecks } from '../../results/checks.js';
+import type { Sweep } from '../../results/sweep.js';
+import { methodText, storesTable, sweepTable, sweepTitle, tableLegend } from '../../results/sweep-text.js';
+import { codeSpan, markdownTable, markdownText } from '../markdown.js';
+import { checkLines, headlineLine } from '../terminal/check-lines.js';
+import { plainText, textTable } from '../terminal/text-table.js';
+
+/** A longer table would bury the answer, and would not fit into a pull request comment. */
+const rowsMax = 120;
+const tooLong = 'The table is too long to print; see report.html and sweep.csv.';
+const differencesHeading = 'The stores differ in settings that can affect the result:';
+
+/** The answer comes last, where the eye rests when the command ends. */
+export function sweepText(sweep: Sweep): string {
+  const { cells, parameters, differences, answer, cautions, conclusion, stores } = sweep;
+  const rows = sweepTable(sweep).map((row) => row.map((cell) => plainText(cell, 40)));
+  const left = [...parameters.keys(), parameters.length, rows[0]!.length - 1];
+  const table = [...textTable(rows, left), ...(stores.length > 1 ? [tableLegend] : [])];
+  const requested = notableChecks(conclusion).filter(({ required }) => required);
+  const plain = (lines: readonly string[]): string[] => lines.map((line) => plainText(line));
+  return [
+    cells.length > rowsMax ? [tooLong] : table,
+    differences.length === 0 ? [] : [differencesHeading, ...plain(differences).map((line) => `  ${line}`)],
+    plain(answer),
+    plain(cautions),
+    [...checkLines(requested), headlineLine(conclusion)],
+  ]
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n');
+}
+
+export function sweepMarkdown(sweep: Sweep): string {
+  const { cells, answer, cautions, differences, conclusion, environment, stores } = sweep;
+  const table = (rows: string[][]): string[] => markdownTable(rows.map((row) => row.map(cellText)));
+  const bullets = (lines: readonly string[]): string[] => lines.map((line) => `- ${markdownText(line)}`);
+  const hasHeadline = conclusion.outcome !== 'passed' || conclusion.headline.startsWith('PASSED');
+  return [
+    [`### ${markdownText(sweepTitle(sweep))}`],
+    hasHeadline ? [`**${markdownText(conclusion.headline)}**`] : [],
+    bullets([...answer, ...cautions]),
+    cells.length > rowsMax ? [tooLong] : table(sweepTable(sweep)),
+    cells.length > rowsMax || stores.length === 1 ? [] : [tableLegend],
+    differences.length === 0 ? [] : [differencesHeading, '', ...bullets(differences)],
+    ['<details><summary>Method and versions</summary>'],
+    bullets([
+      ...methodText(sweep),
+      `Load: ${sweep.load}`,
+      ...Object.entries(environment).map(([name, value]) => `${name}: ${value}`),
+    ]),
+    table(storesTable(sweep)),
+    [codeSpan(sweep.command)],
+    ['</details>'],
+  ]
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n');
+}
+
+/** `markdownTable` escapes the column separator itself. */
+function cellText(text: string): string {
+  return text.split('|').map(markdownText).join('|');
+}

@@ -1,0 +1,44 @@
+// Draws the PNGs and report.html of a sweep from its sweep.json.
+import { join } from 'node:path';
+import { readJson } from '../../results/read-run.js';
+import { type Sweep, sweepFileName, sweepSchema } from '../../results/sweep.js';
+import { svgToPng } from '../paint.js';
+import { toSvg, writeChart } from '../render.js';
+import { readReportAssets } from '../report/assets.js';
+import type { Figure } from '../report/figures.js';
+import { type SweepChart, sweepCharts } from './sweep-chart.js';
+import { sweepPage } from './sweep-page.js';
+
+/** Writes the charts and the report into the sweep's folder, and returns their paths. Throws RunFileError or ChartError. */
+export async function drawSweep(folder: string): Promise<string[]> {
+  const sweep = await readJson(join(folder, sweepFileName), sweepSchema);
+  const paths: string[] = [];
+  const write = async (file: string, bytes: Uint8Array): Promise<void> => {
+    await writeChart(join(folder, file), bytes);
+    paths.push(join(folder, file));
+  };
+  const figures: Figure[] = [];
+  const otherFiles: string[] = [];
+  for (const [position, chart] of sweepCharts(sweep).entries()) {
+    const svg = await toSvg(chart.spec());
+    if (isInReport(chart, position)) figures.push({ title: chart.title, svg });
+    else otherFiles.push(chart.file);
+    await write(chart.file, await svgToPng(svg));
+  }
+  const { style } = await readReportAssets();
+  await write('report.html', Buffer.from(sweepPage({ sweep, figures, otherFiles, style })));
+  return paths;
+}
+
+/** Returns the report of a sweep, which may be unfinished, without writing any file. */
+export async function sweepReportOf(sweep: Sweep): Promise<string> {
+  const figures: Figure[] = [];
+  for (const { title, spec } of sweepCharts(sweep).filter(isInReport))
+    figures.push({ title, svg: await toSvg(spec()) });
+  return sweepPage({ sweep, figures, otherFiles: [], style: (await readReportAssets()).style });
+}
+
+/** The report has every page of the main metric, which comes first, and the first page of the other charts. */
+function isInReport({ page }: SweepChart, position: number): boolean {
+  return page === 0 || page === position;
+}

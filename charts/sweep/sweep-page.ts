@@ -1,0 +1,103 @@
+// Builds the report.html of a sweep: one file without scripts that can be mailed as it is. The answer comes first.
+import { notableChecks, outcomeLabel } from '../../results/checks.js';
+import type { Sweep } from '../../results/sweep.js';
+import { methodText, storesTable, sweepTable, sweepTitle, tableLegend } from '../../results/sweep-text.js';
+import { type Figure, inlineFigure } from '../report/figures.js';
+import { facts, type Html, html, nothing, section, table } from '../report/html.js';
+
+interface SweepPageContent {
+  readonly sweep: Sweep;
+  /** The first figure opens the report. */
+  readonly figures: readonly Figure[];
+  /** The PNG files of the charts that are not in `figures`. */
+  readonly otherFiles: readonly string[];
+  /** The style sheet of run reports. */
+  readonly style: string;
+}
+
+/** A longer table starts collapsed, so that the method stays in reach. */
+const openRowsMax = 60;
+
+const ownStyle = `
+body.report.sweep { display: block; max-width: 980px; }
+.sweep .answer { margin: 14px 0; font-size: 18px; line-height: 1.45; }
+.sweep li { margin: 4px 0; }
+.sweep .cautions { padding: 6px 14px 6px 32px; border-left: 3px solid var(--bad); background: var(--panel); font-size: 14px; }
+.sweep pre { white-space: pre-wrap; overflow-wrap: anywhere; }
+.sweep #stores td { white-space: normal; text-align: left; }
+.sweep #stores th { text-align: left; }
+`;
+
+export function sweepPage({ sweep, figures, otherFiles, style }: SweepPageContent): string {
+  const { answer, cautions, differences, conclusion, environment, startedAt } = sweep;
+  const title = sweepTitle(sweep);
+  const start = `${startedAt.slice(0, 10)} ${startedAt.slice(11, 16)} UTC`;
+  const [lead = nothing, ...charts] = figures.map(inlineFigure);
+  const hasHeadline = conclusion.outcome !== 'passed' || conclusion.headline.startsWith('PASSED');
+  const headline = html`<p><strong class="${conclusion.outcome === 'passed' ? '' : 'bad'}">${conclusion.headline}</strong></p>`;
+  const unequal = html`<p>The stores differ in settings that can affect the result:</p>${list(differences)}`;
+  const links = otherFiles.map((file) => html`<a href="${file}">${file}</a>`);
+  return html`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data:">
+<title>${title}, ${start} · rkv</title>
+<style>${{ html: style + ownStyle }}</style>
+</head>
+<body class="report sweep">
+<main>
+<header>
+<h1>${title}</h1>
+<p class="load">${start} · ${sweep.load}</p>
+</header>
+${hasHeadline ? headline : nothing}
+<p class="answer">${withLabel(answer[0] ?? '')}</p>
+${lead}
+${list(cautions, 'cautions')}
+<ul>${answer.slice(1).map((text) => html`<li>${withLabel(text)}</li>`)}</ul>
+${section('Stores', differences.length === 0 ? nothing : unequal, tableOf(storesTable(sweep)))}
+${section('Method', ...methodText(sweep).map((text) => html`<p>${text}</p>`), facts(Object.entries(environment)))}
+${section('Reproduce', html`<pre>${sweep.command}</pre>`)}
+${section('Checks', checksTable(sweep))}
+${section('Results', resultsTable(sweep))}
+${section('More charts', ...charts, links.length === 0 ? nothing : html`<p>The remaining panels are in ${links}</p>`)}
+<footer>Made by rkv. The data of every run is in sweep.csv and sweep.json in the folder ${sweep.id}.</footer>
+</main>
+</body>
+</html>
+`.html;
+}
+
+/** Sets the metric's name, with which each paragraph of the answer starts, in bold. */
+function withLabel(text: string): Html {
+  const end = text.indexOf(':') + 1;
+  return html`<b>${text.slice(0, end)}</b>${text.slice(end)}`;
+}
+
+function list(items: readonly string[], kind = ''): Html {
+  return items.length === 0
+    ? nothing
+    : html`<ul class="${kind}">${items.map((item) => html`<li>${item}</li>`)}</ul>`;
+}
+
+function tableOf([headings = [], ...rows]: readonly string[][]): Html {
+  return table(headings, rows);
+}
+
+function checksTable({ conclusion }: Sweep): Html {
+  const rows = notableChecks(conclusion)
+    .filter(({ required }) => required)
+    .map((check) => [outcomeLabel(check), check.name, check.reason]);
+  return rows.length === 0 ? nothing : table(['outcome', 'check', 'evidence'], rows);
+}
+
+function resultsTable(sweep: Sweep): Html {
+  const content = html`${tableOf(sweepTable(sweep))}${sweep.stores.length > 1 ? html`<p>${tableLegend}</p>` : nothing}`;
+  const rows = sweep.cells.length;
+  return rows <= openRowsMax
+    ? content
+    : html`<details><summary>Show all ${rows} rows</summary>${content}</details>`;
+}
