@@ -13,6 +13,7 @@ import {
   readOperationTables,
   readRun,
 } from '../results/read-run.js';
+import { sweepFileName } from '../results/sweep.js';
 import { fileLabel, type PercentileRow } from '../results/tables.js';
 import { comparisonChart } from './comparison-chart.js';
 import { heatChart } from './heat-chart.js';
@@ -33,6 +34,7 @@ import { reportHtml } from './report/report.js';
 import { runsChart } from './runs-chart.js';
 import { searchChart } from './search-chart.js';
 import { summaryChart } from './summary-chart.js';
+import { drawSweep } from './sweep/draw-sweep.js';
 
 /** The data of one operation. `windows` and `percentiles` are missing if the run has no such files. */
 interface DrawnOperation extends OperationSubject {
@@ -72,11 +74,12 @@ export interface DrawRunOptions {
 }
 
 /**
- * Draws the charts of a run, search or comparison into its folder and returns the paths of the new files.
+ * Draws the charts of a run, sweep, search or comparison into its folder and returns the paths of the new files.
  * Throws RunFileError or ChartError.
  */
 export async function drawFolder(directory: string, options: DrawRunOptions = {}): Promise<string[]> {
   const inFolder = (name: string): string => join(directory, name);
+  if (existsSync(inFolder(sweepFileName))) return drawSweep(directory);
   if (existsSync(inFolder('search.json'))) {
     const search = await readJson(inFolder('search.json'), searchReportSchema);
     return [await draw(searchChart(search), inFolder('search.png'))];
