@@ -74,6 +74,7 @@ const order = [
   'bench/schedule',
   'bench/verify',
   'bench/output',
+  'bench/faults/recovery-checks.ts',
   'bench/statistics',
   'bench/random',
   'bench/trace',

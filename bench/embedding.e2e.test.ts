@@ -34,9 +34,9 @@ function run(name: string, text: string): string {
   return printed.trimEnd();
 }
 
-test('the example of the README runs, and its types are right', async () => {
-  const readme = readFileSync(new URL('./README.md', import.meta.url), 'utf8');
-  const example = /## From a program[\s\S]*?```js\n([\s\S]*?)```/.exec(readme)![1]!;
+test('the example in the guide runs, and its types are right', async () => {
+  const readme = readFileSync(new URL('../docs/guides/use-as-a-library.md', import.meta.url), 'utf8');
+  const example = /```js\n([\s\S]*?)```/.exec(readme)![1]!;
   const lines = run('example.js', example).split('\n');
   expect(lines.slice(0, -1)).toEqual([
     expect.stringMatching(/^1 s: \d+ gets\/s$/),

@@ -78,12 +78,18 @@ function unmetHeadline({ outcome, name, reason }: Check, others: number): string
 function passedHeadline(checks: readonly Check[]): string {
   if (!checks.some(({ required }) => required)) return 'INCONCLUSIVE: nothing was checked';
   const asked = checks.filter(({ required, kind }) => required && !routineKinds.includes(kind));
-  const doubts = checks.filter(({ outcome }) => outcome !== 'passed').map(({ name }) => name);
-  const rest = doubts.length === 0 ? '' : `; not required and not met: ${listed(doubts)}`;
+  const doubts = checks.filter(({ outcome }) => outcome !== 'passed').map(doubtText);
+  const rest = doubts.length === 0 ? '' : `; warning: ${listed(doubts)}`;
   const [only] = asked;
   if (only === undefined) return `COMPLETED: no checks were requested${rest}`;
   if (asked.length === 1) return `PASSED: ${only.name}: ${only.reason}${rest}`;
   return `PASSED: ${listed(asked.map(({ name }) => name))}${rest}`;
+}
+
+/** Words an optional check that did not pass, so that its name cannot be read as a statement of fact. */
+function doubtText({ kind, name, outcome, reason }: Check): string {
+  if (kind === 'verdict') return /^[A-Z-]+(?=:)/.exec(reason)?.[0].replace(/^/, 'the verdict is ') ?? reason;
+  return `${name} ${outcome === 'failed' ? 'failed' : 'is inconclusive'}`;
 }
 
 function listed(names: readonly string[]): string {

@@ -164,7 +164,7 @@ export const violationColumns = columnsOf(violationTable);
 /** faults.csv has one row per fault. A field is empty if its value was not observed. */
 export const faultColumns = [
   ...['fault', 'kind', 'target', 'state', 'from', 'to', 'before', 'lowest', 'depth', 'errors'],
-  ...['first_error', 'worst_latency', 'back'],
+  ...['first_error', 'worst_latency', 'back', 'recovery'],
 ] as const;
 
 /** Each row of measurements.csv holds one value from the generator, the machine or a server. */

@@ -2,6 +2,7 @@
 // `AppendedFile`, and the others are written at once. results/tables.ts defines the columns, and
 // bench/run/run-files.ts decides when each file is written.
 
+import { recoveryOf } from '../faults/recovery-checks.js';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
@@ -342,7 +343,7 @@ export function writeErrorsFile(folder: string, errors: readonly ErrorCount[]): 
 /** Writes faults.csv with one row per fault, if there were any. A field is empty if it was not observed. */
 export function writeFaultsFile(folder: string, faults: readonly FaultReport[]): void {
   if (faults.length === 0) return;
-  const rows = faults.map(({ label, kind, target, state, fromSeconds, toSeconds, effect }) => [
+  const rows = faults.map(({ label, kind, target, state, fromSeconds, toSeconds, effect }, index) => [
     textCell(label),
     kind,
     target.join(' '),
@@ -356,6 +357,7 @@ export function writeFaultsFile(folder: string, faults: readonly FaultReport[]):
     fixed(effect?.firstErrorSeconds, 3),
     fixed(effect?.worstLatencyMs, 3),
     fixed(effect?.backSeconds, 3),
+    recoveryOf(faults[index]!).outcome,
   ]);
   writeFileSync(join(folder, 'faults.csv'), quotedRows([faultColumns, ...rows]));
 }

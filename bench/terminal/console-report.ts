@@ -68,6 +68,7 @@ export function renderReport(results: Results, folder: string): string {
     ...table(results),
     ...unansweredNotes(results).map((note) => pc.yellow(note)),
     ...missLines(results),
+    ...retryLines(results),
     '',
     ...scheduleLines(results),
     '',
@@ -168,6 +169,11 @@ function scheduleLines({ schedule, generator, total }: Results): string[] {
           `Latencies are measured from the scheduled start. Service time: ${percentileText(service, 'p50')}, ${percentileText(service, 'p99')}`,
         ]),
   ];
+}
+
+function retryLines({ total: { retried = 0 } }: Results): string[] {
+  if (retried === 0) return [];
+  return [`${counted(retried, 'attempt')} retried or redirected. Response times include them; "failed" does not.`];
 }
 
 /** The verdict and the recovery from faults have their own sections. */

@@ -16,9 +16,9 @@ function columnsUnder(text: string, file: string): string[] {
   return [...section.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
 }
 
-describe('results/README.md', () => {
+describe('docs/reference/result-files.md', () => {
   it('lists the columns of its tables as the code has them', async () => {
-    const text = await readFile(new URL('./README.md', import.meta.url), 'utf8');
+    const text = await readFile(new URL('../docs/reference/result-files.md', import.meta.url), 'utf8');
     expect(columnsUnder(text, 'summary.csv')).toEqual([...summaryColumns]);
     expect(columnsUnder(text, '<label>_latencies.csv')).toEqual([...latencyColumns]);
     expect(columnsUnder(text, 'schedule.csv')).toEqual([...scheduleColumns]);
