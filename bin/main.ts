@@ -9,7 +9,7 @@ import { splitToolWords } from '../bench/from/tool-words.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
-import { serverVerbs } from '../server/cli/index.js';
+import { commandGroups } from './command-groups.js';
 import { describeUnknown } from './unknown-arguments.js';
 
 const pc = coloursFor(process.stderr);
@@ -25,26 +25,6 @@ class UsageError extends RkvError {
     this.help = help;
   }
 }
-
-type CommandLoaders = Readonly<Record<string, () => Promise<CommandModule>>>;
-
-// The commands have different argument types, so they need a cast to a common type.
-const benchVerbs = {
-  bench: async () => (await import('../bench/cli/bench-command.js')).benchCommand,
-  charts: async () => (await import('../bench/cli/charts-command.js')).chartsCommand,
-  ui: async () => (await import('../bench/cli/ui-command.js')).uiCommand,
-  agent: async () => (await import('../bench/cli/agent-command.js')).agentCommand,
-} as unknown as CommandLoaders;
-const extensionVerbs = {
-  new: async () => (await import('./new-command.js')).newCommand,
-  test: async () => (await import('./test-command.js')).testCommand,
-} as unknown as CommandLoaders;
-
-const commandGroups: Readonly<Record<string, CommandLoaders>> = {
-  'Benchmark commands': benchVerbs,
-  'Server commands': serverVerbs,
-  'Extension commands': extensionVerbs,
-};
 
 const verb = process.argv[2] ?? '';
 if (verb === 'bench' || verb === 'agent') postponeMemoryReducer();

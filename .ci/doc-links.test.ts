@@ -1,0 +1,38 @@
+// Every relative link in the documentation must lead to a file, and to a heading if it names one.
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const pages = ['.', 'docs', 'bench', 'charts', 'drivers', 'results', 'server'].flatMap((folder) =>
+  readdirSync(join(root, folder), { recursive: folder !== '.' && folder !== 'results', encoding: 'utf8' })
+    .filter((file) => file.endsWith('.md'))
+    .map((file) => join(folder, file)),
+);
+
+const proseOf = (page: string) => readFileSync(join(root, page), 'utf8').replace(/^```[\s\S]*?^```/gm, '');
+
+/** Returns the anchors that GitHub generates for a page's headings. */
+function anchorsOf(page: string): string[] {
+  return [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
+    heading!.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-'),
+  );
+}
+
+test('relative links lead to existing files and headings', () => {
+  const broken = pages.flatMap((page) =>
+    [...proseOf(page).matchAll(/\]\(([^)#:]*)(?:#([^)]+))?\)/g)].flatMap(([link, path, anchor]) => {
+      const target = path === '' ? page : join(dirname(page), path!);
+      const isValid = existsSync(join(root, target)) && (anchor === undefined || anchorsOf(target).includes(anchor));
+      return isValid ? [] : [`${page}: ${link}`];
+    }),
+  );
+  expect(pages).toContain('docs/getting-started.md');
+  expect(broken).toEqual([]);
+});
+
+test('the README links to every guide', () => {
+  const readme = proseOf('README.md');
+  expect(pages.filter((page) => page.startsWith('docs/guides/') && !readme.includes(`(${page})`))).toEqual([]);
+});
