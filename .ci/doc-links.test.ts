@@ -16,7 +16,10 @@ const proseOf = (page: string) => readFileSync(join(root, page), 'utf8').replace
 /** Returns the anchors that GitHub generates for a page's headings. */
 function anchorsOf(page: string): string[] {
   return [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) =>
-    heading!.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-'),
+    heading!
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
   );
 }
 
@@ -24,7 +27,8 @@ test('relative links lead to existing files and headings', () => {
   const broken = pages.flatMap((page) =>
     [...proseOf(page).matchAll(/\]\(([^)#:]*)(?:#([^)]+))?\)/g)].flatMap(([link, path, anchor]) => {
       const target = path === '' ? page : join(dirname(page), path!);
-      const isValid = existsSync(join(root, target)) && (anchor === undefined || anchorsOf(target).includes(anchor));
+      const isValid =
+        existsSync(join(root, target)) && (anchor === undefined || anchorsOf(target).includes(anchor));
       return isValid ? [] : [`${page}: ${link}`];
     }),
   );
@@ -34,5 +38,7 @@ test('relative links lead to existing files and headings', () => {
 
 test('the README links to every guide', () => {
   const readme = proseOf('README.md');
-  expect(pages.filter((page) => page.startsWith('docs/guides/') && !readme.includes(`(${page})`))).toEqual([]);
+  expect(pages.filter((page) => page.startsWith('docs/guides/') && !readme.includes(`(${page})`))).toEqual(
+    [],
+  );
 });

@@ -11,12 +11,15 @@ interface Declared {
   notes: string[];
 }
 
-const escaped = (text: string) => text.replaceAll('$0', 'rkv').replace(/[|<*]/g, '\\$&').replaceAll('\n', ' ');
+const escaped = (text: string) =>
+  text.replaceAll('$0', 'rkv').replace(/[|<*]/g, '\\$&').replaceAll('\n', ' ');
 
 function flagText({ describe, description, choices, default: value }: Options): string {
   const text = describe ?? description ?? '';
   const hasDefault = ['string', 'number'].includes(typeof value) && !/default/.test(text);
-  return escaped(`${text}${choices ? ` (${choices.join(', ')})` : ''}${hasDefault ? ` (default ${value})` : ''}`);
+  return escaped(
+    `${text}${choices ? ` (${choices.join(', ')})` : ''}${hasDefault ? ` (default ${value})` : ''}`,
+  );
 }
 
 /** Runs a command's builder against a stand-in for yargs that records what is declared. */
@@ -46,7 +49,11 @@ async function declarationsOf({ builder }: CommandModule): Promise<Declared> {
 }
 
 /** `shared` has the flags of `bench run`, which other commands mention instead of repeating. */
-async function sectionsOf(module: CommandModule, parent: string, shared: Map<string, string>): Promise<string[]> {
+async function sectionsOf(
+  module: CommandModule,
+  parent: string,
+  shared: Map<string, string>,
+): Promise<string[]> {
   const usage = `${parent} ${[module.command].flat()[0]}`;
   const { flags, subcommands, examples, notes } = await declarationsOf(module);
   const same = [...flags].filter(([name, text]) => shared.get(name) === text).map(([name]) => name);
@@ -56,7 +63,13 @@ async function sectionsOf(module: CommandModule, parent: string, shared: Map<str
     `### \`${usage}\``,
     escaped(`${module.describe}.`),
     ...(own.length > 0
-      ? [['| flag | description |', '|---|---|', ...own.map(([name, text]) => `| \`${name}\` | ${text} |`)].join('\n')]
+      ? [
+          [
+            '| flag | description |',
+            '|---|---|',
+            ...own.map(([name, text]) => `| \`${name}\` | ${text} |`),
+          ].join('\n'),
+        ]
       : []),
     ...(same.length < 10 ? [] : ['It also takes the flags of [`rkv bench run`](#rkv-bench-run).']),
     ...notes.map((note) => (note.includes('\n') ? `\`\`\`\n${note}\n\`\`\`` : escaped(note))),
@@ -68,11 +81,15 @@ async function sectionsOf(module: CommandModule, parent: string, shared: Map<str
 }
 
 test('docs/reference/cli.md is current; run "npm run docs" to update it', async () => {
-  const sections = ['# Command line', "This page is generated from the commands' help texts with `npm run docs`."];
+  const sections = [
+    '# Command line',
+    "This page is generated from the commands' help texts with `npm run docs`.",
+  ];
   const shared = new Map<string, string>();
   for (const [heading, loaders] of Object.entries(commandGroups)) {
     sections.push(`## ${heading}`);
-    for (const load of Object.values(loaders)) sections.push(...(await sectionsOf(await load(), 'rkv', shared)));
+    for (const load of Object.values(loaders))
+      sections.push(...(await sectionsOf(await load(), 'rkv', shared)));
   }
   expect(shared.has('--threshold')).toBe(true);
   await expect(`${sections.join('\n\n')}\n`).toMatchFileSnapshot('../docs/reference/cli.md');

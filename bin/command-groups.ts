@@ -2,7 +2,7 @@
 import type { CommandModule } from 'yargs';
 import { serverVerbs } from '../server/cli/index.js';
 
-type CommandLoaders = Readonly<Record<string, () => Promise<CommandModule>>>;
+export type CommandLoaders = Readonly<Record<string, () => Promise<CommandModule>>>;
 
 // The commands have different argument types, so they need a cast to a common type.
 const benchVerbs = {
@@ -21,4 +21,3 @@ export const commandGroups: Readonly<Record<string, CommandLoaders>> = {
   'Server commands': serverVerbs,
   'Extension commands': extensionVerbs,
 };
-

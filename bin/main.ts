@@ -9,7 +9,7 @@ import { splitToolWords } from '../bench/from/tool-words.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
-import { commandGroups } from './command-groups.js';
+import { type CommandLoaders, commandGroups } from './command-groups.js';
 import { describeUnknown } from './unknown-arguments.js';
 
 const pc = coloursFor(process.stderr);
