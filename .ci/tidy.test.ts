@@ -37,6 +37,7 @@ const order = [
   'bench/cli',
   'bench/from',
   'bench/replay',
+  'bench/sweep',
   'bench/search',
   'bench/runs',
   'bench/compare',
