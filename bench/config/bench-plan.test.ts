@@ -33,7 +33,7 @@ describe('a number of connections', () => {
     expect(() => resolveBenchPlan(counting, { ...config, threads: 2 })).toThrow(
       '4 connections in each of 2 load threads need at least 8 workers, and this run has 7; raise --workers',
     );
-    expect(() => resolveBenchPlan(driver, config)).toThrow('the driver x takes no number of connections');
+    expect(() => resolveBenchPlan(driver, config)).toThrow('the driver x does not accept a connection count');
   });
 
   test.each([0, '-1', 1.5, 'many'])('is not %j', (connections) => {
@@ -61,7 +61,7 @@ describe('a load from several agents', () => {
   test('has every reason that prevents it named at once', () => {
     const config = { agents: { count: 3 }, concurrentWorkers: 2, sequentialIntStateDir: 'state' };
     expect(() => resolveBenchPlan(driver, config)).toThrow(
-      /the bundled cluster can only be reached from this machine.*\n.*3 agents need at least as many workers.*\n.*agents keep no files/,
+      /the bundled cluster can only be reached from this machine.*\n.*3 agents need at least as many workers.*\n.*agents do not save state/,
     );
   });
 

@@ -16,8 +16,8 @@ import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
 import { recordedMax } from '../load/trace-recorder.js';
 import { type Measurement, type TraceFile, writeViolationsFile } from '../output/index.js';
 import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
-import { ServerUsage } from '../probes/process-usage.js';
 import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
+import type { StoreProbe } from '../probes/store-probe.js';
 import { LiveSinks, type Sink } from '../sinks/index.js';
 import { withThresholds } from '../statistics/index.js';
 import type { StartedStore } from '../stores/started-store.js';
@@ -59,6 +59,7 @@ interface MeasuredRunOptions extends RunOptions {
   hash: string;
   /** Undefined unless rkv started the store. */
   store: StartedStore | undefined;
+  storeProbe: StoreProbe;
   verification: RunVerification | undefined;
 }
 
@@ -121,6 +122,7 @@ export class MeasuredRun {
       const parts = await this.#prepare();
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);
+      await this.#options.storeProbe.measureFinal();
       const verification = await this.#verify(parts);
       return await this.#write(parts, measured, verification);
     } finally {
@@ -129,22 +131,18 @@ export class MeasuredRun {
   }
 
   async #prepare(): Promise<RunParts | undefined> {
-    const { plan, host, signal, note, sinks: own, watch, store } = this.#options;
+    const { plan, host, signal, note, sinks: own, watch, storeProbe } = this.#options;
     const parts = this.#parts;
     // This runs Git, which is slow in a large checkout, so it starts now and overlaps with the threads'
     // startup.
     const versions = versionFacts();
     const intervalMs = plan.reportIntervalMs;
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
-    const usage = new ServerUsage();
     // Create this first, so that its calculation is compiled before a slow load delays the optimizing
     // compiler.
     const machine = new MachineWatch({
       intervalMs: Math.min(Math.max(intervalMs, machineMsMin), machineMsMax),
-      serversCpuMs: () => {
-        const cpuUs = store === undefined ? 0 : usage.read(store.pids())?.cpuUs;
-        return cpuUs === undefined ? null : cpuUs / 1000;
-      },
+      serversCpuMs: () => storeProbe.serversCpuMs(),
       onSample,
     });
     const slow = setTimeout(() => note(`Waiting for the driver ${plan.driver} to open ...`), slowOpenMs);
@@ -153,6 +151,7 @@ export class MeasuredRun {
     parts.files = files;
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
     parts.sinks = sinks;
+    if (!signal.aborted) await storeProbe.open();
     if (signal.aborted) return undefined;
     return Object.assign(parts, {
       versions,
@@ -180,7 +179,7 @@ export class MeasuredRun {
   }
 
   async #measure({ files, collector, probe, machine, servers, faults }: RunParts): Promise<Measured> {
-    const { plan, host, signal, note, live, watch, store } = this.#options;
+    const { plan, host, signal, note, live, watch, store, storeProbe } = this.#options;
     note(`${describeLoad(plan)} on ${this.#description}, seed ${plan.randomSeed.join(',')}`);
     const ring = await followRing(plan, live);
     signal.addEventListener('abort', this.#stop, { once: true });
@@ -191,6 +190,7 @@ export class MeasuredRun {
     probe.start(startedMs);
     machine.start(startedMs);
     servers.start(startedMs);
+    storeProbe.start(startedMs, (measurements) => files.measurements(measurements));
     faults.begin(startedMs);
     files.begin(startedAtMs);
     collector.begin(startedMs);
@@ -199,6 +199,7 @@ export class MeasuredRun {
     live?.begin(() => collector.liveState());
     const judging = watch && setInterval(() => watch.verdict(this.#verdictSoFar()), judgedEveryMs);
     const [finished] = await Promise.allSettled([finishInTime(this.#threads, { plan, signal })]);
+    const storeRead = storeProbe.stop();
     clearInterval(judging);
     ring?.end();
     collector.flush();
@@ -206,6 +207,7 @@ export class MeasuredRun {
     const readings = machine.stop();
     // Stop the probe even if a thread died, or its timers would keep the process alive.
     const resources = await probe.stop();
+    await storeRead;
     if (finished.status === 'rejected') throw finished.reason;
     const ends = finished.value;
     return { startedAtMs, ends, resources, machine: readings, faultOutcomes: await faults.end() };
@@ -245,7 +247,7 @@ export class MeasuredRun {
     measured: Measured,
     verification: Results['verification'],
   ): Promise<RunOutcome> {
-    const { plan, hash, signal, store, host } = this.#options;
+    const { plan, hash, signal, store, storeProbe, host } = this.#options;
     const found = resultsOf({
       ...measured,
       versions,
@@ -255,6 +257,7 @@ export class MeasuredRun {
       strict: this.#options.strict === true,
       isInterrupted: signal.aborted && collector.endMs < plannedMs(plan),
       description: this.#description,
+      store: storeProbe.report(versions.rkv),
       serversLost: store?.lost ?? [],
       collector,
       agents: host.reports?.(),
@@ -274,6 +277,7 @@ export class MeasuredRun {
     this.#options.signal.removeEventListener('abort', this.#stop);
     machine?.stop();
     servers?.stop();
+    await this.#options.storeProbe.close();
     await sinks?.end(undefined);
     await faults?.end();
     await terminateInTime(this.#threads);

@@ -5,8 +5,10 @@ import type { RemoteAgents } from '../agents/index.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
+import { StoreProbe } from '../probes/store-probe.js';
 import { StoreData } from '../store-data/store-data.js';
-import { type StartedStore, startStore } from '../stores/started-store.js';
+import { startStore } from '../stores/start-store.js';
+import type { StartedStore } from '../stores/started-store.js';
 import { storeDataLines } from '../terminal/console-report.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
@@ -53,6 +55,8 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     }
     const host = agents ?? localHost;
     const served = { ...plan, endpoints: store?.endpoints ?? plan.endpoints };
+    const storeProbe = new StoreProbe({ plan: served, driver: found.reference, started: store });
+    await storeProbe.measureFresh();
     const unmeasured = { plan: served, driver: found.reference, host, signal, note };
     const verification = plan.verify && new RunVerification(plan.verify);
     const data = new StoreData({
@@ -67,7 +71,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const outcome = await withStoreData(data, note, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
-      return new MeasuredRun({ ...options, plan: served, host, hash, store, verification }).run();
+      return new MeasuredRun({ ...options, plan: served, host, hash, store, storeProbe, verification }).run();
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);

@@ -38,6 +38,7 @@ interface ResultsInput {
   strict: boolean;
   /** The store's description in the report. */
   description: string;
+  store: Results['store'];
   serversLost: readonly string[];
   faultOutcomes: readonly FaultOutcome[];
   collector: RunCollector;
@@ -64,6 +65,7 @@ export function resultsOf(input: ResultsInput): Results {
     run,
     config: { ...configOf(plan), workloadHash: input.hash, ...(input.strict && { strict: true }) },
     target: { description, endpoints: plan.endpoints.map(formatEndpoint) },
+    ...(input.store && { store: input.store }),
     versions: input.versions,
     machine: machineFacts(),
     verdict: verdictOf({ ...verdictInput({ ...measured, generator, faults }, input), end: run.end }),

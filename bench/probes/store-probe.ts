@@ -1,0 +1,252 @@
+// Records what the store is and what it spends: CPU time and memory from its process if rkv started it, and everything
+// else from its own statistics. Nothing here can fail a run, and the load never waits for it. A store that denies the
+// first query gets no more.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { reasonOf } from '../../platform/rkv-error.js';
+import { oneLine } from '../../results/format.js';
+import type { StoreReport, StoreTotals } from '../../results/schema.js';
+import type { BenchPlan } from '../config/bench-plan.js';
+import { formatEndpoint } from '../formats.js';
+import type { DriverReference } from '../load/find-driver.js';
+import { commandWithoutSecrets, type Measurement, textWithoutSecrets } from '../output/index.js';
+import { inspectors } from './inspectors/index.js';
+import type {
+  OpenInspector,
+  StoreFacts,
+  StoreInspector,
+  StoreReading,
+} from './inspectors/store-inspector.js';
+import { ServerUsage } from './process-usage.js';
+import { StoreReadings, withoutUndefined } from './store-readings.js';
+
+interface StoreProbeOptions {
+  plan: BenchPlan;
+  driver: DriverReference;
+  /** Undefined unless rkv started the store. */
+  started: { product: string; pinning?: StoreReport['pinning'] | undefined; pids(): number[] } | undefined;
+}
+
+type Edge = 'start' | 'end';
+
+const intervalMsMin = 250;
+/** How long the run waits for the store's statistics before and after the load. */
+const waitMsMax = { running: 1500, started: 10_000 };
+/** A reading that comes later than this, or than 5% of the measured phase, does not mark the edge of the phase. */
+const lateMsMin = 100;
+/** The time for the store to free the buffers of the load's connections, or to commit its last batch. */
+const settleMs = 120;
+
+export class StoreProbe {
+  readonly #options: StoreProbeOptions;
+  readonly #openInspector: OpenInspector | undefined;
+  readonly #waitMs: number;
+  readonly #usage = new ServerUsage();
+  readonly #ofProcess = new StoreReadings();
+  readonly #ofStore = new StoreReadings();
+  readonly #timers: NodeJS.Timeout[] = [];
+  #onSample: (measurements: readonly Measurement[]) => void = () => {};
+  #inspector: StoreInspector | undefined;
+  #facts: StoreFacts | undefined;
+  #problem: string | undefined;
+  #hasProcess = false;
+  #before: StoreReading | undefined;
+  #sizes: Pick<StoreTotals, 'keys' | 'dataBytes' | 'freshDataBytes'> = {};
+  /** Queries run one at a time, in this chain. */
+  #queue: Promise<void> = Promise.resolve();
+  #queued = 0;
+  #askedMs = 0;
+  #startedMs = 0;
+  #hasEnded = false;
+
+  constructor(options: StoreProbeOptions) {
+    const { plan, driver, started } = options;
+    this.#options = options;
+    const canAsk = 'name' in driver && plan.cluster === undefined && plan.endpoints.length > 0;
+    this.#openInspector = canAsk ? inspectors[driver.name] : undefined;
+    this.#waitMs = started === undefined ? waitMsMax.running : waitMsMax.started;
+  }
+
+  /** The CPU time of the servers that rkv started: 0 if there are none, and null if the system does not report it. */
+  serversCpuMs(): number | null {
+    const { started } = this.#options;
+    const cpuUs = started === undefined ? 0 : this.#usage.read(started.pids())?.cpuUs;
+    return cpuUs === undefined ? null : cpuUs / 1000;
+  }
+
+  /** Call this before anything is written to the store. */
+  async measureFresh(): Promise<void> {
+    this.#sizes = withoutUndefined({ freshDataBytes: (await this.#measureSize())?.dataBytes });
+  }
+
+  /** Call this after the load has connected, so that the probe cannot take a connection that the load needs. */
+  async open(): Promise<void> {
+    const { plan } = this.#options;
+    this.#inspector = await this.#connect(async (inspector) => {
+      this.#facts = await inspector.describe(plan.store?.launch?.args);
+      this.#before = await inspector.read?.();
+    });
+    if (this.#inspector?.read === undefined) await this.close();
+  }
+
+  /** `startedMs` is the run's start time on the `performance.now()` clock. */
+  start(startedMs: number, onSample: (measurements: readonly Measurement[]) => void): void {
+    const { warmUpMs, durationMs, coolDownMs, reportIntervalMs } = this.#options.plan;
+    this.#startedMs = startedMs;
+    this.#onSample = onSample;
+    const edge = warmUpMs === 0 ? 'start' : undefined;
+    this.#readProcess(edge);
+    if (this.#before !== undefined) this.#ofStore.add({ ...this.#before, atMs: 0 }, edge);
+    const at = (atMs: number, which: Edge): void => {
+      const delayMs = startedMs + atMs - performance.now();
+      // Node.js fires a longer timer at once.
+      if (delayMs < 2 ** 31) this.#timers.push(setTimeout(() => this.#read(which, atMs), delayMs));
+    };
+    if (warmUpMs > 0) at(warmUpMs, 'start');
+    if (coolDownMs > 0) at(warmUpMs + durationMs, 'end');
+    this.#timers.push(setInterval(() => this.#read(), Math.max(reportIntervalMs, intervalMsMin)));
+  }
+
+  /** Takes the last reading. Call this as soon as the load has ended. */
+  async stop(): Promise<void> {
+    this.#timers.forEach(clearTimeout);
+    if (!this.#hasEnded) this.#read('end');
+    await this.#inTime(this.#queue).catch((error: unknown) => this.#failed(error));
+    await this.close();
+  }
+
+  /** Call this after the load has disconnected, because a store counts its connections' buffers as memory. */
+  async measureFinal(): Promise<void> {
+    if (this.#sizes.freshDataBytes === undefined) return;
+    await sleep(settleMs);
+    const { keys, dataBytes } = (await this.#measureSize()) ?? {};
+    this.#sizes = keys === undefined || dataBytes === undefined ? {} : { ...this.#sizes, keys, dataBytes };
+  }
+
+  async close(): Promise<void> {
+    this.#timers.forEach(clearTimeout);
+    const inspector = this.#inspector;
+    this.#inspector = undefined;
+    await this.#release(inspector);
+  }
+
+  /** Returns undefined if nothing can be said about the store. */
+  report(rkvVersion: string): StoreReport | undefined {
+    const { plan, started } = this.#options;
+    if (this.#openInspector === undefined && started === undefined && plan.store === undefined)
+      return undefined;
+    const facts = plan.cluster === undefined ? this.#facts : bundledFacts(plan.cluster, rkvVersion);
+    const settings = Object.entries(facts?.settings ?? {}).filter(([, value]) => value);
+    const launch = plan.store?.launch;
+    const [ofStore, ofProcess] = [this.#ofStore.totals(), this.#ofProcess.totals()];
+    const measured = ofProcess ?? ofStore;
+    // A store that rkv started may be a Redis-compatible product that INFO does not name.
+    const isGeneric = facts === undefined || (facts.product === 'Redis' && launch?.definition.includes('/'));
+    return withoutUndefined({
+      label: plan.store?.label ?? plan.driver,
+      product: (isGeneric ? started?.product : undefined) ?? facts?.product ?? null,
+      version: facts?.version ? shown(facts.version) : null,
+      settings: Object.fromEntries(settings.map(([name, value]) => [name, shown(value!)])),
+      started: started !== undefined,
+      command: launch && [launch.program, ...commandWithoutSecrets(launch.args)],
+      pinning: started?.pinning ?? null,
+      totals: measured && { ...ofStore, ...measured, ...this.#sizes },
+      problem: this.#problem,
+    });
+  }
+
+  /** `dueMs` is when an edge was due, unless the load has already ended. */
+  #read(edge?: Edge, dueMs?: number): void {
+    if (edge === 'end') this.#hasEnded = true;
+    const lateMs = Math.max(lateMsMin, this.#options.plan.durationMs / 20);
+    const edgeNow = () => (dueMs !== undefined && this.#nowMs() - dueMs > lateMs ? undefined : edge);
+    this.#readProcess(edgeNow());
+    const inspector = this.#inspector;
+    if (inspector === undefined) return;
+    const isTooSoon = this.#queued > 0 || this.#nowMs() - this.#askedMs < (inspector.intervalMsMin ?? 0);
+    if (edge === undefined && isTooSoon) return;
+    this.#askedMs = this.#nowMs();
+    this.#queued++;
+    this.#queue = this.#queue
+      .then(async () => {
+        const reading = this.#inspector && (await inspector.read!());
+        if (reading === undefined || this.#inspector === undefined) return;
+        const own = this.#hasProcess ? { ...reading, cpuUs: undefined, rssBytes: undefined } : reading;
+        this.#onSample(this.#ofStore.add({ ...own, atMs: this.#nowMs() }, edgeNow()));
+      })
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => this.#queued--);
+  }
+
+  #readProcess(edge: Edge | undefined): void {
+    const { started } = this.#options;
+    const usage = started && this.#usage.read(started.pids());
+    if (usage === undefined) return;
+    this.#hasProcess = true;
+    const rssBytes = usage.rssBytes > 0 ? usage.rssBytes : undefined;
+    this.#onSample(this.#ofProcess.add({ cpuUs: usage.cpuUs, rssBytes, atMs: this.#nowMs() }, edge));
+  }
+
+  async #measureSize(): Promise<StoreReading | undefined> {
+    if (this.#options.started === undefined) return undefined;
+    let size: StoreReading | undefined;
+    const inspector = await this.#connect(async (opened) => {
+      // Redis allocates 25 kB of statistics at the first use of each command, which must not count as growth.
+      await opened.describe(undefined);
+      size = await (opened.measureSize ?? opened.read)?.();
+    });
+    await this.#release(inspector);
+    return size;
+  }
+
+  /** Opens an inspector and calls `first` with it. Resolves with undefined if that fails or takes too long. */
+  async #connect(first: (inspector: StoreInspector) => Promise<void>): Promise<StoreInspector | undefined> {
+    const { endpoints: listed, driverOptions: settings } = this.#options.plan;
+    // An endpoint can be listed more than once to get more connections.
+    const endpoints = [...new Map(listed.map((one) => [formatEndpoint(one), one])).values()];
+    const options = { endpoints, settings, timeoutMs: this.#waitMs, concurrentWorkers: 1 };
+    const opening = this.#openInspector?.({ ...options, connections: 'shared' });
+    if (opening === undefined) return undefined;
+    try {
+      await this.#inTime(opening.then(first));
+      return await opening;
+    } catch (error) {
+      this.#failed(error);
+      opening.then((inspector) => inspector.close()).catch(() => {});
+      return undefined;
+    }
+  }
+
+  /** A store that has stalled may never confirm the close. */
+  async #release(inspector: StoreInspector | undefined): Promise<void> {
+    await this.#inTime((async () => inspector?.close())()).catch(() => {});
+  }
+
+  async #inTime(work: Promise<void>): Promise<void> {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<never>((_, reject) => {
+      timer = setTimeout(() => reject(new Error(`no reply within ${this.#waitMs / 1000} s`)), this.#waitMs);
+    });
+    await Promise.race([work, late]).finally(() => clearTimeout(timer));
+  }
+
+  #failed(error: unknown): void {
+    this.#problem ??= shown(reasonOf(error));
+  }
+
+  #nowMs(): number {
+    return performance.now() - this.#startedMs;
+  }
+}
+
+function bundledFacts(
+  { dataDir, durability }: NonNullable<BenchPlan['cluster']>,
+  version: string,
+): StoreFacts {
+  const persistence = dataDir === undefined ? 'none' : `on disk (${durability})`;
+  return { product: 'rkv', version, settings: { persistence } };
+}
+
+/** Text from the store may hold anything. */
+function shown(text: string): string {
+  return textWithoutSecrets(oneLine(text));
+}
