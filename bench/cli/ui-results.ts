@@ -2,7 +2,7 @@
 // An ID is a path relative to the folder, but it is only ever looked up among the results that were found, so a
 // request cannot name any other path.
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { basename, join, relative, resolve } from 'node:path';
 import {
   type PageComparison,
@@ -13,6 +13,7 @@ import {
 } from '../../charts/page/page-run.js';
 import { loadText } from '../../charts/stored-page-run.js';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
+import { readJson } from '../../results/read-run.js';
 import { plannedRuns, type Sweep, sweepFileName, sweepSchema } from '../../results/sweep.js';
 import { cellName, sweepTitle } from '../../results/sweep-text.js';
 import type { StoredRuns } from '../live/page-server.js';
@@ -59,6 +60,13 @@ export class ResultsFolder implements StoredRuns {
 
   async sweeps(): Promise<SweepEntry[]> {
     return (await this.#readSweeps()).entries;
+  }
+
+  async sweepReport(id: string): Promise<string | undefined> {
+    const folder = (await this.#sweepFolders()).get(id);
+    if (folder === undefined) return undefined;
+    const { sweepReportOf } = await import('../../charts/sweep/draw-sweep.js');
+    return sweepReportOf(await readSweep(folder));
   }
 
   async read(id: string): Promise<PageRun> {
@@ -133,13 +141,8 @@ export class ResultsFolder implements StoredRuns {
   }
 }
 
-async function readSweep(folder: string): Promise<Sweep> {
-  const path = join(folder, sweepFileName);
-  try {
-    return sweepSchema.parse(JSON.parse(await readFile(path, 'utf8')));
-  } catch {
-    throw new RkvError(`${path} is damaged, or was written by another version of rkv`);
-  }
+function readSweep(folder: string): Promise<Sweep> {
+  return readJson(join(folder, sweepFileName), sweepSchema);
 }
 
 function sweepEntry(id: string, sweep: Sweep): SweepEntry {

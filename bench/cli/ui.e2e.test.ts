@@ -1,5 +1,5 @@
 // The page of stored runs in a real browser.
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
@@ -120,6 +120,31 @@ describe.skipIf(!hasBrowser)('the pages of rkv ui', () => {
       ui.child.kill('SIGINT');
       await ui.ended;
     });
+  });
+});
+
+test.skipIf(!hasBrowser)('rkv ui shows a sweep without charts, its runs, and skips a damaged one', async () => {
+  await withFolder(async (folder) => {
+    const load = ['--driver', 'null', '--rate', '200', '--duration', '300ms', '--no-charts'];
+    await runRkv(['bench', 'sweep', ...load, '--vary', 'workers=1,2', '--repeats', '1', '--name', '<b>size'], folder);
+    await mkdir(join(folder, 'results/broken'));
+    await writeFile(join(folder, 'results/broken/sweep.json'), '{');
+    const ui = startRkv(['ui'], folder);
+    const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
+    await withBrowser(async (browser) => {
+      const { page, errors } = await newPage(browser);
+      await page.goto(address);
+      await page.getByRole('link', { name: '<b>size' }).click();
+      await page.locator('.report figure svg').first().waitFor();
+      await page.goBack();
+      await page.getByRole('link', { name: '2 runs' }).click();
+      await page.getByRole('link', { name: 'at workers=2, repeat 1' }).click();
+      await page.getByRole('heading', { name: 'at workers=2, repeat 1' }).waitFor();
+      expect(await page.locator('header .load').textContent()).toMatch(/^2 workers/);
+      expect(errors).toEqual([]);
+    });
+    ui.child.kill('SIGINT');
+    expect((await ui.ended).stderr).toMatch(/Skipped: .*broken.sweep\.json/);
   });
 });
 

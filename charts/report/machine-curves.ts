@@ -78,5 +78,6 @@ function figureOf({ title, least, format }: Panel, { points }: MachineCurve, end
     .join(' ');
   const greatest = points.reduce((top, { value }) => Math.max(top, value), 0);
   return html`<figure><figcaption>${title}: at most <strong>${format(greatest)}</strong></figcaption>
-<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${title}"><line x1="0" x2="${width}" y1="${height - margin}" y2="${height - margin}"/><polyline points="${line}"/></svg></figure>`;
+<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${title}"><line x1="0" x2="${width}" y1="${height - margin}" y2="${height - margin}"/><polyline points="${line}"/></svg>
+<div class="times">${[0, 0.5, 1].map((share) => html`<span>${Number((share * endSeconds).toFixed(1))} s</span>`)}</div></figure>`;
 }

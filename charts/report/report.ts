@@ -25,6 +25,7 @@ import {
   verificationSection,
   violationsSection,
 } from './sections.js';
+import { storeSection } from './store-section.js';
 
 export interface ReportContent {
   run: RunTables;
@@ -56,7 +57,7 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
     results === null ? nothing : write(results);
   const sections = [
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
-    ...[of(verdictSection), of(checksSection), of(operationsSection)],
+    ...[of(verdictSection), of(checksSection), of(operationsSection), of(storeSection)],
     ...[of(scheduleSection), of(errorsSection), annotationsSection(run)],
     ...[of(faultsSection), of(verificationSection), violationsSection(run)],
     ...figures.operations.map((one) =>
