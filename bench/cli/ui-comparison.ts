@@ -67,7 +67,9 @@ function namer(runs: readonly ListedRun[], labels: readonly string[]): (text: st
     const label = labels[index]!;
     if (label !== runId) return [[`run ${runId} of ${label}`, label]];
     const namesakes = runs.filter((other) => (other.name ?? other.runId) === name);
-    const own = namesakes.length === 1 ? name : `${name} #${namesakes.indexOf(run) + 1}`;
+    // IDs start with the time, so a run keeps its number when the baseline changes.
+    const number = namesakes.filter((other) => other.runId <= runId).length;
+    const own = namesakes.length === 1 ? name : `${name} #${number}`;
     return [
       [`run ${runId}`, own],
       [runId, own],

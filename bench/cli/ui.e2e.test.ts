@@ -55,7 +55,7 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
           await box.check();
         await page.getByRole('checkbox', { name: 'Compare after' }).check();
         await page.getByRole('button', { name: 'Compare' }).click();
-        await page.getByRole('heading', { name: 'before #1 vs. before #2 vs. after' }).waitFor();
+        await page.getByRole('heading', { name: 'before #2 vs. before #1 vs. after' }).waitFor();
         // Each run has its own color, which is the same in the table and in every panel.
         const colors = (selector: string, property: string) =>
           page.evaluate<string[]>(
@@ -70,7 +70,7 @@ describe.skipIf(!hasBrowser)('rkv ui', () => {
         // All three runs are too short, which is said once.
         const warnings = await page.locator('.warnings li').allTextContents();
         expect(
-          warnings.filter((text) => text.startsWith('before #1 and before #2 and after are ')),
+          warnings.filter((text) => text.startsWith('before #2 and before #1 and after are ')),
         ).not.toEqual([]);
         expect(new Set(warnings).size).toBe(warnings.length);
         await page.setViewportSize({ width: 390, height: 900 });
@@ -123,30 +123,36 @@ describe.skipIf(!hasBrowser)('the pages of rkv ui', () => {
   });
 });
 
-test.skipIf(!hasBrowser)('rkv ui shows a sweep without charts, its runs, and skips a damaged one', async () => {
-  await withFolder(async (folder) => {
-    const load = ['--driver', 'null', '--rate', '200', '--duration', '300ms', '--no-charts'];
-    await runRkv(['bench', 'sweep', ...load, '--vary', 'workers=1,2', '--repeats', '1', '--name', '<b>size'], folder);
-    await mkdir(join(folder, 'results/broken'));
-    await writeFile(join(folder, 'results/broken/sweep.json'), '{');
-    const ui = startRkv(['ui'], folder);
-    const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
-    await withBrowser(async (browser) => {
-      const { page, errors } = await newPage(browser);
-      await page.goto(address);
-      await page.getByRole('link', { name: '<b>size' }).click();
-      await page.locator('.report figure svg').first().waitFor();
-      await page.goBack();
-      await page.getByRole('link', { name: '2 runs' }).click();
-      await page.getByRole('link', { name: 'at workers=2, repeat 1' }).click();
-      await page.getByRole('heading', { name: 'at workers=2, repeat 1' }).waitFor();
-      expect(await page.locator('header .load').textContent()).toMatch(/^2 workers/);
-      expect(errors).toEqual([]);
+test.skipIf(!hasBrowser)(
+  'rkv ui shows a sweep without charts, its runs, and skips a damaged one',
+  async () => {
+    await withFolder(async (folder) => {
+      const load = ['--driver', 'null', '--rate', '200', '--duration', '300ms', '--no-charts'];
+      await runRkv(
+        ['bench', 'sweep', ...load, '--vary', 'workers=1,2', '--repeats', '1', '--name', '<b>size'],
+        folder,
+      );
+      await mkdir(join(folder, 'results/broken'));
+      await writeFile(join(folder, 'results/broken/sweep.json'), '{');
+      const ui = startRkv(['ui'], folder);
+      const address = await until('the address', () => /http:\S+/.exec(ui.output().stdout)?.[0]);
+      await withBrowser(async (browser) => {
+        const { page, errors } = await newPage(browser);
+        await page.goto(address);
+        await page.getByRole('link', { name: '<b>size' }).click();
+        await page.locator('.report figure svg').first().waitFor();
+        await page.goBack();
+        await page.getByRole('link', { name: '2 runs' }).click();
+        await page.getByRole('link', { name: 'at workers=2, repeat 1' }).click();
+        await page.getByRole('heading', { name: 'at workers=2, repeat 1' }).waitFor();
+        expect(await page.locator('header .load').textContent()).toMatch(/^2 workers/);
+        expect(errors).toEqual([]);
+      });
+      ui.child.kill('SIGINT');
+      expect((await ui.ended).stderr).toMatch(/Skipped: .*broken.sweep\.json/);
     });
-    ui.child.kill('SIGINT');
-    expect((await ui.ended).stderr).toMatch(/Skipped: .*broken.sweep\.json/);
-  });
-});
+  },
+);
 
 test('rkv ui reports a missing folder', async () => {
   await withFolder(async (folder) => {

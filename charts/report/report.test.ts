@@ -137,8 +137,15 @@ describe('report.html', () => {
       totals: { seconds: 10, cpuUs: 2_500_000, evictions: 0, rssBytes: 3 * 2 ** 20 },
     };
     const page = bare({ ...fullResults(), store });
-    const pairs = { version: '9.1.0', 'memory limit': '64 MiB', 'CPU usage': '0.25 cores', evictions: '0', 'resident memory at the end': '3 MiB' };
-    for (const [name, value] of Object.entries(pairs)) expect(page).toContain(`<dt>${name}</dt><dd>${value}</dd>`);
+    const pairs = {
+      version: '9.1.0',
+      'memory limit': '64 MiB',
+      'CPU usage': '0.25 cores',
+      evictions: '0',
+      'resident memory at the end': '3 MiB',
+    };
+    for (const [name, value] of Object.entries(pairs))
+      expect(page).toContain(`<dt>${name}</dt><dd>${value}</dd>`);
     expect(page).not.toContain('keys at the end');
     expect(page).not.toContain(nasty);
     expect(bare(fullResults())).not.toContain('id="store"');

@@ -27,10 +27,15 @@ export function storeSection(results: Results): Html {
       ['instance', started ? 'fresh, started by rkv for this run' : 'already running'],
       ['command', command?.join(' ')],
       ...Object.entries(settings).map(([name, value]): Fact => [spaced(name), value]),
-      ['CPU pinning', pinning === null ? 'none' : `store on ${pinning.store}, generator on ${pinning.generator}`],
+      [
+        'CPU pinning',
+        pinning === null ? 'none' : `store on ${pinning.store}, generator on ${pinning.generator}`,
+      ],
     ]),
     costs.html === '' ? nothing : html`<h3>Resource usage</h3>${costs}`,
-    problem === undefined ? nothing : html`<p>The store's own statistics are missing or incomplete: ${problem}</p>`,
+    problem === undefined
+      ? nothing
+      : html`<p>The store's own statistics are missing or incomplete: ${problem}</p>`,
   );
 }
 
