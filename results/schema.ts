@@ -495,7 +495,7 @@ const storeSchema = z.object({
   settings: z.record(z.string(), z.string()),
   /** Whether rkv started a fresh store for this run. */
   started: z.boolean(),
-  /** The program and the user's arguments, redacted. Present only if rkv started that program. */
+  /** The program or module that rkv started, and the user's arguments, redacted. */
   command: z.array(z.string()).optional(),
   /** The CPUs that each side was restricted to, or null if they were not pinned. */
   pinning: z.object({ store: z.string(), generator: z.string() }).nullable(),

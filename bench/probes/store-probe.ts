@@ -137,17 +137,21 @@ export class StoreProbe {
     const facts = plan.cluster === undefined ? this.#facts : bundledFacts(plan.cluster, rkvVersion);
     const settings = Object.entries(facts?.settings ?? {}).filter(([, value]) => value);
     const launch = plan.store?.launch;
+    const isModule = launch?.definition.includes('/');
     const [ofStore, ofProcess] = [this.#ofStore.totals(), this.#ofProcess.totals()];
     const measured = ofProcess ?? ofStore;
     // A store that rkv started may be a Redis-compatible product that INFO does not name.
-    const isGeneric = facts === undefined || (facts.product === 'Redis' && launch?.definition.includes('/'));
+    const isGeneric = facts === undefined || (facts.product === 'Redis' && isModule);
     return withoutUndefined({
       label: plan.store?.label ?? plan.driver,
       product: (isGeneric ? started?.product : undefined) ?? facts?.product ?? null,
       version: facts?.version ? shown(facts.version) : null,
       settings: Object.fromEntries(settings.map(([name, value]) => [name, shown(value!)])),
       started: started !== undefined,
-      command: launch && [launch.program, ...commandWithoutSecrets(launch.args)],
+      command: launch && [
+        isModule ? launch.definition : launch.program,
+        ...commandWithoutSecrets(launch.args),
+      ],
       pinning: started?.pinning ?? null,
       totals: measured && { ...ofStore, ...measured, ...this.#sizes },
       problem: this.#problem,
