@@ -248,6 +248,29 @@ export type FaultReport = z.infer<typeof faultReportSchema>;
 
 const spreadSchema = z.object({ p50: z.number(), p99: z.number(), max: z.number() });
 
+/** The few operations on one key that show a violation. */
+const proofSchema = z.object({
+  kind: z.string(),
+  key: z.string(),
+  sentence: z.string(),
+  /** In call order. Times count from the start of the run. */
+  operations: z.array(
+    z.object({
+      /** Such as `client 3`, `preload` or `final read`. */
+      client: z.string(),
+      f: z.enum(['read', 'write', 'delete']),
+      /** Null for a delete, and for a read that found nothing. */
+      value: z.string().nullable(),
+      callSeconds: z.number(),
+      /** Null if the outcome is unknown. */
+      returnSeconds: z.number().nullable(),
+      /** Marks the operation whose result is impossible. */
+      isViolation: z.boolean(),
+    }),
+  ),
+});
+export type Proof = z.infer<typeof proofSchema>;
+
 /** The result of `--verify`: a check of all recorded reads and writes. */
 const verificationSchema = z.object({
   keys: z.number().int(),
@@ -282,6 +305,8 @@ const verificationSchema = z.object({
     .optional(),
   /** The number of violations of each kind. */
   violations: z.record(z.string(), z.number().int()),
+  /** The earliest violation of each kind. Omitted if there was none. */
+  proofs: z.array(proofSchema).optional(),
   expected: z.array(z.string()),
   /** The required guarantees that were violated. */
   broken: z.array(z.string()),
