@@ -13,7 +13,7 @@ export interface ChartedHistory {
   name: string;
   metric: string;
   /** The unit of the values. A share is between 0 and 1. */
-  unit: 'ops/s' | 'share' | 'ms';
+  unit: 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
   confidence: number;
   /** With fewer runs, no change can be detected. */
   runsNeeded?: number;
@@ -94,6 +94,9 @@ function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedP
 function unitFor(unit: ChartedHistory['unit'], most: number): { factor: number; title: string } {
   if (unit === 'ops/s') return { factor: 1, title: 'Operations per second' };
   if (unit === 'share') return { factor: 100, title: 'Percentage of operations' };
+  if (unit === 'us/op') return { factor: 1, title: 'CPU microseconds per operation' };
+  if (unit === 'bytes') return { factor: 1, title: 'Bytes' };
+  if (unit === 'bytes/s') return { factor: 1e-6, title: 'Megabytes per second' };
   if (most < 1) return { factor: 1000, title: 'Microseconds' };
   return most < 1000 ? { factor: 1, title: 'Milliseconds' } : { factor: 0.001, title: 'Seconds' };
 }
