@@ -1,8 +1,9 @@
-// Small charts of machine and generator load over time. They are the first thing to check when a store looks
-// slow.
+// Small charts of the resource usage of the store, the machine and the generator. They are the first thing to
+// check when a store looks slow.
 import type { MachineCurve } from '../../results/read-measurements.js';
 import { formatLatency } from '../axes.js';
 import { type Html, html, nothing, section } from './html.js';
+import { count } from './sections.js';
 
 interface Panel {
   readonly title: string;
@@ -13,7 +14,13 @@ interface Panel {
   readonly format: (value: number) => string;
 }
 
+const cores = (value: number): string => `${Number(value.toPrecision(2))}`;
+const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
+
 const panels: readonly Panel[] = [
+  { title: 'Store CPU (cores)', source: 'store', metric: 'cpu', least: 0.1, format: cores },
+  { title: 'Store memory', source: 'store', metric: 'rss', least: 2 ** 20, format: mebibytes },
+  { title: 'Keys in the store', source: 'store', metric: 'keys', least: 1, format: count },
   {
     title: 'Machine CPU usage',
     source: 'machine',
@@ -26,14 +33,14 @@ const panels: readonly Panel[] = [
     source: 'generator',
     metric: 'cpu',
     least: 0.1,
-    format: (cores) => `${Number(cores.toPrecision(2))}`,
+    format: cores,
   },
   {
     title: 'Generator memory',
     source: 'generator',
     metric: 'rss',
     least: 2 ** 20,
-    format: (bytes) => `${Math.round(bytes / 2 ** 20)} MiB`,
+    format: mebibytes,
   },
   {
     title: 'Garbage collection, per window',
@@ -62,7 +69,7 @@ export function machineCurvesSection(curves: readonly MachineCurve[], endSeconds
   });
   return drawn.length === 0
     ? nothing
-    : section('Machine and generator over time', html`<div class="curves">${drawn}</div>`);
+    : section('Resources over time', html`<div class="curves">${drawn}</div>`);
 }
 
 function figureOf({ title, least, format }: Panel, { points }: MachineCurve, endSeconds: number): Html {
