@@ -79,6 +79,8 @@ export interface DriverOptions {
   /** An operation that takes longer fails with the code `timeout`. */
   readonly timeoutMs: number;
   readonly concurrentWorkers: number;
+  /** The value of `--ttl`: every put must expire after this time. Set only if the driver has `ttlLimits`. */
+  readonly ttlMs?: number | undefined;
   /** Whether the endpoints are a cluster that rkv started for this run, which needs no credentials. */
   readonly isBundled?: boolean | undefined;
   /** The `driverOptions` from the configuration. */
@@ -122,7 +124,7 @@ export interface Driver {
   readonly description?: string;
   /**
    * The operations that `run` supports. If omitted, any name is accepted, including `get_own_puts` from the
-   * default load.
+   * default load. rkv builds `get_or_put` from `get` and `put` unless it is listed here.
    */
   readonly operations?: readonly string[];
   /** The `host:port` to use if no endpoint is given. Omit it if the driver makes no connections. */
@@ -141,6 +143,11 @@ export interface Driver {
   readonly takesCommands?: boolean | CommandSyntax;
   /** Whether the driver honors `connectionsPerServer`. If not, a numeric `--connections` is rejected. */
   readonly takesConnectionCount?: boolean;
+  /**
+   * Set this if puts honor `ttlMs`. A TTL must be a multiple of `stepMs`, and at most `maxMs`. If it is omitted,
+   * `--ttl` is rejected.
+   */
+  readonly ttlLimits?: { readonly stepMs: number; readonly maxMs?: number };
   /** Set this to false if the driver never reports the values it reads. `--verify` is then rejected. */
   readonly handsOverReads?: boolean;
   /** Set this if all data is lost when the sessions close, which rules out preloading. */

@@ -20,6 +20,8 @@ export const memcachedDriver = defineDriver({
   logsIn: true,
   takesCommands: true,
   takesConnectionCount: true,
+  // memcached reads an expiry of more than 30 days as a Unix time.
+  ttlLimits: { stepMs: 1000, maxMs: 30 * 24 * 3_600_000 },
   defaults: { connections: 'per-worker' },
   openTicketed,
   openMaintenance: (options) => openItemCount(openTicketed, options),

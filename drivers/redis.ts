@@ -34,6 +34,7 @@ export const redisDriver = defineDriver({
   logsIn: true,
   takesCommands: true,
   takesConnectionCount: true,
+  ttlLimits: { stepMs: 1 },
   async openTicketed(context) {
     const { endpoints } = context.options;
     const { database, readFrom, ...access } = await settingsOf(context.options);

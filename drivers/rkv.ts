@@ -36,6 +36,7 @@ export const rkvDriver: Driver = defineDriver({
   logsIn: true,
   takesCommands: true,
   takesConnectionCount: true,
+  ttlLimits: { stepMs: 1 },
   async openMaintenance(options) {
     const scan = await openKeyScan({ openTicketed: rkvDriver.openTicketed!, options });
     return {

@@ -2,9 +2,11 @@
 // the plan are reported as problems, which bench-plan.ts collects.
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
 import { type CommandTemplate, parseCommand } from '../commands/command-template.js';
+import { getOrPut, isGetOrPut, stepsOf } from '../commands/get-or-put.js';
 import { type Outcomes, outcomeProblem, withReportedCodes } from '../commands/outcomes.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
+import { formatDurationMs } from '../formats.js';
 import {
   describeSpec,
   GeneratorError,
@@ -35,6 +37,8 @@ export interface PlannedOperation {
   valueGenerator?: GeneratorSpec;
   /** Operations and waits that run in sequence on the same key. */
   steps?: PlannedStep[];
+  /** Set on a `get_or_put` that the driver implements itself. */
+  isNative?: true;
   /** The pause after this operation in a closed loop. Defaults to the run's think time. */
   thinkTime?: ThinkTime;
 }
@@ -58,10 +62,11 @@ const synonyms: Readonly<Record<string, string>> = {
   remove: 'delete',
 };
 
-/** These names mean different things in different tools, so the user has to choose. */
-const ambiguous: Readonly<Record<string, string>> = {
+/** Advice for names that a spelling suggestion would not help with. */
+const hints: Readonly<Record<string, string>> = {
   update:
     'for a get and then a put of the same key, as in basho_bench, write read_modify_write; for a put alone, put',
+  [getOrPut]: 'rkv builds it from get and put, so it cannot be a step',
 };
 
 /**
@@ -115,6 +120,7 @@ export function readOperations(
   }
   for (const one of operations) {
     const asked = one.operation ?? one.name;
+    if (isGetOrPut(one) && driver.operations?.includes(getOrPut)) one.isNative = true;
     const isOwn = driver.operations === undefined || driver.operations.includes(asked);
     if (isOwn || one.steps !== undefined || one.command !== undefined) continue;
     const known = Object.hasOwn(synonyms, asked) ? synonyms[asked]! : undefined;
@@ -212,8 +218,9 @@ function checkAgainstDriver(
   const asked = operations.flatMap(askedOf).filter((name) => !own.some((one) => one.name === name));
   for (const name of new Set(asked)) {
     if (known === undefined || known.includes(name)) continue;
-    const nearest = nearestName(name, known);
-    const hint = Object.hasOwn(ambiguous, name) ? `; ${ambiguous[name]}.` : suggestion(name, known);
+    const names = known.includes('get') && known.includes('put') ? [...known, getOrPut] : known;
+    const nearest = name === getOrPut ? undefined : nearestName(name, names);
+    const hint = Object.hasOwn(hints, name) ? `; ${hints[name]}.` : suggestion(name, names);
     problems.push({
       path: operationsPath,
       message: `driver "${driver.name}" has no operation "${name}"${hint} It has: ${known.join(', ')}`,
@@ -224,7 +231,7 @@ function checkAgainstDriver(
   }
   const isDone = (name: string): boolean =>
     operations.some(
-      ({ steps, ...one }) => steps === undefined && askedOf(one).includes(name) && isReached(one, order),
+      (one) => stepsOf(one) === undefined && askedOf(one).includes(name) && isReached(one, order),
     );
   for (const { name, steps } of operations) {
     const problem = steps === undefined ? undefined : stepsProblem(steps);
@@ -256,8 +263,9 @@ function stepsProblem(steps: readonly PlannedStep[]): string | undefined {
 }
 
 /** Returns the driver operations that a planned operation runs. */
-export function askedOf({ name, operation = name, steps }: PlannedOperation): string[] {
-  if (steps === undefined) return [operation];
+export function askedOf(planned: PlannedOperation): string[] {
+  const steps = stepsOf(planned);
+  if (steps === undefined) return [planned.operation ?? planned.name];
   return steps.flatMap((step) => ('operation' in step ? [step.operation] : []));
 }
 
@@ -292,6 +300,42 @@ interface OwnPutsPlan {
   operations: readonly PlannedOperation[];
   keyGenerator: GeneratorSpec;
   keyPrefix?: string;
+}
+
+interface TtlPlan {
+  ttlMs?: number;
+  operations: readonly PlannedOperation[];
+  preload: { command?: PlannedCommand } | undefined;
+  verify: object | undefined;
+}
+
+/** Rejects a TTL that the store would not apply exactly, or that no request would carry. */
+export function ttlProblems(
+  { ttlMs, operations, preload, verify }: TtlPlan,
+  { name, ttlLimits }: Driver,
+): ConfigurationProblem[] {
+  if (ttlMs === undefined) return [];
+  if (ttlLimits === undefined)
+    return [{ path: 'ttl', message: `driver "${name}" does not support TTLs; redis, rkv and memcached do` }];
+  const { stepMs, maxMs = Number.POSITIVE_INFINITY } = ttlLimits;
+  const messages: string[] = [];
+  if (ttlMs % stepMs !== 0)
+    messages.push(`must be a multiple of ${formatDurationMs(stepMs)} for driver "${name}"`);
+  if (ttlMs > maxMs) messages.push(`must be at most ${formatDurationMs(maxMs)} for driver "${name}"`);
+  const isCommand = (asked: string): boolean =>
+    operations.some((one) => one.name === asked && one.command !== undefined);
+  const isWritten =
+    (preload !== undefined && preload.command === undefined) ||
+    operations.flatMap(askedOf).some((asked) => ['put', getOrPut].includes(asked) && !isCommand(asked));
+  if (!isWritten)
+    messages.push(
+      'applies only to built-in puts, and this run has none; remove it, or write the expiry into your commands',
+    );
+  if (verify !== undefined)
+    messages.push(
+      'cannot be combined with --verify, which would report an expired key as a lost write; remove one of them',
+    );
+  return messages.map((message) => ({ path: 'ttl', message }));
 }
 
 /** A preload needs a finite key generator, and a driver that supports put or commands. */

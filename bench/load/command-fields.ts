@@ -2,6 +2,7 @@
 // value is written to a slot of its worker. Runs without such placeholders skip this entirely.
 import type { CommandField, CommandPart, StoreCommand } from '../commands/command-template.js';
 import { firstFieldSlot, keySlot } from '../commands/command-template.js';
+import { stepsOf } from '../commands/get-or-put.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ByteSlots } from '../driver.js';
 import {
@@ -53,10 +54,11 @@ export class CommandFields {
       );
     }
     // The fields of all steps are generated together with their operation.
-    this.#draws = operations.map(({ name, steps = [] }) =>
-      [name, ...steps.flatMap((step) => ('operation' in step ? [step.operation] : []))].flatMap(
-        (one) => drawsOf.get(one) ?? [],
-      ),
+    this.#draws = operations.map((one) =>
+      [
+        one.name,
+        ...(stepsOf(one) ?? []).flatMap((step) => ('operation' in step ? [step.operation] : [])),
+      ].flatMap((one) => drawsOf.get(one) ?? []),
     );
   }
 

@@ -25,6 +25,8 @@ export interface LoadPlan {
   order: OperationOrder;
   keyGenerator: GeneratorSpec;
   keyPrefix?: string | undefined;
+  /** Built-in puts expire after this time. */
+  ttlMs?: number | undefined;
   valueGenerator: GeneratorSpec;
   /** Minimum size of the pool from which values are sliced. The default is 1 MiB. */
   valueGeneratorSourceSize?: number | undefined;

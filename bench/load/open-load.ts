@@ -157,8 +157,17 @@ function operationRecorder(
 
 function driverOptionsOf(plan: LoadPlan): DriverOptions {
   const { endpoints, connections, timeoutMs, concurrentWorkers, isBundled, driverOptions: settings } = plan;
-  const { connectionsPerServer } = plan;
-  return { endpoints, connections, connectionsPerServer, timeoutMs, concurrentWorkers, isBundled, settings };
+  const { connectionsPerServer, ttlMs } = plan;
+  return {
+    endpoints,
+    connections,
+    connectionsPerServer,
+    timeoutMs,
+    ttlMs,
+    concurrentWorkers,
+    isBundled,
+    settings,
+  };
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   applyOutcomes,
   crash,
   driverBug,
+  isMissing,
   isOutcome,
   isThenable,
   PromiseVerifier,
@@ -286,7 +287,7 @@ export class PromiseLoop {
 
   /**
    * Runs the steps of one operation on one key. A failed step ends the operation, and so does a timeout; a read that
-   * finds nothing does not.
+   * finds nothing does not. A `get_or_put` ends after a hit, and otherwise counts as its read did.
    */
   async #runSteps(
     worker: number,
@@ -296,7 +297,9 @@ export class PromiseLoop {
     const key = drawKey();
     const session = this.#sessions[worker]!;
     const isExpired = (): boolean => this.#loop.startedUs[worker] === Number.POSITIVE_INFINITY;
+    const isGetOrPut = this.#workload.isGetOrPut(this.#workload.operation[worker]!);
     let outcome: unknown;
+    let miss: unknown;
     for (const step of steps) {
       if (isExpired()) return outcome;
       if ('waitMs' in step) {
@@ -306,18 +309,20 @@ export class PromiseLoop {
       const { name, outcomes, step: position } = this.#workload.operations[step.operation]!;
       const value = this.#verifier === undefined ? drawValue : () => this.#workload.value(worker);
       const run = (): unknown => session.run(name, () => key, value);
-      outcome = applyOutcomes(
-        await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run()),
-        outcomes,
-      );
+      const reply = await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run());
+      outcome = applyOutcomes(reply, outcomes);
       if (!isOutcome(outcome)) return outcome;
       // The earlier steps have taken effect, so a retry would repeat them.
       if (outcome.kind === 'failed' && !position!.isFirst) return { ...outcome, definite: false };
       // The driver's own timing covers one step, and would hide the other steps and the waits.
       if (outcome.kind === 'ok') outcome = { ...outcome, elapsedUs: undefined };
       else if (outcome.kind !== 'missing') return outcome;
+      if (isGetOrPut && miss === undefined) {
+        if (!isMissing(reply) && !isMissing(outcome)) return outcome;
+        miss = outcome;
+      }
     }
-    return outcome;
+    return miss ?? outcome;
   }
 
   /** Handles the driver's result of an attempt. */

@@ -133,6 +133,10 @@ export function isOutcome(value: unknown): value is Outcome {
   }
 }
 
+export function isMissing(returned: unknown): boolean {
+  return isOutcome(returned) && returned.kind === 'missing';
+}
+
 /** Applies the user's `outcomes` rules to a driver's result. */
 export function applyOutcomes(returned: unknown, outcomes: Outcomes | undefined): unknown {
   if (outcomes === undefined || !isOutcome(returned)) return returned;

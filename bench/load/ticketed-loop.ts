@@ -109,6 +109,8 @@ export class TicketedLoop implements TicketedContext {
   /** The current step of each multi-step operation, and its timer if that step is a wait. */
   readonly #step: Uint8Array;
   readonly #waits = new Map<number, NodeJS.Timeout>();
+  /** What the miss of a `get_or_put` counts as. It becomes the operation's result once the put has succeeded. */
+  readonly #readResult: Uint8Array;
   /** When the current step started. Only verified runs record it. */
   readonly #stepCallUs: Float64Array;
   #hasUnsentSteps = false;
@@ -176,6 +178,7 @@ export class TicketedLoop implements TicketedContext {
     this.#toStart = dispatch === undefined ? threadOperationsMax(plan) : Number.POSITIVE_INFINITY;
     this.#expiry = new Uint8Array(this.workers);
     this.#step = new Uint8Array(this.workers);
+    this.#readResult = new Uint8Array(this.workers);
     this.#stepCallUs = new Float64Array(this.workers);
     this.#isRetired = new Uint8Array(this.workers);
     this.#flushAt = Math.max(batchMin, Math.ceil(this.workers / 2));
@@ -184,8 +187,14 @@ export class TicketedLoop implements TicketedContext {
     this.#remembersPuts = workload.remembersPuts;
     this.#isPut = Uint8Array.from(workload.operations, ({ kind }) => (kind === 'put' ? 1 : 0));
     this.#hasOutcomes = workload.operations.some(({ outcomes }) => outcomes !== undefined);
-    this.#ownMissing = this.failure('own_put_missing', true, 'a worker did not find a key that it had put');
+    this.#ownMissing = this.#ownMissingResult();
     this.#timedOut = this.failure('timeout', false, `no reply within ${plan.timeoutMs} ms`);
+  }
+
+  /** A worker must find the keys that it has put, unless they may have expired. */
+  #ownMissingResult(): number {
+    if (this.options.ttlMs !== undefined) return ticketMissing;
+    return this.failure('own_put_missing', true, 'a worker did not find a key that it had put');
   }
 
   begin(session: TicketedSession): void {
@@ -258,7 +267,16 @@ export class TicketedLoop implements TicketedContext {
     if (this.#verifier !== undefined) this.#verify(ticket, operation, result);
     if (this.#hasOutcomes && result !== ticketOk && expiry === inTime)
       result = this.#applyOutcomes(ticket, operation, result);
-    if (result < ticketFailed && this.#startNextStep(ticket, operation)) return;
+    if (result < ticketFailed) {
+      if (!this.#workload.isGetOrPut(operation)) {
+        if (this.#startNextStep(ticket, operation)) return;
+      } else if (this.#step[ticket] !== 0) result = this.#readResult[ticket]!;
+      else if (result === ticketMissing || reported === ticketMissing) {
+        this.#readResult[ticket] = result;
+        this.#startNextStep(ticket, operation);
+        return;
+      }
+    }
     if (result >= ticketFailed) result = this.#failSteps(ticket, operation, result);
     if (result === ticketMissing && this.#workload.isOwn(operation)) result = this.#ownMissing;
     if (result >= ticketFailed && this.#isRetried(ticket, operation, result)) return;

@@ -2,6 +2,7 @@
 // its own random streams, so its data depend only on the seed, the worker and the operation's position, not
 // on the driver or its speed.
 import assert from 'node:assert/strict';
+import { isGetOrPut, stepsOf } from '../commands/get-or-put.js';
 import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { ByteSlots, TicketedOperation } from '../driver.js';
@@ -61,6 +62,7 @@ export class Workload {
   /** Whether any operation reads own puts, so that puts must be remembered. */
   readonly remembersPuts: boolean;
   readonly #isOwn: Uint8Array;
+  readonly #isGetOrPut: Uint8Array;
   readonly #keyless = new Set<number>();
   readonly #mix: OperationMix;
   /** Replaces the mix if the next operation depends on earlier ones. */
@@ -118,15 +120,7 @@ export class Workload {
     const names = plan.operations.map(operationName);
     this.#mixed = names.length;
     const operations = plan.operations.map((one) => this.#ticketed(operationName(one), one, plan.outcomes));
-    this.steps = plan.operations.map(({ steps, outcomes }) => {
-      const first = steps?.findIndex((step) => 'operation' in step);
-      return steps?.map((step, index) => {
-        if ('waitMs' in step) return step;
-        const position = { isFirst: index === first, isLast: index === steps.length - 1 };
-        const ticketed = { ...this.#stepOperation(step.operation, plan, outcomes), step: position };
-        return { operation: operations.push(ticketed) - 1 };
-      });
-    });
+    this.steps = plan.operations.map((planned) => this.#addSteps(planned, plan, operations));
     const commands = trace?.entries.commands;
     this.traced = commands && new TraceCommandSlots(commands, workers + 1, plan.keyPrefix ?? '');
     this.tracedOperation = commands && new Int32Array(workers + 1);
@@ -134,6 +128,7 @@ export class Workload {
       operations.push({ ...operations[operation]!, commands: [words] });
     this.operations = operations;
     this.#isOwn = Uint8Array.from(names, (name) => (name === 'get_own_puts' ? 1 : 0));
+    this.#isGetOrPut = Uint8Array.from(plan.operations, (one) => (isGetOrPut(one) ? 1 : 0));
     this.remembersPuts = this.#isOwn.includes(1);
     this.operation = new Int32Array(workers + 1);
     this.keyIntegers = new Float64Array(workers + 1);
@@ -210,6 +205,27 @@ export class Workload {
     return exhausted;
   }
 
+  /** Returns the steps of an operation, and appends the request of each to `operations`. */
+  #addSteps(
+    planned: PlannedOperation,
+    plan: LoadPlan,
+    operations: TicketedOperation[],
+  ): WorkloadStep[] | undefined {
+    const steps = stepsOf(planned);
+    const first = steps?.findIndex((step) => 'operation' in step);
+    return steps?.map((step, index) => {
+      if ('waitMs' in step) return step;
+      // The two requests of a get_or_put share no session state, and the read has no effect that a retry could repeat.
+      const isAlone = isGetOrPut(planned);
+      const position = {
+        isFirst: isAlone || index === first,
+        isLast: isAlone || index === steps.length - 1,
+      };
+      const ticketed = { ...this.#stepOperation(step.operation, plan, planned.outcomes), step: position };
+      return { operation: operations.push(ticketed) - 1 };
+    });
+  }
+
   /**
    * A step names either a driver operation or a planned operation that has a command. `outcomes` apply to all
    * steps.
@@ -284,6 +300,11 @@ export class Workload {
 
   isOwn(operation: number): boolean {
     return this.#isOwn[operation] === 1;
+  }
+
+  /** Whether the operation's steps are a read, and a put that is sent only if the read missed. */
+  isGetOrPut(operation: number): boolean {
+    return this.#isGetOrPut[operation] === 1;
   }
 
   /**

@@ -118,8 +118,8 @@ describe('the list of the keys that a run may write', () => {
   });
 
   test.each<[RegExp, BenchConfigInput, object?]>([
-    [/nobody can list those of uuid_v4/, { operations: puts, keyGenerator: 'uuid_v4' }],
-    [/nobody can list those of insert_sequence:5/, { operations: puts, keyGenerator: 'insert_sequence:5' }],
+    [/the keys of uuid_v4 are not known/, { operations: puts, keyGenerator: 'uuid_v4' }],
+    [/the keys of insert_sequence:5 are not known/, { operations: puts, keyGenerator: 'insert_sequence:5' }],
     [/which keys "INCR x\{key\}" writes/, { commands: { own: 'INCR x{key}' } }],
     [/which keys "SET \{key\} 1" writes/, { operations: puts, preload: { command: 'SET {key} 1' } }],
     [/which keys the operation "incr" writes/, { operations: { incr: 1 } }, { operations: ['incr'] }],

@@ -2,6 +2,7 @@
 // list.
 import { oneLine } from '../../results/format.js';
 import { type CommandPart, keySlot, type StoreCommand } from '../commands/command-template.js';
+import { stepsOf } from '../commands/get-or-put.js';
 import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyRangeOf } from '../config/key-range.js';
@@ -93,14 +94,14 @@ function listOf(spec: GeneratorSpec): KeyList | undefined {
 /** Returns the operations that may write. Each step counts as an operation that uses its parent's keys. */
 function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
   const commandOf = (step: string) => operations.find(({ name }) => name === step)?.command;
-  const single = operations.flatMap(({ steps, ...one }) =>
-    steps === undefined
-      ? [one]
-      : askedOf({ ...one, steps }).map((operation) => {
-          const command = commandOf(operation);
-          return { ...one, operation, ...(command && { command }) };
-        }),
-  );
+  const single = operations.flatMap((planned) => {
+    if (stepsOf(planned) === undefined) return [planned];
+    const { steps: _, ...one } = planned;
+    return askedOf(planned).map((operation) => {
+      const command = commandOf(operation);
+      return { ...one, operation, ...(command && { command }) };
+    });
+  });
   return single.filter(mayWrite);
 }
 

@@ -14,11 +14,16 @@ export type BuiltInWriter = (writer: ByteWriter, ticket: number, bytesMax: numbe
 const lineEnd = 0x0a0d;
 const keySource = new ViewedSource();
 const valueSource = new ViewedSource();
-/** The flags, expiry and length that precede a value. */
-const valueHead = new TextHead(' 0 0 ', '\r\n');
 
 /** Returns a writer for a command that has a key, and a value if `values` is given. */
-export function builtInWriter(name: string, keys: ByteSlots, values?: ByteSlots): BuiltInWriter {
+export function builtInWriter(
+  name: string,
+  keys: ByteSlots,
+  values?: ByteSlots,
+  ttlSeconds = 0,
+): BuiltInWriter {
+  /** The flags, expiry and length that precede a value. */
+  const valueHead = new TextHead(` 0 ${ttlSeconds} `, '\r\n');
   const head = new TextHead(`${name} `, '', false).words(0);
   const fixedBytes = name.length + 1 + valueHead.bytesMax;
   return (writer, ticket, bytesMax) => {

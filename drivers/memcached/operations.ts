@@ -23,12 +23,14 @@ function resultsOf(results: Partial<Record<keyof typeof reply, number>>): Int8Ar
 }
 
 const get = { words: [['get'], [0]], results: resultsOf({ values: ticketOk, none: ticketMissing }) };
-const builtIn: Readonly<Record<string, { words: (string | number)[][]; results: Int8Array }>> = {
+const builtInOf = (
+  ttlSeconds: number,
+): Readonly<Record<string, { words: (string | number)[][]; results: Int8Array }>> => ({
   get,
-  put: { words: [['set'], [0], ['0'], ['0'], [1]], results: resultsOf({ stored: ticketOk }) },
+  put: { words: [['set'], [0], ['0'], [String(ttlSeconds)], [1]], results: resultsOf({ stored: ticketOk }) },
   delete: { words: [['delete'], [0]], results: resultsOf({ deleted: ticketOk, notFound: ticketOk }) },
   get_own_puts: get,
-};
+});
 /** A custom command that found nothing to do counts as missing. */
 const customResults = resultsOf({
   values: ticketOk,
@@ -40,7 +42,7 @@ const customResults = resultsOf({
   unchanged: ticketMissing,
 });
 
-export const memcachedOperations: readonly string[] = Object.keys(builtIn);
+export const memcachedOperations: readonly string[] = Object.keys(builtInOf(0));
 
 /** Returns an entry for each operation of the load. It is undefined for one with steps, which is never sent itself. */
 export function operationsOf({
@@ -48,7 +50,10 @@ export function operationsOf({
   slots,
   keys,
   values,
+  options,
 }: TicketedContext): (Operation | undefined)[] {
+  const ttlSeconds = (options.ttlMs ?? 0) / 1000;
+  const builtIn = builtInOf(ttlSeconds);
   const commandOf = (words: readonly (readonly (string | number)[])[]): MemcachedCommand =>
     memcachedCommand(words.map((word) => requestWord(word, slots ?? [keys, values])));
   return operations.map(({ name, commands }) => {
@@ -56,7 +61,12 @@ export function operationsOf({
       return { writeText: undefined, commands: commands.map(commandOf), results: customResults };
     if (!Object.hasOwn(builtIn, name)) return undefined;
     const { words, results } = builtIn[name]!;
-    const writeText = builtInWriter(String(words[0]![0]), keys, name === 'put' ? values : undefined);
+    const writeText = builtInWriter(
+      String(words[0]![0]),
+      keys,
+      name === 'put' ? values : undefined,
+      ttlSeconds,
+    );
     return { writeText, commands: [commandOf(words)], results };
   });
 }

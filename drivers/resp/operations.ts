@@ -109,10 +109,8 @@ export class RespOperations implements ReplyHandlers {
     target.expect(ticket);
     if (request.hasValue) target.writer.keyValueCommand(request.head, keys, values, ticket);
     else target.writer.keyCommand(request.head, keys, ticket);
-    if (request.option !== undefined) {
-      this.#hasValue[ticket] = 0;
-      target.writer.raw(request.option);
-    }
+    if (request.options !== undefined) target.writer.raw(request.options);
+    if (request.isVersioned) this.#hasValue[ticket] = 0;
   };
 
   /** Writes commands again that had no effect. */
@@ -167,10 +165,9 @@ export class RespOperations implements ReplyHandlers {
       return;
     }
     if (this.#options.onSuccess?.(ticket) === true) return;
-    const isNull =
-      request.option === undefined
-        ? reply === replyNull || reply === replyEmpty
-        : this.#hasValue[ticket] === 0;
+    const isNull = request.isVersioned
+      ? this.#hasValue[ticket] === 0
+      : reply === replyNull || reply === replyEmpty;
     if (reply === replyZero) this.#context.complete(ticket, this.#zeroResults[operation]!);
     else this.#context.complete(ticket, isNull && request.isRead ? ticketMissing : ticketOk);
   }

@@ -12,8 +12,10 @@ interface BuiltInCommand {
   readonly head: TextHead;
   /** The value follows the key. */
   readonly hasValue: boolean;
-  /** An encoded argument that follows the key. */
-  readonly option: Buffer | undefined;
+  /** Encoded arguments that follow the key and the value. */
+  readonly options: Buffer | undefined;
+  /** The reply is [value, version]. */
+  readonly isVersioned: boolean;
   /** A null reply counts as `missing`. */
   readonly isRead: boolean;
 }
@@ -31,10 +33,16 @@ export const unpinned = 0;
 export const startsPin = 1;
 export const continuesPin = 2;
 
-function builtIn(name: string, { hasValue = false, isVersioned = false } = {}): BuiltInCommand {
-  const option = isVersioned ? Buffer.from('$7\r\nVERSION\r\n') : undefined;
-  const head = headOfCommand(name, hasValue || isVersioned ? 3 : 2);
-  return { name, head, hasValue, option, isRead: name.endsWith('GET') };
+function builtIn(name: string, { hasValue = false, words = [] as readonly string[] } = {}): BuiltInCommand {
+  const encoded = words.map((word) => `$${word.length}\r\n${word}\r\n`).join('');
+  return {
+    name,
+    head: headOfCommand(name, (hasValue ? 3 : 2) + words.length),
+    hasValue,
+    options: encoded === '' ? undefined : Buffer.from(encoded),
+    isVersioned: words.includes('VERSION'),
+    isRead: name.endsWith('GET'),
+  };
 }
 
 const get = builtIn('GET');
@@ -45,12 +53,12 @@ const plain = new Map([
   ['get_own_puts', get],
 ]);
 
-const versionedGet = builtIn('RKV.GET', { isVersioned: true });
+const versionedGet = builtIn('RKV.GET', { words: ['VERSION'] });
 /** These commands reply with [value, version]. */
 const versioned = new Map([
   ...plain,
   ['get', versionedGet],
-  ['delete', builtIn('RKV.DEL', { isVersioned: true })],
+  ['delete', builtIn('RKV.DEL', { words: ['VERSION'] })],
   ['get_own_puts', versionedGet],
 ]);
 
@@ -63,9 +71,13 @@ export function respRequests(
   { hasVersions, database }: { hasVersions: boolean; database: number | undefined },
 ): { requests: (RespRequest | undefined)[]; uses: readonly ConnectionUse[] } {
   const uses = checkConnectionCommands(context, database);
+  const builtIns = new Map(hasVersions ? versioned : plain);
+  const { ttlMs } = context.options;
+  if (ttlMs !== undefined)
+    builtIns.set('put', builtIn('SET', { hasValue: true, words: ['PX', String(ttlMs)] }));
   const requests = context.operations.map(({ name, commands }, index): RespRequest | undefined => {
     const use = uses[index]!;
-    const command = commands === undefined ? (hasVersions ? versioned : plain).get(name) : get;
+    const command = commands === undefined ? builtIns.get(name) : get;
     if (command === undefined || use.problem !== undefined) return undefined;
     const { pinnedSteps } = use;
     return {

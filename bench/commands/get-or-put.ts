@@ -1,0 +1,18 @@
+// The `get_or_put` operation, also known as cache-aside: read a key, and write it if the read missed. Plans, results and
+// recordings keep it under its name, because a list of steps cannot express the condition. This file has no runtime
+// imports, so that load threads start quickly.
+import type { PlannedOperation, PlannedStep } from '../config/plan-operations.js';
+
+export const getOrPut = 'get_or_put';
+
+const getOrPutSteps: readonly PlannedStep[] = [{ operation: 'get' }, { operation: 'put' }];
+
+/** Whether the load loop runs this operation as a get and a conditional put. */
+export function isGetOrPut({ name, operation = name, steps, command, isNative }: PlannedOperation): boolean {
+  return operation === getOrPut && steps === undefined && command === undefined && isNative !== true;
+}
+
+/** Returns the steps that an operation may run, or undefined if it is a single request. */
+export function stepsOf(planned: PlannedOperation): readonly PlannedStep[] | undefined {
+  return isGetOrPut(planned) ? getOrPutSteps : planned.steps;
+}
