@@ -76,6 +76,13 @@ const keyPrefix = z
   .min(1)
   .max(1000)
   .regex(/^[^\p{Cc}]*$/u, 'must be one line of text');
+/** A TTL needs a unit, because a bare number means minutes to rkv and seconds to most stores. */
+const ttlUnit = 'needs a unit, for example 60s';
+const ttl = z
+  .string({ error: ttlUnit })
+  .regex(/[a-z]/i, ttlUnit)
+  .transform((text): string | number => text)
+  .pipe(durationMs);
 const node = z.union([name, count]);
 const words = z.array(name).min(1).max(256);
 /**
@@ -256,6 +263,8 @@ const settings = {
   keyGenerator: generator.optional(),
   /** A prefix for every key, including those of `preload`, traces and `{key}` in commands. */
   keyPrefix: keyPrefix.optional(),
+  /** Built-in puts, including those of `preload`, expire after this time: `30s`. */
+  ttl: ttl.optional(),
   valueGenerator: generator.optional(),
   /** Takes values from slices of this file instead of random bytes. */
   valueGeneratorBlobFile: z.string().min(1).optional(),

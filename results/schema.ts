@@ -449,6 +449,8 @@ const configSchema = z.object({
   keyGenerator: generatorSpecSchema,
   /** The prefix of every key. */
   keyPrefix: z.string().optional(),
+  /** The time after which built-in puts expired. */
+  ttlMs: z.number().optional(),
   valueGenerator: generatorSpecSchema,
   /** Equal for runs with the same operations, keys and values. */
   workloadHash: z.string().optional(),

@@ -89,6 +89,7 @@ function planLines(plan: BenchPlan): string[] {
     ['order', ...(order === 'random' ? [] : [describeOrder(order)])],
     ['keys', describeSpec(plan.keyGenerator)],
     ['values', describeSpec(plan.valueGenerator)],
+    ['ttl', ...(plan.ttlMs === undefined ? [] : [formatDurationMs(plan.ttlMs)])],
     ['loaded first', ...(preload === undefined ? [] : [describeSpec(preload.keyGenerator)])],
     [
       'key prefix',

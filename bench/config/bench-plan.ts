@@ -29,6 +29,7 @@ import {
   readGenerator,
   readOperations,
   readOutcomes,
+  ttlProblems,
   waitProblems,
 } from './plan-operations.js';
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
@@ -65,6 +66,8 @@ export interface BenchPlan extends PlannedData, PlannedConnections {
   order: OperationOrder;
   testDir: string;
   keyGenerator: GeneratorSpec;
+  /** Built-in puts expire after this time. Omitted without `--ttl`. */
+  ttlMs?: number;
   valueGenerator: GeneratorSpec;
   valueGeneratorSourceSize: number | undefined;
   sequentialIntStateDir: string | undefined;
@@ -194,7 +197,7 @@ export function resolveStorePlan(
     ...cleanUpProblems(plan, driver),
   );
   plan.verify = problems.length > 0 ? undefined : planVerification(settings.verify, plan, driver);
-  problems.push(...verificationProblems(plan, driver));
+  problems.push(...verificationProblems(plan, driver), ...ttlProblems(plan, driver));
   if (problems.length === 0) problems.push(...ownPutsProblems(plan, driver));
   problems.push(...algorithmProblems(plan), ...intervalProblems(plan));
   if (problems.length > 0) throw new ConfigurationError(problems);
@@ -262,6 +265,7 @@ function planData(settings: Settings, operations: PlannedOperation[], problems: 
     testDir: settings.testDir,
     keyGenerator: readGenerator('key', keyGenerator, 'keyGenerator', problems),
     ...(settings.keyPrefix === undefined ? {} : { keyPrefix: settings.keyPrefix }),
+    ...(settings.ttl === undefined ? {} : { ttlMs: settings.ttl }),
     valueGenerator: readGenerator('value', values, 'valueGenerator', problems),
     valueGeneratorSourceSize: settings.valueGeneratorSourceSize,
     sequentialIntStateDir: settings.sequentialIntStateDir,

@@ -186,6 +186,11 @@ export const runFlags = {
     group: 'load',
     help: 'Prefix for every key, such as bench:',
   },
+  ttl: {
+    type: 'text',
+    group: 'load',
+    help: 'Make puts expire after this time, such as 30s (redis, rkv and memcached)',
+  },
   preload: {
     type: 'optional',
     read: readPreloadFlag,

@@ -42,6 +42,7 @@ export function configOf(plan: BenchPlan): Results['config'] {
       : { teardown: plan.teardown.map(({ written = '' }) => withoutSecretWords(written)) }),
     keyGenerator: plan.keyGenerator,
     ...(plan.keyPrefix === undefined ? {} : { keyPrefix: plan.keyPrefix }),
+    ...(plan.ttlMs === undefined ? {} : { ttlMs: plan.ttlMs }),
     valueGenerator: plan.valueGenerator,
     randomAlgorithm: plan.randomAlgorithm,
     randomSeed: plan.randomSeed,
