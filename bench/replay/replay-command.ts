@@ -1,13 +1,16 @@
 // `rkv bench replay` repeats an earlier run or a trace on any driver. A run with --record is replayed with
 // its recorded timing. Any other run is regenerated from its seed. An open loop then has the same operations
 // at the same times, while a closed loop keeps only the order of each worker's operations.
+
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
+import { oneLine } from '../../results/format.js';
 import { readResults } from '../../results/read-run.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { type BenchFlags, modeFlags, type RunArguments } from '../config/flags.js';
+import { driverOfStore } from '../config/plan-store.js';
 import { keptOptions } from '../config/secret-options.js';
 import { withoutAddress } from '../config/store-options.js';
 import { driverOfUrl } from '../config/store-url.js';
@@ -183,7 +186,13 @@ function configOf(results: Results, flags: BenchFlags): BenchConfigInput {
  * Returns the run's settings except its operations and their timing. Driver options are kept only for the
  * same driver.
  */
-function settingsOf({ config }: Results, flags: BenchFlags): BenchConfigInput {
+function settingsOf(results: Results, flags: BenchFlags): BenchConfigInput {
+  const { config, store } = results;
+  // A result file must not choose a program to run, and the driver's default endpoint may hold somebody's data.
+  if (store?.command !== undefined && (flags.store ?? flags.endpoint ?? flags.driver) === undefined)
+    throw new ConfigurationError(
+      `this run used a store that rkv started; add ${oneLine(endpointFlags(results), 1000)}, or name another store`,
+    );
   const driver = driverOf(config, flags);
   const { kept } = keptOptions(config.driverOptions);
   const driverOptions = driverOfUrls(flags) === undefined ? kept : withoutAddress(kept);
@@ -212,7 +221,8 @@ function driverOf(config: Results['config'], flags: BenchFlags): string {
   return flags.driver ?? driverOfUrls(flags) ?? config.driver;
 }
 
-function driverOfUrls({ endpoint = [] }: BenchFlags): string | undefined {
+function driverOfUrls({ endpoint = [], store }: BenchFlags): string | undefined {
+  if (store !== undefined) return driverOfStore([store].flat()[0] ?? '');
   return driverOfUrl([endpoint].flat()[0] ?? '');
 }
 
@@ -238,9 +248,12 @@ function leftOutSteps({ config, cleanUp }: Results, flags: BenchFlags): string[]
     : [`This replay does not repeat the run's ${left.join(', ')}; add what you need.`];
 }
 
-function otherStore(results: Results, { driver = results.config.driver, endpoint }: BenchFlags): string[] {
+function otherStore(
+  results: Results,
+  { driver = results.config.driver, endpoint, store }: BenchFlags,
+): string[] {
   const flags = endpointFlags(results);
-  if (flags === '' || endpoint !== undefined || driver !== results.config.driver) return [];
+  if (flags === '' || (endpoint ?? store) !== undefined || driver !== results.config.driver) return [];
   return [
     `This replay uses the driver's default endpoint. To use the store of the original run, add ${flags}.`,
   ];

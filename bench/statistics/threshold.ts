@@ -1,21 +1,13 @@
 // Thresholds such as `get.p99 < 5ms`: their syntax, and their outcome in a run. A threshold passes only if the run measured
 // its metric, on a store that was serving the requested load.
 
+import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
 import type { CheckOutcome } from '../../results/checks.js';
 import { counted, percent } from '../../results/format.js';
 import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
 import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
-import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
 import { type LatencyQuantile, latencyQuantiles } from './latency-histogram.js';
-import {
-  formatMetric,
-  type Metric,
-  type MetricUnit,
-  metricValue,
-  parseMetric,
-  tooFewOperations,
-  unitOf,
-} from './metric.js';
+import { formatMetric, type Metric, metricValue, parseMetric, tooFewOperations, unitOf } from './metric.js';
 
 /** A bound on a metric. */
 export interface Threshold {
@@ -23,7 +15,7 @@ export interface Threshold {
   readonly text: string;
   readonly metric: Metric;
   readonly comparison: Comparison;
-  /** In the metric's own unit: ops/s, a share from 0 to 1, milliseconds. */
+  /** In the metric's own unit: see `metricValue`. */
   readonly bound: number;
 }
 
@@ -32,16 +24,23 @@ type Comparison = '<' | '<=' | '>' | '>=';
 const thresholdPattern = /^\s*(\S.*?)\s*(<=|>=|<|>)\s*([0-9.].*?)\s*$/;
 
 /** How each bound is written, for messages, and read; as reports print the values. */
-const bounds: Readonly<
-  Record<MetricUnit, { units: string; read(text: string): number | string | undefined }>
-> = {
+const bounds = {
   ms: { units: 'us, µs, ms, s', read: parseDurationMs },
   share: {
     units: '%',
     read: (text) => (text.endsWith('%') ? readNumber(`${text.slice(0, -1).trim()}e-2`) : undefined),
   },
   'ops/s': { units: '/s, ops/s, k, K', read: readRate },
-};
+  'us/op': {
+    units: 'us, µs, ms',
+    read: (text) => {
+      const ms = parseDurationMs(text);
+      return typeof ms === 'number' ? Number((ms * 1000).toPrecision(15)) : ms;
+    },
+  },
+  bytes: { units: 'B, kB, KiB', read: readNumber },
+  'bytes/s': { units: 'B/s, kB/s, MB/s, MiB/s, GB/s', read: readRate },
+} satisfies Record<string, { units: string; read(text: string): number | string | undefined }>;
 
 /** The threshold that a text states, or an error message. */
 export function parseThreshold(text: string): Threshold | string {
@@ -89,7 +88,11 @@ export function checkThreshold(
   const { ok, failed } = statistics;
   if (ok === 0 && failed > 0 && unitOf(metric.statistic) === 'ms')
     return result('failed', `all ${counted(failed, 'operation')} failed`);
-  if (value === undefined) return result('inconclusive', 'no operation ran');
+  if (value === undefined)
+    return result(
+      'inconclusive',
+      ok + failed === 0 ? 'no operation ran' : `the run did not measure ${metric.name}`,
+    );
   const measured = describeValue(results, statistics, metric, value);
   if (!isWithin(value, threshold)) return result('failed', measured);
   const doubt =

@@ -12,6 +12,7 @@ import type {
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { faultLines } from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
+import { formatMetric, metricValue, parseMetric } from '../statistics/index.js';
 import { missAdvice } from '../verdict/judge-store.js';
 import { checkLines, headlineLine } from './check-lines.js';
 import { textTable } from './text-table.js';
@@ -83,6 +84,7 @@ export function renderReport(results: Results, folder: string): string {
     ...recordedLines(results, folder),
     ...storeDataLines(results),
     ...unwrittenLines(results),
+    ...storeLines(results),
     generatorLine(results),
     ...(results.generator.agents ?? []).map(agentLine),
     `Files: ${folder}`,
@@ -173,7 +175,9 @@ function scheduleLines({ schedule, generator, total }: Results): string[] {
 
 function retryLines({ total: { retried = 0 } }: Results): string[] {
   if (retried === 0) return [];
-  return [`${counted(retried, 'attempt')} retried or redirected. Response times include them; "failed" does not.`];
+  return [
+    `${counted(retried, 'attempt')} retried or redirected. Response times include them; "failed" does not.`,
+  ];
 }
 
 /** The verdict and the recovery from faults have their own sections. */
@@ -243,16 +247,42 @@ function recordedLines(results: Results, folder: string): string[] {
   return [`Recorded ${what}. To run them again: rkv bench replay ${folder} ${endpointFlags(results)}`.trim()];
 }
 
-/** Returns the `--endpoint` flags for a run's store. Empty if it had no address or rkv started it. */
-export function endpointFlags({ config, target }: Results): string {
+/** Returns the flags that select a run's store. Empty if it had no address or was the bundled cluster. */
+export function endpointFlags({ config, target, store }: Results): string {
+  if (store?.command !== undefined) return `--store ${shellWord(store.command.map(shellWord).join(' '))}`;
   if (config.cluster !== undefined) return '';
   return target.endpoints.map((endpoint) => `--endpoint ${endpoint}`).join(' ');
+}
+
+function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
 }
 
 /** Reports missing or incomplete files, except those that were already `reported`. */
 export function unwrittenLines({ unwritten = [] }: Results, reported: Results['unwritten'] = []): string[] {
   const isNew = ({ file }: { file: string }): boolean => !reported.some((one) => one.file === file);
   return unwritten.filter(isNew).map(({ file, reason }) => pc.red(`Incomplete file: ${file}: ${reason}`));
+}
+
+function storeLines(results: Results): string[] {
+  const { store } = results;
+  if (store?.product == null) return [];
+  const cost = (name: string, what: string): string[] => {
+    const metric = parseMetric(name);
+    if (typeof metric === 'string') return [];
+    const value = metricValue(results, metric);
+    return typeof value === 'number' ? [`${formatMetric(value, metric.statistic)} ${what}`] : [];
+  };
+  const { rssBytes, evictions } = store.totals ?? {};
+  const parts = [
+    `${store.product} ${store.version ?? ''}`.trim(),
+    ...cost('store_cpu_us_per_op', 'CPU per operation'),
+    ...(rssBytes === undefined ? [] : [`memory ${formatBytes(rssBytes)}`]),
+    ...cost('store_bytes_per_key', 'per key'),
+    ...(evictions ? [counted(evictions, 'eviction')] : []),
+    ...(store.pinning === null ? [] : [`pinned to CPUs ${store.pinning.store}`]),
+  ];
+  return [`Store: ${parts.join(', ')}`];
 }
 
 function generatorLine({ generator }: Results): string {
