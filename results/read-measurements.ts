@@ -1,4 +1,4 @@
-// Reads the machine's and the load generator's time series from measurements.csv. The file may also hold a
+// Reads the time series of the store, machine and generator from measurements.csv. The file may also hold a
 // million rows of server metrics, which are skipped.
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -6,13 +6,13 @@ import { createInterface } from 'node:readline';
 export interface MachineCurve {
   /** The metric's name, such as `cpu`, `rss`, `gc_time` or `event_loop_delay_max`. */
   readonly metric: string;
-  /** One of `machine`, `generator` and `load-thread`. The last is the maximum over all load threads. */
+  /** One of `store`, `machine`, `generator` and `load-thread`. The last is the maximum over all load threads. */
   readonly source: string;
   /** The points are sorted by time. */
   readonly points: readonly { readonly seconds: number; readonly value: number }[];
 }
 
-const row = /^([\d.]+),(machine|generator|load-thread)(?:-\d+)?,(\w+),[^,]*,([\d.e+-]+)$/;
+const row = /^([\d.]+),(store|machine|generator|load-thread)(?:-\d+)?,(\w+),[^,]*,([\d.e+-]+)$/;
 
 /** Ignores the incomplete last line of a killed run. */
 export async function readMachineCurves(path: string): Promise<MachineCurve[]> {
