@@ -11,6 +11,7 @@ export function workloadHash(plan: BenchPlan, fileDigests: Readonly<Record<strin
     order: plan.order === 'random' ? undefined : plan.order,
     keyGenerator: plan.keyGenerator,
     keyPrefix: plan.keyPrefix,
+    ttlMs: plan.ttlMs,
     valueGenerator: plan.valueGenerator,
     valueGeneratorSourceSize: plan.valueGeneratorSourceSize ?? null,
     randomAlgorithm: plan.randomAlgorithm,

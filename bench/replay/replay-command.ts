@@ -208,6 +208,7 @@ function settingsOf(results: Results, flags: BenchFlags): BenchConfigInput {
     keyGenerator: config.keyGenerator,
     ...(config.outcomes === undefined ? {} : { outcomes: config.outcomes }),
     ...(config.keyPrefix === undefined ? {} : { keyPrefix: config.keyPrefix }),
+    ...(config.ttlMs === undefined ? {} : { ttl: `${config.ttlMs}ms` }),
     valueGenerator: config.valueGenerator,
     randomAlgorithm: config.randomAlgorithm,
     randomSeed: config.randomSeed,

@@ -8,7 +8,7 @@ const valueBytesDefault = 100;
 /** A JavaScript Map holds at most 2^24 entries. */
 const keysMax = 16_000_000;
 
-const reads = ['get', 'read', 'read_modify_write'];
+const reads = ['get', 'read', 'read_modify_write', 'get_or_put'];
 const deletes = ['delete', 'del', 'remove'];
 /** These commands work on a key of any type and content. */
 const untyped = /^(?:p?expire|p?ttl|persist|type|touch)$/;
