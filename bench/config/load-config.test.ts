@@ -70,7 +70,7 @@ describe('in YAML', () => {
   test('blanks that look right are named', async () => {
     const problemOf = async (text: string) => (await load('blank.yaml', text)).problems[0]?.message;
     expect(await problemOf('workers: 5\nduration:\u00a05s\n')).toMatch(/line 2 has a no-break space/);
-    expect(await problemOf('operations:\n\tget: 1\n')).toMatch(/a tab begins the line/);
+    expect(await problemOf('operations:\n\tget: 1\n')).toMatch(/the line starts with a tab/);
   });
 
   test('the driver null needs no quotes, and nothing at all is no driver', async () => {

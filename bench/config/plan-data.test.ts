@@ -62,17 +62,17 @@ test('each text of a setup is a command, and so is each list of words', () => {
   expect(() => planOf({ setup: 'SET {ky} 1' })).toThrow(
     /setup: \{ky\} is not a placeholder; did you mean \{key\}/,
   );
-  expect(() => planOf({ teardown: 'X' }, { takesCommands: false })).toThrow(/teardown: .*no commands/);
+  expect(() => planOf({ teardown: 'X' }, { takesCommands: false })).toThrow(/teardown: .*not support custom commands/);
 });
 
 describe('a clean-up', () => {
   const wanted = { cleanUp: true, keyPrefix: 'b:' };
 
   test.each<[RegExp, BenchConfigInput, Partial<Driver>]>([
-    [/needs a prefix/, { cleanUp: true }, {}],
-    [/is gone after the run/, wanted, { bundledCluster: true }],
-    [/delete data in place/, { ...wanted, dataDir: 'data' }, { bundledCluster: true }],
-    [/with --teardown/, { ...wanted, commands: { a: 'INSERT {key}' } }, { takesCommands: 'text' }],
+    [/needs a key prefix/, { cleanUp: true }, {}],
+    [/are discarded after the run/, wanted, { bundledCluster: true }],
+    [/delete data instead/, { ...wanted, dataDir: 'data' }, { bundledCluster: true }],
+    [/use --teardown/, { ...wanted, commands: { a: 'INSERT {key}' } }, { takesCommands: 'text' }],
   ])('is refused where it %s', (message, config, driver) => {
     expect(() => planOf(config, driver)).toThrow(message);
   });
@@ -94,14 +94,14 @@ test('users of a path in an endpoint are told when no operation takes it', () =>
 test('users of a prefix are told of commands that it does not reach', () => {
   const commands = { a: 'INCR counter', b: 'PING', d: 'INCR b:counter', c: 'MULTI ; INCR {key} ; EXEC' };
   expect(prefixNotes(planOf({ commands, keyPrefix: 'b:' }), store)).toEqual([
-    expect.stringContaining('"INCR counter" has others.'),
+    expect.stringContaining('"INCR counter" uses other keys.'),
   ]);
   const login = prefixNotes(planOf({ commands: { a: 'AUTH hunter2' }, keyPrefix: 'b:' }), store);
   expect(login.join()).not.toContain('hunter2');
   const ranks = { a: 'ZADD board {now} {key}', b: 'GET config' };
   expect(prefixNotes(planOf({ commands: ranks, keyPrefix: 'b:', cleanUp: true }), store)).toEqual([
-    expect.stringMatching(/"ZADD board .*" has others. --clean-up leaves them; use --teardown.$/),
-    expect.stringMatching(/"GET config" has others.$/),
+    expect.stringMatching(/"ZADD board .*" uses other keys. --clean-up leaves them; use --teardown.$/),
+    expect.stringMatching(/"GET config" uses other keys.$/),
   ]);
   expect(prefixNotes(planOf({ commands }), store)).toEqual([]);
 });

@@ -157,7 +157,7 @@ describe('faults of a configuration', () => {
 
   test('need a data directory if durability is set', () => {
     expect(problems([], { cluster: { durability: 'os' } })).toEqual([
-      expect.stringMatching(/^durability: .*name a dataDir/),
+      expect.stringMatching(/^durability: .*also set --data-dir/),
     ]);
   });
 });

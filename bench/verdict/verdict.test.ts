@@ -480,12 +480,12 @@ describe('the verdict', () => {
       expect(withSecond({}).kind).toBe('VALID');
       for (const [changes, reason] of [
         [{ loadThreadUtilization: 0.97 }, /^Agent two: a load thread was busy 97%/],
-        [{ scheduleLagMs: latencies(30) }, /: agent two: operations started late by 30.00 ms/],
-        [{ eventLoopDelayMs: { p99: 40, max: 50 } }, /: agent two: the load threads were late by 40.0 ms/],
-        [{ startLateMs: 120 }, /: agent two: the agent started up to 120.2 ms later than the others/],
+        [{ scheduleLagMs: latencies(30) }, /^Agent two: operations started late by 30.00 ms/],
+        [{ eventLoopDelayMs: { p99: 40, max: 50 } }, /^Agent two: the load threads were late by 40.0 ms/],
+        [{ startLateMs: 120 }, /^Agent two: the agent started up to 120.2 ms later than the others/],
         [
           { clockUncertaintyMs: 150 },
-          /: agent two: the agent started up to 150.5 ms later.* known to ±150.0 ms/,
+          /^Agent two: the agent started up to 150.5 ms later.* known to ±150.0 ms/,
         ],
       ] as const) {
         const { kind, reasons } = withSecond(changes);
