@@ -5,8 +5,6 @@ import { formatCount, formatLatencyMs } from '../formats.js';
 import { recoveryRule } from './fault-effect.js';
 import { recoveryOf } from './recovery-checks.js';
 
-export { faultReports } from './measure-faults.js';
-
 /** A restart faster than this gets no span of its own. */
 const startingSecondsMin = 0.2;
 

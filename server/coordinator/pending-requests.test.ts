@@ -230,9 +230,9 @@ describe('a pending request', () => {
 describe('a quorum', () => {
   it('is validated, with a message for each problem', () => {
     expect(quorumProblem({ n: 3, r: 2, w: 2 })).toBeUndefined();
-    expect(quorumProblem({ n: 0, r: 1, w: 1 })).toMatch(/^n is 0/);
-    expect(quorumProblem({ n: 3, r: 4, w: 2 })).toMatch(/^r is 4.*which is 3/);
-    expect(quorumProblem({ n: 3, r: 2, w: 0.5 })).toMatch(/^w is 0.5/);
+    expect(quorumProblem({ n: 0, r: 1, w: 1 })).toMatch(/^n must .*got 0/);
+    expect(quorumProblem({ n: 3, r: 4, w: 2 })).toMatch(/^r must .*3.*got 4/);
+    expect(quorumProblem({ n: 3, r: 2, w: 0.5 })).toMatch(/^w must .*got 0.5/);
   });
 
   it('needs no more members than the key has primaries', () => {
