@@ -1,9 +1,9 @@
 // Decides whether a stored run is evidence for a metric. `compare` and `history` share these rules: a run with a flaw can
 // still show a regression, but it can never make a check pass.
 import { counted, oneLine, percent } from '../../results/format.js';
-import type { Results } from '../../results/schema.js';
+import type { LatencyStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
-import { type Metric, metricValue, tooFewOperations } from '../statistics/index.js';
+import { type Metric, metricValue, tooFewOperations, unitOf } from '../statistics/index.js';
 
 /** Above this share of misses, an operation measures only how fast the store finds nothing. */
 const missShareMax = 0.99;
@@ -74,10 +74,10 @@ export function censoringFlaw(
 /** Returns true if the histograms of the run, which hold only successful operations, describe the metric. */
 export function matchesHistograms(results: Results, metric: Metric): boolean {
   const { operation, time, statistic } = metric;
-  if (statistic === 'rate' || statistic === 'errors') return true;
+  if (unitOf(statistic) !== 'ms') return true;
   const statistics = operation === null ? results.total : results.operations[operation];
   const successful = (time === 'service' ? statistics?.serviceTimeMs : statistics?.responseTimeMs)?.[
-    statistic
+    statistic as keyof LatencyStatistics
   ];
   const ratio = Number(metricValue(results, metric)) / Number(successful);
   return Math.abs(ratio - 1) < 0.01 && censoringFlaw(results, metric) === undefined;
