@@ -10,7 +10,7 @@ import {
   type SweepRun,
   type SweepVerdict,
 } from '../../results/sweep.js';
-import { cellName, shownMetrics } from '../../results/sweep-text.js';
+import { cellName, listed, shownMetrics } from '../../results/sweep-text.js';
 import { estimateCells, isUsable, rankStores } from './rank-stores.js';
 import { sweepAnswer } from './sweep-answer.js';
 
@@ -67,25 +67,24 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
 
 /** A run that failed is missing evidence. It does not show that the store missed a requirement. */
 function evidenceChecks(sweep: MeasuredSweep, strict: boolean): Check[] {
-  const check = (own: Pick<Check, 'kind' | 'name' | 'required'>, unmet: readonly SweepRun[]): Check => {
-    const [first] = unmet;
-    if (first === undefined) return { ...own, outcome: 'passed', reason: counted(sweep.runs.length, 'run') };
-    const example = `${cellName(sweep, first)} is ${first.verdict}: ${first.reason}`;
-    return {
-      ...own,
-      outcome: 'inconclusive',
-      reason: `not in ${shareOfRuns(unmet.length, sweep)}; ${example}`,
-    };
-  };
+  const unusable = sweep.runs.filter((run) => !isUsable(run));
+  const doubtful = sweep.runs.filter(({ verdict }) => verdict !== 'VALID');
+  const check = (own: Pick<Check, 'kind' | 'name' | 'required'>, problem: string | undefined): Check =>
+    problem === undefined
+      ? { ...own, outcome: 'passed', reason: counted(sweep.runs.length, 'run') }
+      : { ...own, outcome: 'inconclusive', reason: problem };
+  const [first] = unusable;
+  const verdicts = [...new Set(doubtful.map(({ verdict }) => verdict))];
   if (sweep.runs.length === 0) return [];
   return [
     check(
-      { kind: 'operations', name: 'runs give usable results', required: true },
-      sweep.runs.filter((run) => !isUsable(run)),
+      { kind: 'operations', name: 'every run is usable', required: true },
+      first &&
+        `${shareOfRuns(unusable.length, sweep)} ${unusable.length === 1 ? 'is' : 'are'} not, first ${cellName(sweep, first)}: ${first.reason ?? first.verdict}`,
     ),
     check(
       { kind: 'verdict', name: 'verdict is VALID', required: strict },
-      sweep.runs.filter(({ verdict }) => verdict !== 'VALID'),
+      doubtful[0] && `the verdict is ${listed(verdicts, 'or')} in ${shareOfRuns(doubtful.length, sweep)}`,
     ),
   ];
 }

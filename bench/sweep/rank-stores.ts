@@ -1,8 +1,9 @@
 // Estimates each cell of a sweep and ranks the stores at each point. It is pure.
 //
 // The permutation test of `compare` cannot reach significance with three repeats, so a sweep uses Student's t on logarithms.
-// A variance from three runs is often too small by accident, which would name false winners. So a pair of stores is assumed
-// to be at least as noisy as the sweep's typical cell, and in return borrows degrees of freedom from the other cells.
+// A variance from three runs is often too small by accident, which would name false winners. So the test takes the largest
+// of three variances: that of the two stores, of all stores at the point, and of the whole sweep. In return, it borrows a
+// few degrees of freedom from the other points. analyze-sweep.test.ts checks the false positive rate by simulation.
 import {
   type Estimate,
   type Gap,
@@ -20,6 +21,8 @@ import { mean, meanInterval, studentQuantile } from '../statistics/index.js';
 const differenceMin = 0.01;
 /** Latencies are recorded in whole microseconds, so equal values in every repeat do not prove that there is no noise. */
 const latencyStepMs = 0.001;
+/** With more, simulated sweeps whose points differ in noise name false winners too often. */
+const borrowedDegreesMax = 4;
 /** Stands in for zero, which has no logarithm. */
 const valueMin = 1e-4;
 
@@ -108,13 +111,20 @@ export function rankStores(sweep: MeasuredSweep, metrics: readonly SweepMetric[]
   return metrics.flatMap((metric, position) => {
     const share = metrics.length === 1 ? 1 : position === 0 ? 0.5 : 0.5 / (metrics.length - 1);
     const samples = cells.flatMap((runs) => sampleOf(runs, metric));
-    const test = { ...typicalNoise(samples), alpha: ((1 - sweep.confidence) * share) / pairs };
+    const alpha = ((1 - sweep.confidence) * share) / pairs;
+    const overall = pooledNoise(samples);
     const byPoint = new Map<number, Sample[]>();
     for (const sample of samples) byPoint.set(sample.point, [...(byPoint.get(sample.point) ?? []), sample]);
     const sign = metric === 'ops_per_second' ? -1 : 1;
     return [...byPoint].flatMap(([point, rivals]) => {
       const [best, ...others] = rivals.sort((a, b) => sign * (a.mean - b.mean));
       if (best === undefined || others.length === 0) return [];
+      const local = pooledNoise(rivals);
+      const test = {
+        alpha,
+        variance: Math.max(local.variance, overall.variance),
+        degrees: Math.min(local.degrees + borrowedDegreesMax, overall.degrees),
+      };
       return [{ point, metric, best: best.store, gaps: others.map((other) => gapOf(best, other, test)) }];
     });
   });
@@ -122,29 +132,20 @@ export function rankStores(sweep: MeasuredSweep, metrics: readonly SweepMetric[]
 
 interface Noise {
   readonly variance: number;
-  /** The degrees of freedom of all cells together. */
   readonly degrees: number;
 }
 
-/** Uses the median, so that one disturbed run does not hide the differences at every other point. */
-function typicalNoise(samples: readonly Sample[]): Noise {
-  // The median of a sample variance is below the true variance by this factor (Wilson and Hilferty, 1931).
-  const variances = samples.map(({ variance, count }) => variance / (1 - 2 / (9 * (count - 1))) ** 3);
+function pooledNoise(samples: readonly Sample[]): Noise {
   const degrees = samples.reduce((sum, { count }) => sum + count - 1, 0);
-  const sorted = variances.sort((a, b) => a - b);
-  // With a single pair there is nothing to borrow, and the test is the ordinary two-sample t-test.
-  const middle = mean([sorted[(sorted.length - 1) >> 1] ?? 0, sorted[sorted.length >> 1] ?? 0]);
-  return { variance: samples.length > 2 ? middle : 0, degrees };
+  const squares = samples.reduce((sum, { count, variance }) => sum + (count - 1) * variance, 0);
+  return { variance: squares / degrees, degrees };
 }
 
 function gapOf(best: Sample, other: Sample, test: Noise & { alpha: number }): Gap {
-  const ownDegrees = best.count + other.count - 2;
-  const own = ((best.count - 1) * best.variance + (other.count - 1) * other.variance) / ownDegrees;
-  // A pair that is much noisier than the rest learns nothing from them.
-  const borrowed = own > 4 * test.variance ? 0 : Math.min(2 * ownDegrees, test.degrees - ownDegrees);
-  const error = Math.sqrt(Math.max(own, test.variance) * (1 / best.count + 1 / other.count));
+  const variance = Math.max(pooledNoise([best, other]).variance, test.variance);
+  const error = Math.sqrt(variance * (1 / best.count + 1 / other.count));
   // The limit keeps the bounds finite, because JSON has no infinity.
-  const margin = Math.min(100, studentQuantile(1 - test.alpha / 2, ownDegrees + borrowed) * error);
+  const margin = Math.min(100, studentQuantile(1 - test.alpha / 2, test.degrees) * error);
   const difference = best.mean - other.mean;
   const isSignificant = Math.abs(difference) > Math.max(margin, Math.log1p(differenceMin));
   // A generator-bound store may be better than it looks. It can still win, but it cannot lose or tie.

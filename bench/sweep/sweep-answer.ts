@@ -6,6 +6,8 @@ import { isUsable } from './rank-stores.js';
 
 type RankedSweep = Omit<Sweep, 'answer' | 'cautions' | 'differences' | 'conclusion'>;
 
+type Place = (places: readonly { point: number }[]) => string;
+
 /** A place with more parts than this is given as a count of points. */
 const partsMax = 3;
 const valuesListedMax = 4;
@@ -53,31 +55,44 @@ function rankingSentences(sweep: RankedSweep, metric: SweepMetric): string[] {
     .map(({ label }) => leads.filter(({ best }) => best === label))
     .filter((own) => own.length > 0)
     .sort((a, b) => b.length - a.length);
+  // Only the main metric gets every detail, so that the answer stays short.
+  const isMain = metric === sweep.mainMetric;
+  const at: Place = (places) => placeOf(sweep, places, isMain ? partsMax : 0);
+  const trailing = isMain || leads.length === 0 ? stores : [];
+  const claimed = rankings.filter((ranking) => has(ranking, 'behind'));
+  const isUnstable = cellsAt(sweep, claimed).some(({ verdict }) => verdict === 'UNSTABLE');
   const sentences = [
-    ...leaders.map((own) => leadSentence(sweep, own)),
-    ...(tied.length === 0 ? [] : [tieSentence(sweep, tied)]),
+    ...leaders.map((own) => leadSentence(sweep, own, at)),
+    ...trailing.flatMap(({ label }) => trailSentence(open, label, at)),
+    ...(isUnstable && metric !== 'store_bytes_per_key' ? ['Some of these runs were unstable.'] : []),
+    ...(tied.length === 0 ? [] : [tieSentence(sweep, tied, at)]),
     ...(bound.length === 0
       ? []
-      : [`the load generator was the limit${placeOf(sweep, bound)}, so no store can be called the best.`]),
-    ...stores.flatMap(({ label }) => trailSentence(sweep, open, label)),
+      : [`The load generator was a limit${at(bound)}, which may hide the best store.`]),
     ...(lacking.length === 0
       ? []
-      : [`the stores cannot all be ranked${placeOf(sweep, lacking)}: ${lackOf(sweep, lacking)}.`]),
+      : [`The stores cannot all be ranked${at(lacking)}: ${lackOf(sweep, lacking)}.`]),
   ];
-  // A store's label keeps its case at the start of a sentence.
-  return sentences.map((text, i) => (i === 0 ? text : text.replace(/^the /, 'The ')));
+  return sentences.map((text, i) =>
+    i === 0 ? text.replace(/^The (?=difference|load|stores)/, 'the ') : text,
+  );
 }
 
-function leadSentence(sweep: RankedSweep, leads: readonly Ranking[]): string {
+function leadSentence(sweep: RankedSweep, leads: readonly Ranking[], at: Place): string {
   const { best, metric } = leads[0]!;
   const nearest = leads.map(({ gaps }) => gaps[0]!);
   const rivals = [...new Set(nearest.map(({ store }) => store))];
   const rival = rivals.length === 1 ? rivals[0] : 'the runner-up';
   const direction = metric === 'ops_per_second' ? 'higher' : 'lower';
-  return `${best} leads${placeOf(sweep, leads)}, ${sizeOf(nearest)} ${direction} than ${rival}${doubtOf(sweep, leads)}.`;
+  const levelOf = (label: string | undefined): string => {
+    const cell = cellsAt(sweep, leads).find(({ store }) => store === label);
+    return metricTexts[metric].format(cell!.estimates[metric]!.value);
+  };
+  const levels = leads.length === 1 ? ` (${levelOf(best)} against ${levelOf(rival)})` : '';
+  return `${best} leads${at(leads)}, ${sizeOf(nearest)} ${direction} than ${rival}${levels}.`;
 }
 
-function tieSentence(sweep: RankedSweep, ties: readonly Ranking[]): string {
+function tieSentence(sweep: RankedSweep, ties: readonly Ranking[], at: Place): string {
   const close = (ranking: Ranking): Gap[] => ranking.gaps.filter(({ finding }) => finding === 'within noise');
   const groups = ties.map((ranking) => {
     const labels = [ranking.best, ...close(ranking).map(({ store }) => store)];
@@ -87,13 +102,13 @@ function tieSentence(sweep: RankedSweep, ties: readonly Ranking[]): string {
   const factor = ties.flatMap(close).reduce((most, { low, high }) => Math.max(most, high, 1 / low), 1);
   const reach =
     factor >= 2
-      ? 'the runs vary too much to rule out even a twofold difference'
+      ? `${ties.length === 1 ? 'the' : 'some'} runs vary too much to rule out even a twofold difference`
       : `a difference of up to ${percent(Math.max(0.01, factor - 1))} is still possible`;
-  return `the difference between ${who} is within noise${placeOf(sweep, ties)}; ${reach}.`;
+  return `The difference between ${who} is within noise${at(ties)}; ${reach}.`;
 }
 
 /** Where no store leads, one may still be clearly worse than the best. */
-function trailSentence(sweep: RankedSweep, rankings: readonly Ranking[], label: string): string[] {
+function trailSentence(rankings: readonly Ranking[], label: string, at: Place): string[] {
   const isBehind = ({ store, finding }: Gap): boolean => store === label && finding === 'behind';
   const own = rankings.filter(({ gaps }) => gaps.some(isBehind));
   if (own.length === 0) return [];
@@ -101,9 +116,7 @@ function trailSentence(sweep: RankedSweep, rankings: readonly Ranking[], label: 
   const direction = own[0]!.metric === 'ops_per_second' ? 'lower' : 'higher';
   const winners = [...new Set(own.map(({ best }) => best))];
   const winner = winners.length === 1 ? winners[0] : 'the best store';
-  return [
-    `${label} trails${placeOf(sweep, own)}, ${sizeOf(inverted)} ${direction} than ${winner}${doubtOf(sweep, own)}.`,
-  ];
+  return [`${label} trails${at(own)}, ${sizeOf(inverted)} ${direction} than ${winner}.`];
 }
 
 /** Returns the range of relative differences, such as `12% to 40%`. */
@@ -117,11 +130,6 @@ function cellsAt({ cells }: RankedSweep, places: readonly { point: number }[]): 
   return cells.filter(({ point }) => wanted.has(point));
 }
 
-function doubtOf(sweep: RankedSweep, rankings: readonly Ranking[]): string {
-  const isUnstable = cellsAt(sweep, rankings).some(({ verdict }) => verdict === 'UNSTABLE');
-  return isUnstable ? ' (includes unstable runs)' : '';
-}
-
 function lackOf(sweep: RankedSweep, places: readonly { point: number }[]): string {
   if (sweep.repeats < 2) return 'one repeat cannot show the noise, so use --repeats 3 or more';
   const cells = cellsAt(sweep, places);
@@ -133,7 +141,11 @@ function lackOf(sweep: RankedSweep, places: readonly { point: number }[]): strin
 }
 
 /** Describes a set of points as briefly as possible, such as ` at workers=16 or 64`. It starts with a space or is empty. */
-function placeOf({ parameters, points }: RankedSweep, places: readonly { point: number }[]): string {
+function placeOf(
+  { parameters, points }: RankedSweep,
+  places: readonly { point: number }[],
+  partsAllowed: number,
+): string {
   if (points.length === 1) return '';
   if (places.length === points.length)
     return points.length === 2 ? ' at both points' : ` at all ${points.length} points`;
@@ -147,7 +159,7 @@ function placeOf({ parameters, points }: RankedSweep, places: readonly { point: 
   }
   const parts = [...lines.values()].map((line) => productText(parameters, line));
   const count = ` at ${places.length} of ${counted(points.length, 'point')}`;
-  return parts.length > partsMax || parts.includes(undefined) ? count : `${count} (${parts.join('; ')})`;
+  return parts.length > partsAllowed || parts.includes(undefined) ? count : `${count} (${parts.join('; ')})`;
 }
 
 /** Returns undefined unless the points are all combinations of a few values, or of ranges of values. */

@@ -159,7 +159,7 @@ function drawBottomAxis(
   for (const { at, label } of ticks) {
     const text = fitText(label, roomPx, { sizePx: 12 });
     const [xPx, halfPx] = [leftPx + at * widthPx, textWidth(text, 12) / 2];
-    if (text === '' || xPx - halfPx < freePx) continue;
+    if (text === '' || xPx - halfPx < freePx || xPx + halfPx > chartSize.widthPx - 4) continue;
     freePx = xPx + halfPx + 9;
     canvas.line([xPx, bottomPx], [xPx, bottomPx + 4], stroke);
     canvas.text(text, [xPx, bottomPx + 15], { align: 'center' });

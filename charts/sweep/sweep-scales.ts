@@ -75,14 +75,26 @@ export function parameterScale(values: readonly string[]): Scale & { isNumeric: 
       : margin +
         ((1 - 2 * margin) * (spread(numbers[index]!) - spread(least))) / (spread(most) - spread(least));
   const prefix = numeric?.prefix ?? '';
+  const isLabelled = numeric === undefined || isLog ? () => true : roundFilter(sorted);
   return {
     isNumeric: numeric !== undefined,
     note: `${prefix === '' ? '' : ` ${prefix}…`}${isLog ? logarithmic : ''}`,
     place,
     ticks: values
-      .map((value, i) => ({ at: place(i), label: value.slice(prefix.length) }))
+      .flatMap((value, i) =>
+        isLabelled(numbers[i]!) ? [{ at: place(i), label: value.slice(prefix.length) }] : [],
+      )
       .sort((a, b) => a.at - b.at),
   };
+}
+
+const ticksMax = 12;
+
+/** Of many numbers, only the round ones get a label, provided that there are enough of them. */
+function roundFilter(sorted: readonly number[]): (value: number) => boolean {
+  const round = countAxis(sorted.at(-1)!, ticksMax / 2).ticks.map(({ value }) => value);
+  const isEnough = sorted.length > ticksMax && sorted.filter((value) => round.includes(value)).length >= 3;
+  return (value) => !isEnough || value === sorted[0] || round.includes(value);
 }
 
 const unitFamilies: readonly ReadonlyMap<string, number>[] = [
