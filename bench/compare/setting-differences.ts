@@ -32,6 +32,7 @@ const workloadSettings: readonly Setting[] = [
     text: (one) => specText(one.valueGenerator),
   },
   { name: 'key prefix', value: ({ config }) => config.keyPrefix ?? 'none' },
+  { name: 'TTL', value: ({ config }) => (config.ttlMs === undefined ? 'none' : `${config.ttlMs} ms`) },
   { name: 'preloaded records', value: ({ config }) => config.preload ?? null },
   {
     name: 'rate',
