@@ -89,6 +89,8 @@ const visit = (waitMs = 1): LoadPlan['operations'] => [
   { name: 'visit', weight: 1, steps: [{ operation: 'get' }, { waitMs }, { operation: 'put' }] },
 ];
 
+const getOrPut: LoadPlan['operations'] = [{ name: 'page', operation: 'get_or_put', weight: 1 }];
+
 /** Moves the clock of the loops ahead by `stepMs` whenever `isDue` holds, so that no test waits for a real timeout. */
 function skipTime(stepMs: number, isDue: () => boolean): void {
   const realNowUs = LoadClock.prototype.nowUs;
@@ -119,6 +121,7 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     return {
       ...{ end, reason, codes: errorCodes(windows) },
       ...{ ok: sum(windows, 'ok'), failed: sum(windows, 'failed'), retried: sum(windows, 'retried') },
+      missing: sum(windows, 'missing'),
       definite: [...new Set(errors.map(({ definite }) => definite))],
     };
   }
@@ -146,6 +149,37 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     const counts = await run({ operations: visit(), retries: { max: 2, on: 'definite' } }, store);
     expect(counts).toMatchObject({ codes: { refused: 12 }, retried: 0, definite: [false] });
     expect([store.count('get'), store.count('put')]).toEqual([12, 12]);
+  });
+
+  test('get_or_put writes the key only after a miss, and counts that as one missing operation', async () => {
+    let reads = 0;
+    const store = new Store((name) => (name === 'get' && ++reads % 3 === 0 ? 'missing' : 'ok'));
+    expect(await run({ operations: getOrPut }, store)).toMatchObject({ ok: 12, missing: 4, failed: 0 });
+    const missed = store.requests.filter(({ name }) => name === 'get').filter((_, at) => at % 3 === 2);
+    const written = store.requests.filter(({ name }) => name !== 'get');
+    expect(written).toEqual(missed.map((read) => ({ ...read, name: 'put' })));
+  });
+
+  test('get_or_put does not write after a failed read', async () => {
+    const store = new Store(() => 'unknown');
+    expect(await run({ operations: getOrPut }, store)).toMatchObject({ ok: 0, missing: 0, failed: 12 });
+    expect(store.count('put')).toBe(0);
+  });
+
+  test('get_or_put fails if its put fails, and a retry reads again', async () => {
+    const store = new Store((name) => (name === 'put' ? 'definite' : 'missing'));
+    const counts = await run({ operations: getOrPut, retries: { max: 1, on: 'definite' } }, store);
+    expect(counts).toMatchObject({ ok: 0, missing: 0, failed: 12, retried: 12, definite: [true] });
+    expect([store.count('get'), store.count('put')]).toEqual([24, 24]);
+  });
+
+  test.each([
+    ['a miss that counts as ok', 'missing', { missing: 'ok' }, 0],
+    ['an error that counts as a miss', 'definite', { refused: 'missing' }, 12],
+  ] as const)('get_or_put writes after %s', async (_, reply, outcomes, missing) => {
+    const store = new Store((name) => (name === 'get' ? reply : 'ok'));
+    expect(await run({ operations: getOrPut, outcomes }, store)).toMatchObject({ ok: 12, missing });
+    expect(store.count('put')).toBe(12);
   });
 
   test.each([

@@ -15,6 +15,7 @@ const place = '127.0.0.1:6379, db 0';
 
 test.each<[string | undefined, BenchConfigInput]>([
   ['writes keys 1 to 100000 of PLACE', {}],
+  ['writes keys 1 to 7 of PLACE', { operations: { get_or_put: 1 }, keyGenerator: 'uniform_int:7' }],
   ['writes keys 5 to 14 of PLACE', { operations: { delete: 1 }, keyGenerator: 'uniform_int:5:10' }],
   [
     'writes keys b:user001 to b:user100 of PLACE',
@@ -113,6 +114,9 @@ describe('the list of the keys that a run may write', () => {
       { keyGenerator: ['ycsb_key', range(0, 9)], count: 9, operationsMax: endless },
       { keyGenerator: range(5, 10), count: 10, operationsMax: endless },
       { keyGenerator: ['constant', 'one'], count: 1, operationsMax: 1 },
+    ]);
+    expect(listOf({ operations: { get_or_put: 1 }, keyGenerator: 'uniform_int:7' })).toEqual([
+      { keyGenerator: range(1, 7), count: 7, operationsMax: endless },
     ]);
     expect(listOf({ operations: { get: 1 }, keyGenerator: 'uuid_v4' })).toEqual([]);
   });

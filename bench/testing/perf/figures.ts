@@ -17,6 +17,7 @@ import { handoffRate, joinLatency, joinThroughput, joinToSettled } from './join-
 import { openLoopFigures } from './open-loop-figures.js';
 import { failureWindow, hintsDrained, memoryRestarts } from './outage-figures.js';
 import { pageFigures } from './page-figures.js';
+import { peerFigures } from './peer-figures.js';
 import {
   durablePuts,
   memoryPerKey,
@@ -31,6 +32,7 @@ export const figures: readonly Figure[] = [
   redisFifty,
   redisFiftyLong,
   redisPipelined,
+  ...peerFigures,
   templatedGet,
   serverPlain,
   serverPipelined,

@@ -48,20 +48,21 @@ export interface RedisBenchmarkRun {
 
 /**
  * Runs `redis-benchmark -t set,get -d 100 -r 100000` with `requests` per test. `flags` override these
- * defaults.
+ * defaults. `program` may be valkey-benchmark, which has the same flags and output.
  */
 export async function redisBenchmark(
   port: number,
   requests: number,
   flags: readonly string[],
+  program = 'redis-benchmark',
 ): Promise<RedisBenchmarkRun> {
   const all = ['-p', port, '-t', 'set,get', '-d', 100, '-r', 100_000, '-n', requests, '--csv', ...flags];
-  const { stdout, cpuSeconds } = await runTimed('redis-benchmark', all.map(String));
+  const { stdout, cpuSeconds } = await runTimed(program, all.map(String));
   const opsPerSecond: Record<string, number> = {};
   for (const [, test = '', rate = ''] of stdout.matchAll(/^"([A-Z]+)","([\d.]+)"/gm))
     opsPerSecond[test] = Number(rate);
   const tests = Object.keys(opsPerSecond).length;
-  if (tests === 0) throw new CannotMeasureError(`redis-benchmark printed no results: ${stdout}`);
+  if (tests === 0) throw new CannotMeasureError(`${program} printed no results: ${stdout}`);
   return { opsPerSecond, cpuUsPerOp: (cpuSeconds * 1e6) / (tests * requests) };
 }
 

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { memcachedDriver } from '../../drivers/memcached.js';
+import { redisDriver } from '../../drivers/redis.js';
+import { isGetOrPut } from '../commands/get-or-put.js';
+import type { Driver } from '../driver.js';
+import type { BenchConfigInput } from '../schema.js';
+import { resolveBenchPlan } from './bench-plan.js';
+
+const driverWith = (...operations: string[]): Driver => ({ name: 'custom', operations });
+const cache = { operations: { get_or_put: 1 } };
+
+test.each<[RegExp, Driver, BenchConfigInput]>([
+  [/"custom" does not support TTLs/, driverWith('get', 'put'), { ttl: '1s' }],
+  [/needs a unit/, redisDriver, { ttl: '60' }],
+  [/multiple of 1ms/, redisDriver, { ttl: '0.5ms' }],
+  [/multiple of 1s/, memcachedDriver, { ttl: '1500ms' }],
+  [/at most 720h/, memcachedDriver, { ttl: '721h' }],
+  [/only to built-in puts/, redisDriver, { ttl: '1s', commands: { put: 'SET {key} {value}' } }],
+  [/--verify/, redisDriver, { ttl: '1s', verify: true }],
+  [/has no operation "put"/, driverWith('get'), cache],
+  [/did you mean "get_or_put"/, redisDriver, { operations: { get_or_set: 1 } }],
+  [/cannot be a step/, redisDriver, { operations: [{ name: 'visit', steps: ['get_or_put'] }] }],
+  [/give put a weight/, redisDriver, { operations: { get_or_put: 1, get_own_puts: 1 } }],
+  [/cannot check the operation "get_or_put"/, driverWith('get_or_put'), { ...cache, verify: true }],
+])('rejects a cache workload with %s', (message, driver, config) => {
+  expect(() => resolveBenchPlan(driver, config)).toThrow(message);
+});
+
+test('builds get_or_put from get and put unless the driver lists it', () => {
+  const drivers = [driverWith('get', 'put'), { name: 'any' }, driverWith('get', 'put', 'get_or_put')];
+  const planned = drivers.map((driver) => resolveBenchPlan(driver, cache).operations[0]!);
+  expect(planned.map(isGetOrPut)).toEqual([true, true, false]);
+});
