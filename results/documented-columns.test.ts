@@ -10,14 +10,14 @@ import {
   violationColumns,
 } from './tables.js';
 
-/** The first cells of the table under the heading that names `file`. */
+/** Returns the first column of the table under the heading that names `file`. */
 function columnsUnder(text: string, file: string): string[] {
   const section = text.split('\n## ').find((part) => part.startsWith(`Columns of \`${file}\``)) ?? '';
   return [...section.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
 }
 
 describe('docs/reference/result-files.md', () => {
-  it('lists the columns of its tables as the code has them', async () => {
+  it('lists the same columns as the code', async () => {
     const text = await readFile(new URL('../docs/reference/result-files.md', import.meta.url), 'utf8');
     expect(columnsUnder(text, 'summary.csv')).toEqual([...summaryColumns]);
     expect(columnsUnder(text, '<label>_latencies.csv')).toEqual([...latencyColumns]);

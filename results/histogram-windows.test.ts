@@ -27,7 +27,7 @@ async function read(lines: readonly string[]) {
 }
 
 describe('readHistograms', () => {
-  it('gives the windows of each operation, and response times alone', async () => {
+  it('returns each operation’s windows, with response times only', async () => {
     const windows = await read([
       '#[Histogram log format version 1.3]',
       '"StartTimestamp","Interval_Length","Interval_Max","Interval_Compressed_Histogram"',
@@ -49,14 +49,14 @@ describe('readHistograms', () => {
     }
   });
 
-  it('spreads a whole microsecond over all that it stands for, and loses nothing', async () => {
+  it('spreads a whole-microsecond count over the range it represents, and loses no samples', async () => {
     const { counts } = (await read([line('get', 0, [2, 2, 3, 4])])).get('get')![0]!;
     expect([...counts.values()].reduce((sum, count) => sum + count, 0)).toBeCloseTo(4, 9);
     const steps = [...counts.keys()].sort((a, b) => a - b);
     expect(steps.at(-1)! - steps[0]! + 1).toBe(steps.length);
   });
 
-  it('drops what a killed run left incomplete, and refuses damage before it', async () => {
+  it('drops the incomplete tail of a killed run, but rejects earlier corruption', async () => {
     const whole = line('get', 0, [5, 70, 900]);
     const cut = whole.slice(0, -30);
     expect((await read([whole, cut])).get('get')).toHaveLength(1);

@@ -46,7 +46,7 @@ describe('parseTable', () => {
     );
   });
 
-  it('reads the same rows with CRLF line ends', () => {
+  it('reads the same rows with CRLF line endings', () => {
     fc.assert(
       fc.property(fc.array(latencyFields, { maxLength: 5 }), (rows) => {
         const text = writeLatencies(rows);
@@ -71,7 +71,7 @@ describe('parseTable', () => {
     );
   });
 
-  it('takes zeros written as 0.0, as rcl_bench writes them', () => {
+  it('accepts zeros written as 0.0, as rcl_bench writes them', () => {
     expect(parse(`${header}5.0, 5.0, 0.0, 0.0, 0.0\n`)).toEqual([
       { elapsedSeconds: 5, windowSeconds: 5, total: 0, successful: 0, failed: 0 },
     ]);
@@ -85,11 +85,11 @@ describe('parseTable', () => {
     expect(parse(text)).toEqual([row]);
   });
 
-  it('keeps a complete last line that has no line end', () => {
+  it('keeps a complete last line that has no newline', () => {
     expect(parse(`${header}5.000034, 5.000034, 12, 10, 2`)).toEqual([row]);
   });
 
-  it('drops a last line that stops in the middle', () => {
+  it('drops a truncated last line', () => {
     expect(parse(`${header}5.000034, 5.000034, 12, 10, 2\n10.0, 5.0, 1`)).toEqual([row]);
   });
 
@@ -98,7 +98,7 @@ describe('parseTable', () => {
     expect(parse(header)).toEqual([]);
   });
 
-  it('names the file and what the header must be', () => {
+  it('names the file and the expected header', () => {
     expect(() => parse('timestamp, unit, microseconds\n1, 1, 1\n')).toThrow(
       'summary.csv:1: expected the columns elapsed, window, total, successful, failed, but the header is "timestamp, unit, microseconds"',
     );
@@ -146,7 +146,7 @@ describe('a file with different columns', () => {
     expect(parseTable(newer, grown, 'summary.csv')).toEqual([{ ...row, retried: 7, skipped: 8 }]);
   });
 
-  it('is read for every table: fewer columns, more columns, in another order', () => {
+  it('is accepted for every table with fewer, extra or reordered columns', () => {
     const schedule = {
       elapsedSeconds: 1,
       windowSeconds: 1,
@@ -172,7 +172,7 @@ describe('a table with quotes', () => {
   const { kind: a, detail: b } = violationTable;
   const texts = { a: { ...a, name: 'a' }, b: { ...b, name: 'b' } };
 
-  it('reads back whatever was written, with commas, quotes and line ends in it', () => {
+  it('reads back whatever was written, including commas, quotes and newlines', () => {
     const field = fc.string().filter((text) => text === text.trim());
     fc.assert(
       fc.property(fc.array(fc.record({ a: field, b: field.filter((text) => text !== '') })), (rows) => {

@@ -102,7 +102,7 @@ describe('readRun', () => {
     ]);
   });
 
-  it('calls operations by their names in results.json and keeps its order', async () => {
+  it('uses the operation names and order from results.json', async () => {
     await write({
       'summary.csv': summary,
       'get-own-puts_latencies.csv': latencies,
@@ -124,14 +124,14 @@ describe('readRun', () => {
     );
   });
 
-  it('says that a folder is not there', async () => {
+  it('reports a missing folder', async () => {
     const path = join(directory, 'nowhere');
     await expect(readRun(path)).rejects.toThrow(
       `${path}: no such file or folder; expected a run folder`,
     );
   });
 
-  it('names the key of results.json that is wrong', async () => {
+  it('names the invalid key in results.json', async () => {
     const results = { ...resultsOf(['put']), verdict: { kind: 'FINE', reasons: [] } };
     await write({ 'summary.csv': summary, 'results.json': JSON.stringify(results) });
     await expect(readRun(directory)).rejects.toThrow(
@@ -165,7 +165,7 @@ describe('optional tables', () => {
     expect(await readRun(directory)).not.toHaveProperty('violations');
   });
 
-  it('are found beside one CSV file of an operation', async () => {
+  it('are found next to an operation’s CSV file', async () => {
     const csvPath = join(directory, 'put_latencies.csv');
     await write({ 'put_latencies.csv': latencies });
     const alone = await readOperationTables(csvPath);

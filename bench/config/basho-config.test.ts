@@ -35,8 +35,8 @@ function planOf(text: string) {
   return resolveBenchPlan(nullDriver, config as BenchConfigInput);
 }
 
-describe('a configuration of basho_bench', () => {
-  test('becomes a plan as it is', () => {
+describe('a basho_bench configuration', () => {
+  test('becomes a plan without changes', () => {
     expect(planOf(riakcPb)).toMatchObject({
       durationMs: 600_000,
       concurrentWorkers: 10,
@@ -51,7 +51,7 @@ describe('a configuration of basho_bench', () => {
     });
   });
 
-  test('has every key without effect named, with the reason', () => {
+  test('reports every ignored key, with the reason', () => {
     const { notes } = readBashoConfig(riakcPb, [7, 8, 9]);
     expect(notes).toEqual([
       'riakc_pb_ips (line 14) has no effect: it configures a basho_bench driver.',
@@ -60,7 +60,7 @@ describe('a configuration of basho_bench', () => {
     ]);
   });
 
-  test('has basho_bench’s own defaults where it says nothing', () => {
+  test('falls back to basho_bench’s defaults for missing keys', () => {
     expect(planOf('{mode, {rate, max}}.').mode.kind).toBe('max');
     expect(planOf('')).toMatchObject({
       mode: { kind: 'rate', schedule: { per: 'worker', arrival: 'poisson' } },
@@ -92,7 +92,7 @@ describe('a configuration of basho_bench', () => {
     expect(planOf(text)).toMatchObject({ keyGenerator });
   });
 
-  test('has labels of operations, the source of values, and the seed of now', () => {
+  test('supports operation labels, a value source and the seed "now"', () => {
     const text = `{operations, [{read, get, 3}, {put, 1}]}. {rng_seed, now}.
       {value_generator_blob_file, "b"}. {value_generator_source_size, 5000}.`;
     expect(planOf(text)).toMatchObject({
@@ -106,7 +106,7 @@ describe('a configuration of basho_bench', () => {
     });
   });
 
-  test('is told everything that is wrong at once', () => {
+  test('reports all errors at once', () => {
     const text = `{duratoin, 5}.\n{key_generator, {function, m, f, []}}.\n{concurrent, 0}.\nmode.`;
     const { config, problems } = readBashoConfig(text, [7, 8, 9]);
     expect(problems.map(({ path, message }) => `${path}: ${message}`)).toEqual([
@@ -125,8 +125,8 @@ describe('a configuration of basho_bench', () => {
   });
 });
 
-describe('a configuration with mistakes', () => {
-  test('has each named with path, found, expected and the nearest name', () => {
+describe('an invalid configuration', () => {
+  test('reports each error with its path, actual and expected value, and a suggestion', () => {
     const config = {
       duraton: '5s',
       concurrentWorkers: 'many',
@@ -161,7 +161,7 @@ describe('a configuration with mistakes', () => {
     }
   });
 
-  test('may be written in both spellings, but not with two values', () => {
+  test('accepts both spellings of a key, but not with conflicting values', () => {
     const config = { concurrent: 7, key_generator: 'uniform_int:5', rng_seed: [1, 2, 3], report_interval: 2 };
     expect(resolveBenchPlan(nullDriver, config as BenchConfigInput)).toMatchObject({
       concurrentWorkers: 7,

@@ -7,7 +7,7 @@ function parse(...words: string[]): Record<string, unknown> {
   return declareFlags(yargs(words).exitProcess(false).strict()).parseSync();
 }
 
-test('a flag given under the name of its key is the same flag', () => {
+test('a configuration key works as an alias of its flag', () => {
   expect(parse('--test-dir', 'out', '--concurrent-workers', '5')).toMatchObject({
     results: 'out',
     workers: '5',
@@ -18,12 +18,12 @@ test('a flag given under the name of its key is the same flag', () => {
   expect(parse('--results', 'a', '--test-dir', 'b')).toMatchObject({ results: 'a', testDir: 'b' });
 });
 
-test('settings have no defaults of their own, which would override a configuration', () => {
+test('flags have no defaults, which would override the configuration', () => {
   const { _, $0, ...given } = parse();
   expect(given).toEqual({ charts: true, json: false, quiet: false, strict: false });
 });
 
-test('a flag that takes one value is refused when it is repeated', () => {
+test('rejects a single-value flag that is repeated', () => {
   expect(() => parse('--workers', '1', '--workers', '2')).toThrow(ConfigurationError);
   expect(parse('--endpoint', 'a:1', '--endpoint', 'b:2')).toMatchObject({ endpoint: ['a:1', 'b:2'] });
 });

@@ -22,7 +22,7 @@ describe('Erlang terms', () => {
     ['{ips, [{127,0,0,1}]}.', ['{ips,[{127,0,0,1}]}']],
     ['"with . a stop". a_b@c.', ['"with . a stop"', 'a_b@c']],
     ['', []],
-  ])('%j are %j', (text, expected) => {
+  ])('parses %j as %j', (text, expected) => {
     expect(parseOne(text)).toEqual(expected);
   });
 

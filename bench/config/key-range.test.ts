@@ -20,14 +20,14 @@ const small: readonly GeneratorSpec[] = [
 ];
 
 describe('the range of a key generator', () => {
-  test.each(small.map((spec) => [spec]))('%j has every key that it draws, and both ends', (spec) => {
+  test.each(small.map((spec) => [spec]))('the range of %j contains every generated key, and both ends occur', (spec) => {
     const next = integersFrom(spec);
     const drawn = new Set(Array.from({ length: 50_000 }, next));
     const { first, count } = keyRangeOf(spec)!;
     expect([Math.min(...drawn), Math.max(...drawn)]).toEqual([first, first + count - 1]);
   });
 
-  test('is that of the integers inside of a converter', () => {
+  test('is the range of the integer generator inside a converter', () => {
     expect(keyRangeOf(['to_binstr', 'user~p', ['uniform_int', 20]])).toEqual({ first: 1, count: 20 });
   });
 
@@ -41,7 +41,7 @@ describe('the range of a key generator', () => {
     expect(everyKeyOf(spec)).toBeUndefined();
   });
 
-  test('is never wrong for the examples of generators', () => {
+  test('is correct for every generator example', () => {
     for (const { example } of keyGeneratorDefinitions) {
       const range = keyRangeOf(example);
       if (range === undefined || keysAre(example) !== 'integers') continue;
@@ -53,7 +53,7 @@ describe('the range of a key generator', () => {
   });
 });
 
-test('every key is drawn once, in its own form', () => {
+test('generates every key once, in the generator’s format', () => {
   const next = keyBytesFrom(everyKeyOf(['to_binstr', 'user~2..0b', ['uniform_int', 3]])!);
   expect([next(), next(), next(), next()].map(String)).toEqual(['user01', 'user02', 'user03', 'undefined']);
 });

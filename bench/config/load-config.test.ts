@@ -23,7 +23,7 @@ describe('a configuration', () => {
     ['a.json', json],
     ['B.YAML', yaml],
     ['c.config', erlang],
-  ])('in %s is the same in every form in which Windows saves it', async (name, text) => {
+  ])('in %s loads the same in every Windows encoding', async (name, text) => {
     const expected = (await load(name, text)).config;
     expect(readLayer(expected, '').config).toMatchObject({ driver: 'redis', concurrentWorkers: 5 });
     for (const content of [
@@ -34,12 +34,12 @@ describe('a configuration', () => {
       expect((await load(name, content)).config).toEqual(expected);
   });
 
-  test('in YAML may end its lines with CR alone', async () => {
+  test('in YAML may use CR line endings', async () => {
     const { config } = await load('mac.yaml', yaml.replaceAll('\n', ''));
     expect(config).toEqual({ driver: 'redis', workers: 5 });
   });
 
-  test('in another code page is refused with its line', async () => {
+  test('in a legacy code page is rejected, with the line number', async () => {
     const latin = Buffer.from('driver: redis\ntestDir: M\xfcnchen\n', 'latin1');
     await expect(load('latin.yaml', latin)).rejects.toThrow(
       /latin.yaml" is not text in UTF-8: line 2 has the byte FC/,
@@ -51,13 +51,13 @@ test.each([
   ['b.config', '{mode, max}', /a term ends with a full stop/],
   ['b.txt', '', /unknown type; use \.yaml/],
   ['b.json', '{', /is not valid JSON/],
-])('%s with %j is said to be wrong', async (name, content, message) => {
+])('rejects %s containing %j', async (name, content, message) => {
   const { problems } = await load(name, content).catch((error: ConfigurationError) => error);
   expect(problems).toMatchObject([{ message: expect.stringMatching(message) }]);
 });
 
 describe('in YAML', () => {
-  test('merge keys are merged', async () => {
+  test('supports merge keys', async () => {
     const text =
       'operations:\n  - &write { name: a, operation: put, weight: 3 }\n  - { <<: *write, name: b }\n';
     const { config } = await load('merge.yaml', text);
@@ -67,13 +67,13 @@ describe('in YAML', () => {
     ]);
   });
 
-  test('blanks that look right are named', async () => {
+  test('reports whitespace characters that look like spaces', async () => {
     const problemOf = async (text: string) => (await load('blank.yaml', text)).problems[0]?.message;
     expect(await problemOf('workers: 5\nduration:\u00a05s\n')).toMatch(/line 2 has a no-break space/);
     expect(await problemOf('operations:\n\tget: 1\n')).toMatch(/the line starts with a tab/);
   });
 
-  test('the driver null needs no quotes, and nothing at all is no driver', async () => {
+  test('accepts the driver null without quotes, but not an empty value', async () => {
     expect((await load('null.yaml', 'driver: null\n')).config.driver).toBe('null');
     const { config } = await load('nothing.yaml', 'driver:\n');
     expect(readLayer(config, '').problems).toMatchObject([
@@ -82,7 +82,7 @@ describe('in YAML', () => {
   });
 });
 
-test('a timeout of many minutes is said to be one', async () => {
+test('points out a timeout of many minutes', async () => {
   const notesOf = async (text: string) => (await load('timeout.yaml', text)).notes;
   expect(await notesOf('timeout: 500\n')).toEqual([
     'timeout: 500 is 500 minutes; for milliseconds, write 500ms.',

@@ -19,9 +19,9 @@ test.each<[string, string, BenchConfigInput, number, number]>([
   ['a plain run on servers that run already', 'rkv', { endpoints: ['127.0.0.1:7001'] }, 0, 60_000],
   ['a plain run without servers', 'null', {}, 0, 60_000],
   ['a run whose warm-up is switched off', 'rkv', { warmUp: 0 }, 0, 60_000],
-])('%s has its warm-up and its duration', async (_, name, config, warmUpMs, durationMs) => {
+])('%s gets the expected warm-up and duration', async (_, name, config, warmUpMs, durationMs) => {
   const plan = resolveBenchPlan((await builtInDriver(name))!, config);
   expect(plan).toMatchObject({ warmUpMs, durationMs });
-  // A search is continued by a hash of the plan, so other plans have no such key.
+  // The key is omitted when false, so the plan hash that resumes a search stays stable.
   expect('warmsUntilSteady' in plan).toBe(warmUpMs === 2000);
 });

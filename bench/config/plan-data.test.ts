@@ -12,7 +12,7 @@ const planOf = (config: BenchConfigInput, driver: Partial<Driver> = {}) =>
   resolveBenchPlan({ ...store, ...driver }, config);
 
 describe('the records to load', () => {
-  test('are all that the run can draw, or those of a generator', () => {
+  test('are all keys that the run can generate, or those of a given generator', () => {
     const keyGenerator = ['ycsb_key', ['zipfian_int', 9]];
     const every = ['ycsb_key', ['partitioned_sequential_int', 0, 9]];
     expect(planOf({ keyGenerator, preload: true }).preload?.keyGenerator).toEqual(every);
@@ -29,20 +29,20 @@ describe('the records to load', () => {
     [[{ name: 'get', keyGenerator: 'uniform_int:7' }, { name: 'put' }], 7],
     [[{ name: 'many', command: 'MGET {key} a', keyGenerator: 'uniform_int:7' }], 7],
     [[{ name: 'hot', operation: 'get', keyGenerator: 'uniform_int:7' }, { name: 'get' }], 9],
-    // A put would spoil the counters.
+    // A put would corrupt the counters.
     [[{ name: 'count', command: 'INCR {key}', keyGenerator: 'uniform_int:7' }], 9],
-  ])('are those that are read: %j', (operations, count) => {
+  ])('are the keys that are read: %j', (operations, count) => {
     const { preload } = planOf({ operations, keyGenerator: 'uniform_int:9', preload: true });
     expect(preload?.keyGenerator).toEqual(['partitioned_sequential_int', 1, count]);
   });
 
-  test('must have an end', () => {
+  test('must be finite', () => {
     expect(() => planOf({ preload: true, keyGenerator: 'uuid_v4' })).toThrow(
       /cannot enumerate the keys of uuid_v4/,
     );
   });
 
-  test('may be written by a command, of a driver that takes some', () => {
+  test('can be written with a command if the driver supports commands', () => {
     const preload = { command: 'HSET {key} a {value}' };
     expect(readFlags({ preload: preload.command }).config).toEqual({ preload });
     expect(readFlags({ preload: 'HSET a b c' }).problems[0]?.message).toContain('a command needs {key}');
@@ -53,7 +53,7 @@ describe('the records to load', () => {
   });
 });
 
-test('each text of a setup is a command, and so is each list of words', () => {
+test('each string or word list in setup is one command', () => {
   const wordsOf = (setup: BenchConfigInput['setup']) =>
     planOf({ setup }).setup?.map(({ commands }) => commands.flat(2).join(' '));
   expect(wordsOf('CONFIG RESETSTAT')).toEqual(['CONFIG RESETSTAT']);
@@ -65,7 +65,7 @@ test('each text of a setup is a command, and so is each list of words', () => {
   expect(() => planOf({ teardown: 'X' }, { takesCommands: false })).toThrow(/teardown: .*not support custom commands/);
 });
 
-describe('a clean-up', () => {
+describe('cleanup', () => {
   const wanted = { cleanUp: true, keyPrefix: 'b:' };
 
   test.each<[RegExp, BenchConfigInput, Partial<Driver>]>([
@@ -73,17 +73,17 @@ describe('a clean-up', () => {
     [/are discarded after the run/, wanted, { bundledCluster: true }],
     [/delete data instead/, { ...wanted, dataDir: 'data' }, { bundledCluster: true }],
     [/use --teardown/, { ...wanted, commands: { a: 'INSERT {key}' } }, { takesCommands: 'text' }],
-  ])('is refused where it %s', (message, config, driver) => {
+  ])('is rejected with %s', (message, config, driver) => {
     expect(() => planOf(config, driver)).toThrow(message);
   });
 
-  test('is planned where it is safe', () => {
+  test('is planned when it is safe', () => {
     expect(planOf({ ...wanted, commands: { a: 'HSET {key} a 1' } })).toMatchObject({ cleanUp: true });
     expect(planOf({ cleanUp: false })).not.toHaveProperty('cleanUp');
   });
 });
 
-test('users of a path in an endpoint are told when no operation takes it', () => {
+test('warns when no operation uses an endpoint’s path', () => {
   const http = { name: 'http', logsIn: true };
   const config = { endpoint: 'http://host/api/v1', commands: { a: 'GET /users/{key}' } };
   expect(pathNotes(planOf(config, http))).toEqual([expect.stringContaining('Write the whole path')]);
@@ -91,7 +91,7 @@ test('users of a path in an endpoint are told when no operation takes it', () =>
   expect(pathNotes(planOf({ ...config, endpoint: 'http://host' }, http))).toEqual([]);
 });
 
-test('users of a prefix are told of commands that it does not reach', () => {
+test('warns about commands that the key prefix does not apply to', () => {
   const commands = { a: 'INCR counter', b: 'PING', d: 'INCR b:counter', c: 'MULTI ; INCR {key} ; EXEC' };
   expect(prefixNotes(planOf({ commands, keyPrefix: 'b:' }), store)).toEqual([
     expect.stringContaining('"INCR counter" uses other keys.'),

@@ -11,7 +11,7 @@ const options = {
   table: null,
 };
 
-/** What is no secret. */
+/** Options that are not secret. */
 const rest = {
   user: 'bench',
   passwordFile: '/run/secrets/p',
@@ -21,21 +21,21 @@ const rest = {
   table: null,
 };
 
-test('secrets are not among what is kept, at any depth, and all else is as it was', () => {
+test('redacts secrets at any depth and leaves everything else unchanged', () => {
   const kept = withoutSecrets(options);
   expect(JSON.stringify(kept)).not.toMatch(/p1|t1|k1|c1|f1/);
   expect(kept).toMatchObject(rest);
   expect(options.password).toBe('p1');
 });
 
-test('whoever reads them again hears which are missing', () => {
+test('reports which options were redacted when they are read back', () => {
   expect(keptOptions(withoutSecrets(options))).toEqual({
     kept: rest,
     missing: ['password', 'headers.Authorization', 'headers.X-Api-Key', 'headers.cookie', 'tls.passphrase'],
   });
 });
 
-test('a text with a part removed is missing, too', () => {
+test('also reports a partly redacted string', () => {
   const options = { path: '/kv/{key}?token=(not kept)', table: 'a' };
   expect(keptOptions(options)).toEqual({ kept: { table: 'a' }, missing: ['path'] });
 });
@@ -53,7 +53,7 @@ test.each([
   expect(withoutSecrets({ [name]: 's1' })).toEqual({ [name]: '(not kept)' });
 });
 
-test('a secret within a list is removed, and the list is missing', () => {
+test('redacts a secret inside a list and reports the list', () => {
   const kept = withoutSecrets({ servers: [{ password: 'p1' }], partitionKey: 'id', auth: false });
   expect(JSON.stringify(kept)).not.toContain('p1');
   expect(keptOptions(kept)).toEqual({ kept: { partitionKey: 'id', auth: false }, missing: ['servers'] });

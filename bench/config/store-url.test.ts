@@ -48,7 +48,7 @@ test.each(['redis', 'unix', 'postgres', 'mysql', 'memcached', 'etcd', 'nats', 'd
   },
 );
 
-describe('the URL of a store', () => {
+describe('a store URL', () => {
   test('falls back to PGHOST and PGPORT', () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.stubEnv('PGHOST', '/run/pg').stubEnv('PGPORT', '6000');
@@ -224,7 +224,7 @@ describe('the URL of a store', () => {
   });
 });
 
-test('the URL chooses the driver, unless one is named with it or after it', () => {
+test('the URL selects the driver, unless the same or a later layer names one', () => {
   const endpoints = ['redis://host'];
   expect(driverNameOf({ endpoints })).toBe('redis');
   expect(driverNameOf({ driver: 'http' }, { endpoint: 'redis://host' })).toBe('redis');
@@ -256,7 +256,7 @@ test.each<[string, string, object]>([
   ['postgresql://db?dbname=shop&table=kv', 'postgres', { database: 'shop', table: 'kv' }],
   ['unix:///run/redis.sock?db=1&password=secret', 'redis', { database: 1, password: 'secret' }],
   ['http://web/{key}?user=a', 'http', { path: '/{key}?user=a' }],
-])('%s is read as its application reads it', (url, driver, settings) => {
+])('parses %s as the store’s own client does', (url, driver, settings) => {
   expect(driverOfUrl(url)).toBe(driver);
   expect((parseStoreUrl(url) as StoreAddress).settings).toEqual(settings);
 });

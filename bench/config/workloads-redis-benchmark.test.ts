@@ -7,7 +7,7 @@ import { redisTestData, redisTests, redisTestsOf } from './workloads-redis-bench
 const namesOf = (text: string) => redisTestsOf(text)?.map(({ workload }) => workload);
 
 describe('redis-benchmark as a workload', () => {
-  test('has all tests, or those that are named, in the order of the tool', () => {
+  test('runs all tests or the named ones, in redis-benchmark’s order', () => {
     expect(namesOf('redis-benchmark')).toHaveLength(redisTests.length);
     expect(namesOf('redis-benchmark:get,SET')).toEqual(['redis-benchmark:set', 'redis-benchmark:get']);
     expect(namesOf('redis-benchmark:lrange:5k')).toEqual(
@@ -17,7 +17,7 @@ describe('redis-benchmark as a workload', () => {
     expect(namesOf('ycsb-a')).toBeUndefined();
   });
 
-  test.each(redisTests.map(({ name }) => name))('%s is a plan with data to find', (name) => {
+  test.each(redisTests.map(({ name }) => name))('%s becomes a plan that preloads the data it reads', (name) => {
     const [test] = redisTestsOf(`redis-benchmark:${name}:50`)!;
     const preload = redisTestData(test!, { operations: 10, keyPrefix: 'a{b:', isEmpty: true });
     const plan = resolveBenchPlan(

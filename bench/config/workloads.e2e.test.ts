@@ -1,4 +1,4 @@
-// Named workloads on a real Redis and on the bundled cluster: everything that is read has been loaded.
+// Runs named workloads against a real Redis and the bundled cluster, and checks that no read misses.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
@@ -22,7 +22,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     await redis?.stop();
   });
 
-  test.each(['a', 'd', 'f'])('ycsb-%s finds all that it reads', async (letter) => {
+  test.each(['a', 'd', 'f'])('ycsb-%s has no read misses', async (letter) => {
     const endpoint = `127.0.0.1:${redis.port}`;
     const args = ['--workload', `ycsb-${letter}:2000`, '--driver', 'redis', '--endpoint', endpoint];
     const results = await run([...args, '--workers', '4']);
@@ -34,7 +34,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
   });
 });
 
-test('ycsb-b on the bundled cluster finds all that it reads', async () => {
+test('ycsb-b has no read misses on the bundled cluster', async () => {
   const results = await run(['--workload', 'ycsb-b:500', '--nodes', '1', '--n', '1']);
   expect(results.total.failed).toBe(0);
   expect(results.total.missing).toBe(0);

@@ -24,7 +24,7 @@ describe('YCSB', () => {
     },
   );
 
-  test('has the published shares', () => {
+  test('uses the published operation mix', () => {
     const shares = Object.fromEntries(
       namedWorkloads.map(({ name, config }) => [
         name,
@@ -50,7 +50,7 @@ describe('YCSB', () => {
     expect(() => resolveBenchPlan(memoryDriver, workloadConfig('ycsb-a'))).toThrow(/loses all records/);
   });
 
-  test('f reads and then writes where the driver has no word for both', () => {
+  test('f reads and then writes if the driver has no read-modify-write', () => {
     const [, both] = resolveBenchPlan(redisDriver, workloadConfig('ycsb-f')).operations;
     expect(both?.steps).toEqual([{ operation: 'get' }, { operation: 'put' }]);
   });
@@ -72,7 +72,7 @@ describe('steps', () => {
   });
 });
 
-describe('an order of operations', () => {
+describe('an operation order', () => {
   const operations = { get: 1, put: 1, get_own_puts: 0 };
   test.each([
     [{ transitions: { gett: { put: 1 } } }, /unknown operation "gett"; did you mean "get"/],
@@ -97,7 +97,7 @@ describe('an order of operations', () => {
   });
 });
 
-test('a preload must end', () => {
+test('a preload must be finite', () => {
   const config = { preload: { keyGenerator: 'uniform_int:5' } };
   expect(() => resolveBenchPlan(redisDriver, config)).toThrow(/never run out/);
 });

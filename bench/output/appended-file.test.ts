@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { AppendedFile } from './appended-file.js';
 
-test('a row that comes after the end of the run is no error, and in no file', () => {
+test('silently drops a row that arrives after the run has ended', () => {
   const folder = mkdtempSync(join(tmpdir(), 'rkv-appended-'));
   try {
     const path = join(folder, 'rows.csv');

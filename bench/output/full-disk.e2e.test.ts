@@ -1,4 +1,4 @@
-// A disk without room, as a user meets it: a small one in memory, which only root may mount.
+// Tests a full disk with a small tmpfs, which only root can mount.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ function canMount(): boolean {
   return isMounted;
 }
 
-/** Leaves so many bytes. */
+/** Fills the disk until only `bytes` are free. */
 function fillBut(bytes: number): void {
   writeFileSync(join(disk, 'fill'), Buffer.alloc(sizeBytes - bytes));
 }
@@ -42,7 +42,7 @@ describe.skipIf(!canMount())('on a full disk', () => {
   const results = () =>
     resultsSchema.parse(JSON.parse(readFileSync(join(disk, 'current', 'results.json'), 'utf8')));
 
-  test('a file waits for room, and has every row in the end', () => {
+  test('a file waits for free space and loses no rows', () => {
     fillBut(8192);
     const path = join(disk, 'rows');
     const file = new AppendedFile(path);
@@ -56,7 +56,7 @@ describe.skipIf(!canMount())('on a full disk', () => {
     expect(readFileSync(path, 'utf8')).toBe(rows.join(''));
   });
 
-  test('the samples of a run end, and the run goes on to its report', async () => {
+  test('raw samples stop, and the run still prints its report', async () => {
     const { code, stdout } = await run('--raw', '--no-charts');
     expect(code).toBe(2);
     expect(stdout).toMatch(/Verdict: /);
@@ -66,7 +66,7 @@ describe.skipIf(!canMount())('on a full disk', () => {
     expect(readFileSync(join(disk, 'current', 'put_single.csv'), 'utf8')).toMatch(/\n\d+, 1, \d+\n$/);
   });
 
-  test('the report is printed where no chart has room', async () => {
+  test('the report is printed even if the charts do not fit', async () => {
     fillBut(150_000);
     const { code, stdout } = await run();
     expect(code).toBe(2);
@@ -76,7 +76,7 @@ describe.skipIf(!canMount())('on a full disk', () => {
     );
   });
 
-  test('a search ends with a sentence, whichever file has no room', async () => {
+  test('a search exits with a clear error, whichever file does not fit', async () => {
     for (const room of [120_000, 80_000]) {
       for (const left of readdirSync(disk)) rmSync(join(disk, left), { recursive: true });
       fillBut(room);
@@ -102,7 +102,7 @@ describe.skipIf(!canMount())('on a full disk', () => {
     }
   });
 
-  test('nothing is begun where there is no room at all', async () => {
+  test('a run does not start if the disk is already full', async () => {
     fillBut(0);
     const { code, stdout, stderr } = await run();
     expect({ code, stdout }).toEqual({ code: 3, stdout: '' });

@@ -1,4 +1,4 @@
-// histograms.hlog in the hands of HdrHistogram's own tool, as Debian packages it (libhdrhistogram-java).
+// Reads histograms.hlog with HdrHistogram's own log processor (Debian package libhdrhistogram-java).
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -22,7 +22,7 @@ test.skipIf(missing !== undefined)(
       const rows = rowsOf(await readFile(join(run, 'percentiles.csv'), 'utf8'))
         .filter(([operation, time]) => operation === 'put' && time === 'response')
         .map(([, , percentile, latencyUs, samples]) => [percentile, latencyUs, samples].map(Number));
-      // The shortest and the longest are exact here, and rounded there.
+      // Skips the minimum and maximum, which rkv records exactly and HdrHistogram rounds.
       const ours = rows.slice(1, -1);
       const flags = ['-i', join(run, 'histograms.hlog'), '-tag', 'put', '-csv', '-outputValueUnitRatio', '1'];
       const { stdout } = spawnSync('java', ['-cp', jar, 'org.HdrHistogram.HistogramLogProcessor', ...flags], {

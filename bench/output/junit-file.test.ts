@@ -41,7 +41,7 @@ test('writes a test case per check, and escapes XML', () => {
 `);
 });
 
-test('says in a sentence that the file cannot be written', async () => {
+test('gives a clear error if the file cannot be written', async () => {
   await expect(writeJunit('/nowhere/at/all.xml', results)).rejects.toThrow(
     /^--junit "\/nowhere\/at\/all\.xml" cannot be written/,
   );

@@ -25,8 +25,8 @@ function histogram(...latenciesUs: number[]): LatencyHistogram {
   return recorded;
 }
 
-describe('the tables of a run', () => {
-  test('are byte for byte those of basho_bench', async () => {
+describe('a run’s CSV files', () => {
+  test('match basho_bench’s byte for byte', async () => {
     await withFolder(async (folder) => {
       const tables = new WindowTables(folder, ['get_own_puts', 'put']);
       const first = { elapsedSeconds: 1.00011, windowSeconds: 1.00011 };
@@ -62,7 +62,7 @@ describe('the tables of a run', () => {
     });
   });
 
-  test('are in the files when a window is complete, not when the run is', async () => {
+  test('are written after each window, not only at the end of the run', async () => {
     await withFolder(async (folder) => {
       const tables = new WindowTables(folder, []);
       tables.append({ elapsedSeconds: 1, windowSeconds: 1, total: 1, successful: 1, failed: 0 }, []);
@@ -71,7 +71,7 @@ describe('the tables of a run', () => {
     });
   });
 
-  test('have names that can collide, which is found', () => {
+  test('detect file name collisions', () => {
     expect(collidingOperations(['get_x', 'put', 'get-x'])).toEqual(['get_x', 'get-x']);
     expect(collidingOperations(['Get', 'put', 'get'])).toEqual(['Get', 'get']);
     expect(collidingOperations(['get', 'put'])).toBeUndefined();
@@ -79,7 +79,7 @@ describe('the tables of a run', () => {
 });
 
 describe('errors.csv', () => {
-  test('counts reasons as basho_bench names them, and is replaced whole', async () => {
+  test('counts errors under basho_bench’s reason names, and is rewritten in full', async () => {
     await withFolder(async (folder) => {
       writeErrorsFile(folder, []);
       expect(await readFile(join(folder, 'errors.csv'), 'utf8')).toBe('"error","count"\n');
@@ -92,7 +92,7 @@ describe('errors.csv', () => {
     });
   });
 
-  test('has one row per reason, certain or not, and keeps what is in quotes', async () => {
+  test('has one row per reason, definite or not, and preserves quoted text', async () => {
     await withFolder(async (folder) => {
       const error = { operation: 'put', code: 'say "no", twice', definite: false, count: 12, example: '' };
       writeErrorsFile(folder, [error, { ...error, definite: true, count: 3 }]);
@@ -103,8 +103,8 @@ describe('errors.csv', () => {
   });
 });
 
-describe('texts from outside', () => {
-  test('stand in quotes where a spreadsheet would take them for something else, and are read as they were', async () => {
+describe('untrusted strings', () => {
+  test('are quoted if a spreadsheet would misinterpret them, and read back unchanged', async () => {
     await withFolder(async (folder) => {
       const keys = [
         '=1+1',
@@ -136,7 +136,7 @@ describe('texts from outside', () => {
     });
   });
 
-  test('of operations and faults do so in their files', async () => {
+  test('are also quoted in the files of operations and faults', async () => {
     await withFolder(async (folder) => {
       writePercentilesFile(folder, [
         { operation: '=1+1', time: 'response', percentile: 50, us: 3, count: 1 },
@@ -147,7 +147,7 @@ describe('texts from outside', () => {
 });
 
 describe('<op>_single.csv', () => {
-  test('has the tutorial’s three columns, a row per sample, each in its operation’s file', async () => {
+  test('has the tutorial’s three columns, one row per sample and one file per operation', async () => {
     await withFolder(async (folder) => {
       const files = new SamplesFiles(folder, ['get', 'put']);
       files.append(Float64Array.of(1, 1700000000123.9, 1, 55.4, 0, 1700000000124.1, 2, 0.2));
@@ -163,7 +163,7 @@ describe('<op>_single.csv', () => {
 });
 
 describe('histograms.hlog', () => {
-  test('is read back by the reader of hdr-histogram-js with the same counts, tags and times', async () => {
+  test('is read back by hdr-histogram-js with the same counts, tags and times', async () => {
     await withFolder(async (folder) => {
       const log = new HistogramLog(folder);
       log.begin(1_700_000_000_500);
@@ -181,8 +181,8 @@ describe('histograms.hlog', () => {
   });
 });
 
-describe('the folder of a run', () => {
-  test('is named after its time and its name, whatever is in that', () => {
+describe('the run folder', () => {
+  test('is named after the start time and the run name, whatever characters that contains', () => {
     const now = new Date(2026, 11, 21, 14, 8, 33);
     expect(newRunId('', now)).toMatch(/^20261221-140833-[2-9a-z]{4}$/);
     expect(newRunId('nightly', now)).toMatch(/^20261221-140833-nightly-[2-9a-z]{4}$/);
@@ -190,7 +190,7 @@ describe('the folder of a run', () => {
     expect(newRunId('n'.repeat(400), now)).toHaveLength(61);
   });
 
-  test('is new for each run, and `current` is a relative link to the last', async () => {
+  test('is new for each run, and `current` is a relative link to the latest', async () => {
     await withFolder(async (base) => {
       const one = await createResultsFolder(join(base, 'deep', 'er'));
       const two = await createResultsFolder(join(base, 'deep', 'er'));
@@ -200,7 +200,7 @@ describe('the folder of a run', () => {
     });
   });
 
-  test('replaces a link `current` that leads elsewhere', async () => {
+  test('replaces a `current` link that points elsewhere', async () => {
     await withFolder(async (base) => {
       await symlink('/nowhere/at-all', join(base, 'current'));
       await checkResultsBase(base);
@@ -209,7 +209,7 @@ describe('the folder of a run', () => {
     });
   });
 
-  test('is refused in one sentence where links lead nowhere or round, or no folder can be made', async () => {
+  test('gives a clear error for dangling or circular links, or if it cannot be created', async () => {
     await withFolder(async (base) => {
       await symlink('nowhere', join(base, 'dangling'));
       await symlink('loop', join(base, 'loop'));
@@ -223,7 +223,7 @@ describe('the folder of a run', () => {
     });
   });
 
-  test('is refused, and nothing made, below a file or where `current` is real', async () => {
+  test('is not created under a file, or if `current` is not a link', async () => {
     await withFolder(async (base) => {
       await writeFile(join(base, 'file'), '');
       await expect(checkResultsBase(join(base, 'file', 'sub'))).rejects.toThrow(ResultsFolderError);
@@ -237,7 +237,7 @@ describe('the folder of a run', () => {
 });
 
 describe('results.json', () => {
-  test('is not written at all when it would not be what others rely on', async () => {
+  test('is not written if it would violate its schema', async () => {
     await withFolder(async (folder) => {
       await expect(writeResultsFile(folder, { schemaVersion: 1 } as Results)).rejects.toThrow(/verdict/);
       expect(await readdir(folder)).toEqual([]);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { commandWithoutSecrets, textWithoutSecrets } from './secret-texts.js';
 
-/** Where users write secrets; `S` stands for one. */
+/** Places where users put secrets. `S` is the placeholder for the secret. */
 const texts = [
   'curl -H "Authorization: Bearer S" http://127.0.0.1/fail',
   "curl -H 'X-Api-Key: S' http://127.0.0.1/fail",
@@ -49,7 +49,7 @@ const commands = [
 const secrets = fc.stringMatching(/^[A-Za-z0-9_.~+]{8,40}$/);
 
 describe('a secret', () => {
-  test('is in no text that is kept, wherever it stood', () => {
+  test('is redacted from every stored string, wherever it appears', () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...texts), (secret, text) => {
         const kept = textWithoutSecrets(text.replace(/S\b/, () => secret));
@@ -61,7 +61,7 @@ describe('a secret', () => {
     );
   });
 
-  test('is in no word of a command', () => {
+  test('is redacted from every word of a command', () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...commands), (secret, command) => {
         const kept = commandWithoutSecrets(command.map((word) => word.replace(/S\b/, () => secret)));
@@ -72,7 +72,7 @@ describe('a secret', () => {
     );
   });
 
-  test('shows itself without a name', () => {
+  test('is recognized by its format alone', () => {
     expect(textWithoutSecrets('/hooks/T0A1b2C3d4E5f6G7h8I9j0')).toBe('/hooks/(not kept)');
     expect(textWithoutSecrets('eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.c2ln')).toBe('(not kept)');
   });
@@ -93,7 +93,7 @@ test.each([
   'AUTH failed: no such user',
   'SELECT v FROM sessions WHERE token = {key}',
   'GET /kv?key={key}&auth={key}',
-])('what is none stays: %s', (text) => {
+])('leaves non-secrets unchanged: %s', (text) => {
   expect(textWithoutSecrets(text)).toBe(text);
   expect(commandWithoutSecrets(text.split(' ')).join(' ')).toBe(text);
 });

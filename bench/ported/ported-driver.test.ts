@@ -35,7 +35,7 @@ test.each<[unknown, unknown]>([
     ['okay', 0],
   ],
   ['ok', 'ok'],
-])('%j is %j, returned or thrown', async (returned, outcome) => {
+])('maps %j to %j, whether returned or thrown', async (returned, outcome) => {
   const { session } = await ported(() => returned);
   expect(await session.run('get', draw, drawValue)).toEqual(outcome);
   if (!Array.isArray(returned)) return;
@@ -45,7 +45,7 @@ test.each<[unknown, unknown]>([
   expect(await throwing.session.run('get', draw, drawValue)).toEqual(outcome);
 });
 
-test('the state goes from one operation to the next, and is made anew after a crash', async () => {
+test('passes the state from one operation to the next, and recreates it after a crash', async () => {
   const states: number[] = [];
   const { session, ended } = await ported((state) => {
     states.push(state);
@@ -65,7 +65,7 @@ test('the state goes from one operation to the next, and is made anew after a cr
   ]);
 });
 
-test('a start that is none is refused', async () => {
+test('rejects an invalid result from initialization', async () => {
   const driver = portedDriver({ name: 'none', new: () => ['error'] as never, run: () => ['ok', 0] });
   await expect(async () => driver.open!(3, options)).rejects.toThrow('new(3) returned ["error"]');
 });

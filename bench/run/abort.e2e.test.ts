@@ -4,7 +4,9 @@ import { expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 
-/** The first worker ends the run after some operations; the other, on a thread of its own, would go on for a minute. */
+/**
+ * The first worker aborts after a few operations. The second is on another thread and would run for a minute.
+ */
 const driver = `export default {
   name: 'aborting',
   open: (workerId) => {
@@ -31,7 +33,7 @@ test('a driver that aborts ends the run on all threads, with exit code 1 and its
   });
 });
 
-test('nothing is measured when it aborts the load before the run', async () => {
+test('nothing is measured if the driver aborts during the preload', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'driver.mjs'), driver);
     const preload = { keyGenerator: 'partitioned_sequential_int:100000' };

@@ -84,7 +84,7 @@ describe('rkv bench run', () => {
     });
   });
 
-  test('takes a module that imports defineBench and defineDriver from rkv', async () => {
+  test('accepts a module that imports defineBench and defineDriver from rkv', async () => {
     await withFolder(async (folder) => {
       await mkdir(join(folder, 'node_modules'));
       await symlink(packageFolder, join(folder, 'node_modules', 'rkv'));
@@ -152,7 +152,7 @@ describe('rkv bench run', () => {
     });
   });
 
-  test('goes on when a server is killed, and counts the errors by reason', async () => {
+  test('continues when a server is killed, and counts the errors by reason', async () => {
     await withFolder(async (folder) => {
       const run = startRkv([
         'bench',
@@ -223,7 +223,7 @@ describe('rkv bench run on Redis', () => {
   );
 });
 
-describe('wrong input', () => {
+describe('invalid input', () => {
   // All problems are reported at once, so one run can check several.
   test.each([
     ['an unknown flag', [['--frobnicate', '', /frobnicate/]]],

@@ -27,7 +27,7 @@ test.each<[string, Results, number, number]>([
   ['a missing file', { ...good, verdict, unwritten: [{ file: 'a', reason: 'b' }] }, 2, 2],
   ['a run that crashed', ended('crashed'), 2, 2],
   ['a run that was interrupted', ended('interrupted'), 130, 130],
-])('%s exits with its code, and with --strict', (_what, results, code, strict) => {
+])('%s has the expected exit code with and without --strict', (_what, results, code, strict) => {
   expect(
     [results, { ...results, config: { ...results.config, strict: true as const } }].map(
       (one) => concludeRun(one).exitCode,

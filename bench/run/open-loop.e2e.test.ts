@@ -139,7 +139,7 @@ describe('an open loop', () => {
     },
   );
 
-  test('judges the load generator by the measured phase, however idle its warm-up was', async () => {
+  test('assesses the load generator on the measured phase only, even after an idle warm-up', async () => {
     await withFolder(async (folder) => {
       // After 100 operations, each one blocks its thread for longer than the interval between operations.
       const driver = await writeDriver(
@@ -233,7 +233,7 @@ describe('limits and retries', () => {
 });
 
 describe('a driver that throws', () => {
-  test('loses no row and no error: once in 50 ms for 3 s, sixty times in all', async () => {
+  test('loses no rows or errors when it throws every 50 ms for 3 s', async () => {
     await withFolder(async (folder) => {
       const body = "return { run: async () => { await sleep(50); throw new Error('boom'); } };";
       const driver = await writeDriver(folder, body);

@@ -1,11 +1,11 @@
-// A store that dies in the middle of a run, as users of the command line meet it.
+// Tests what the CLI reports when a store dies in the middle of a run.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Results, resultsSchema } from '../../results/schema.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 
-/** Serves for its first second and a half, and nobody after that. */
+/** A store that responds for 1.5 seconds and then stops. */
 const mortal = `
   const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
   let diesMs;
@@ -36,7 +36,7 @@ test('a store that is dead for most of a short run is not VALID', async () => {
   });
 });
 
-test('a store that dies by a fault of the plan is what was asked for', async () => {
+test('an outage caused by a planned fault is expected', async () => {
   await withFolder(async (folder) => {
     const { results } = await bench(folder, { faults: [{ at: '1s', command: ['true'] }] });
     expect(results.faults).toMatchObject([{ state: 'done', effect: { backSeconds: null } }]);

@@ -1,4 +1,4 @@
-// Verified runs as their users meet them: a right store is cleared, a wrong one is found and named.
+// Tests --verify through the CLI: a correct store passes, and a faulty store's violations are reported.
 import { spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ async function verified(folder: string, args: readonly string[], before: readonl
   return { ...ended, results, verification: verification!, violations: await text('violations.csv') };
 }
 
-/** Acknowledges every third put and forgets it. */
+/** A store that acknowledges every third put without storing it. */
 const forgetful = `
 const store = new Map();
 let puts = 0;
@@ -35,7 +35,7 @@ export default {
   } }),
 };`;
 
-/** Keeps each value in a file, so that the next run finds it. */
+/** A store that keeps each value in a file, so that the next run can read it. */
 const lasting = `
 import { readFile, writeFile } from 'node:fs/promises';
 export default {
@@ -47,7 +47,7 @@ export default {
   } }),
 };`;
 
-/** An hour ahead, for the process that requires it. */
+/** Moves the clock one hour ahead in the process that loads this module. */
 const clockAhead = `
 const RealDate = Date;
 globalThis.Date = class extends RealDate {
@@ -56,7 +56,7 @@ globalThis.Date = class extends RealDate {
 };`;
 
 describe('rkv bench run --verify', () => {
-  test.skipIf(redisMissing)('finds nothing wrong with a Redis', async () => {
+  test.skipIf(redisMissing)('finds no violations in Redis', async () => {
     await withFolder(async (folder) => {
       const redis = await startRedis();
       try {
@@ -83,7 +83,7 @@ describe('rkv bench run --verify', () => {
     });
   });
 
-  test('finds and names what a store forgets', async () => {
+  test('detects and reports lost writes', async () => {
     await withFolder(async (folder) => {
       const driver = join(folder, 'forgetful.mjs');
       await writeFile(driver, forgetful);
@@ -171,7 +171,7 @@ describe('rkv bench run --verify', () => {
     });
   });
 
-  test('blames no store for a correction of the clock between two runs', async () => {
+  test('does not blame the store for a clock adjustment between two runs', async () => {
     await withFolder(async (folder) => {
       await writeFile(join(folder, 'lasting.mjs'), lasting);
       await writeFile(join(folder, 'ahead.cjs'), clockAhead);
@@ -190,11 +190,11 @@ describe('rkv bench run --verify', () => {
     });
   });
 
-  test('knows keys of bytes, steps, deletes and several threads, and finds nothing wrong with a right store', async () => {
+  test('passes a correct store with binary keys, steps, deletes and several threads', async () => {
     await withFolder(async (folder) => {
       const config = {
         driver: 'memory',
-        // In one thread: each has a store of its own.
+        // Uses one thread, because each thread would have a separate store.
         concurrentWorkers: 6,
         maxOperations: 6000,
         keyGenerator: 'concat_binary(constant:user, int_to_str(uniform_int:40))',
@@ -212,14 +212,14 @@ describe('rkv bench run --verify', () => {
       expect(run.stderr).toBe('');
       expect(run.code).toBe(0);
       expect(run.verification.keys).toBe(40);
-      // Steps are operations by themselves.
+      // Each step counts as an operation.
       expect(run.verification.reads + run.verification.writes).toBeGreaterThan(9000);
       expect(run.verification.unseenReads).toBe(0);
       expect(Object.values(run.verification.violations).every((count) => count === 0)).toBe(true);
     });
   });
 
-  test('names the bytes of a key on which something is wrong, in steps as well', async () => {
+  test('reports the bytes of a key that has a violation, also within steps', async () => {
     await withFolder(async (folder) => {
       const driver = join(folder, 'forgetful.mjs');
       await writeFile(driver, forgetful.replace('const key = drawKey();', 'const key = String(drawKey());'));
@@ -240,7 +240,7 @@ describe('rkv bench run --verify', () => {
     });
   });
 
-  test('refuses a driver that does not report what it reads, and calls a run without such reports INVALID', async () => {
+  test('rejects a driver that does not report what it reads, and marks a run without such reports INVALID', async () => {
     await withFolder(async (folder) => {
       const refused = await runRkv(['bench', 'run', ...common, '--driver', 'null', '--verify']);
       expect(refused.code).toBe(3);
@@ -275,7 +275,7 @@ describe('rkv bench run --verify', () => {
           const run = await verified(folder, args, []);
           expect(run.code).toBe(4);
           expect(run.verification.broken).toEqual(['no-lost-writes']);
-          // Each stands where the lost write was acknowledged: before the fault.
+          // Each violation is timed at the lost write's acknowledgement, which is before the fault.
           const lost = run.violations.split('\n').filter((line) => line.includes(',lost-write,'));
           expect(lost.length).toBeGreaterThan(0);
           const { faults: told } = run.results;
@@ -310,9 +310,9 @@ describe('rkv bench run --verify', () => {
       const run = await verified(folder, args, []);
       expect(Object.values(run.verification.violations).filter((count) => count > 0)).toEqual([]);
       expect(run.verification.reads).toBeGreaterThan(30);
-      // The cluster names its deletes, so nothing is left open however many there are.
+      // The cluster identifies its deletes, so no key is undecided, however many deletes there are.
       expect(run.verification.undecidedKeys).toBe(0);
-      // The dead server is no reason not to look at the end.
+      // The final read-back still runs although a server is dead.
       expect(run.verification.audit).toMatchObject({ skipped: null });
       expect(run.results.faults).toMatchObject([{ kind: 'kill', state: 'done' }]);
       expect(run.code).toBe(0);
@@ -341,7 +341,7 @@ describe('rkv bench run --verify', () => {
     });
   }, 180_000);
 
-  test('refuses values that have no room for a name', async () => {
+  test('rejects values that are too small to hold a write ID', async () => {
     await withFolder(async (folder) => {
       const args = [
         '--driver',

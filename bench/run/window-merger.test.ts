@@ -27,7 +27,7 @@ function merged(threads: number, reports: [thread: number, WindowReport][]): Mer
 }
 
 describe('WindowMerger', () => {
-  test('gives out a window when every thread has reached its boundary', () => {
+  test('emits a window once every thread has reached its boundary', () => {
     const windows = merged(2, [
       [0, report(1, 1000.1)],
       [0, report(2, 2000.2)],
@@ -36,7 +36,7 @@ describe('WindowMerger', () => {
     expect(windows.map(({ fromMs, toMs, parts }) => [fromMs, toMs, parts.length])).toEqual([[0, 1000.4, 2]]);
   });
 
-  test('leaves neither gap nor overlap between rows, also where a thread was held up', () => {
+  test('leaves no gap or overlap between rows, even if a thread was delayed', () => {
     const windows = merged(2, [
       [0, report(1, 1000)],
       [0, report(2, 2000)],
@@ -51,7 +51,7 @@ describe('WindowMerger', () => {
     ]);
   });
 
-  test('does not wait for a thread that has ended', () => {
+  test('does not wait for a thread that has finished', () => {
     const windows = merged(2, [
       [1, report(1, 400, true)],
       [0, report(1, 1000)],

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 
-test('a named run is listed, shown as Markdown, and begins a history', async () => {
+test('a named run is listed, shown as Markdown, and starts a history', async () => {
   await withFolder(async (folder) => {
     const load = ['--driver', 'null', '--duration', '100ms', '--no-charts', '--quiet'];
     await runRkv(['bench', 'run', ...load, '--name', 'nightly', '--tag', 'ci'], folder);

@@ -1,10 +1,10 @@
-// `rkv bench search` on a driver whose capacity is known: so many workers, each busy for so long with an operation.
+// Runs `rkv bench search` on a driver of known capacity: a fixed number of workers and a fixed service time.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
-/** Takes 10 ms: four workers serve less than 400 operations a second, whatever the machine. */
+/** Each operation takes 10 ms, so four workers complete fewer than 400 per second on any machine. */
 const driver = `export default {
   name: 'slow',
   operations: ['get'],
@@ -14,7 +14,7 @@ const driver = `export default {
 };
 `;
 
-test('finds a rate below what the driver can do, and goes on after Ctrl-C', async () => {
+test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', async () => {
   await withFolder(async (folder) => {
     const file = join(folder, 'slow.js');
     await writeFile(file, driver);
@@ -46,7 +46,7 @@ test('finds a rate below what the driver can do, and goes on after Ctrl-C', asyn
   });
 });
 
-test('says what is wrong with the input, all at once', async () => {
+test('reports all input errors at once', async () => {
   const flags = ['--from', '0', '--repeats', '2', '--precision', 'x', '--rate', '5'];
   const { code, stderr } = await runRkv(['bench', 'search', ...flags]);
   expect(code).toBe(3);

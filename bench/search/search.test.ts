@@ -24,7 +24,7 @@ function trial(rate: number, passed: boolean, generatorBound = false): Trial {
   };
 }
 
-/** Searches a store whose trials pass as `passes` says; returns the last step and all trials. */
+/** Runs a search in which `passes` decides each trial. Returns the last step and all trials. */
 function search(passes: (rate: number) => boolean, options = settings) {
   const trials: Trial[] = [];
   for (;;) {
@@ -49,11 +49,11 @@ describe('a trial', () => {
     expect(trialMs({ ...load('p999 < 10ms', 100), durationMs: 90_000 })).toBe(90_000);
   });
 
-  test('is longer after one that the generator has spoilt', () => {
+  test('is longer after one that the generator invalidated', () => {
     expect(trialMs(load('p99 < 10ms', 5000, 2))).toBe(4000);
   });
 
-  test('passes when the store served what chance offered', () => {
+  test('passes when the store served all of the randomly arriving load', () => {
     const served = (opsPerSecond: number) => {
       const results = {
         run: { end: 'completed', measuredSeconds: 1 },
@@ -69,7 +69,7 @@ describe('a trial', () => {
     expect(served(94)).toBe(false);
   });
 
-  test('is the generator’s failure when it was late or busy by itself, not when workers were', () => {
+  test('counts against the generator if it was late or overloaded, but not if the workers were busy', () => {
     const results = (generator: object, responseMs: number, serviceMs: number, limitedShare = 0) =>
       ({
         generator: { loadThreadUtilization: 0.2, ...generator },
@@ -98,7 +98,7 @@ describe('a search', () => {
     expect(found.interval.high).toBeGreaterThanOrEqual(capacity);
   });
 
-  test('says so when everything holds, and when nothing does', () => {
+  test('reports when every rate passes, and when none does', () => {
     expect(search(() => true).step).toEqual({ kind: 'done', holds: 1_000_000, fails: undefined });
     expect(search(() => false).step).toEqual({ kind: 'done', holds: undefined, fails: 1 });
     expect(capacityOf(search(() => true).trials, 0.95)).toBeUndefined();
@@ -114,19 +114,19 @@ describe('a search', () => {
     expect((step as { holds: number }).holds).toBeGreaterThan(18_000);
   });
 
-  test('goes on from the trials that there are', () => {
+  test('resumes from existing trials', () => {
     const { trials } = search((rate) => rate <= 48_000);
     for (let count = 0; count < trials.length; count++)
       expect(nextStep(trials.slice(0, count), settings)).toEqual({ kind: 'try', rate: trials[count]!.rate });
   });
 
-  test('ends where the generator is at its own limit', () => {
+  test('stops when the generator reaches its own limit', () => {
     const busy = { ...trial(2000, false, true), generatorBusy: true };
     const trials = [trial(1000, true), trial(1000, true), busy];
     expect(nextStep(trials, settings)).toEqual({ kind: 'generator-bound', rate: 2000, holds: 1000 });
   });
 
-  test('makes a trial again that the generator has spoilt, and blames the store for none of them', () => {
+  test('repeats trials that the generator invalidated, and does not blame the store for them', () => {
     const holding = [trial(1000, true), trial(1000, true)];
     const late = trial(2000, false, true);
     for (const before of [[late], [late, late]])
@@ -142,26 +142,26 @@ describe('a search', () => {
     });
   });
 
-  test('finds the capacity of a store that is not sure of itself, within the interval mostly', () => {
+  test('usually brackets the capacity of a store with noisy results', () => {
     const random = new Xoshiro128([5, 6, 7]);
     let missed = 0;
     for (let round = 0; round < 100; round++) {
-      // Passes surely below 7,000, and never above 14,000.
+      // Always passes below 7,000 and never above 14,000.
       const passes = (rate: number) => random.next() / 2 ** 32 > 0.5 + Math.log2(rate / 10_000);
       const { trials } = search(passes, { ...settings, repeats: 5 });
       const { low, high } = capacityOf(trials, 0.95)!.interval;
       if (low > 10_000 || high < 10_000) missed++;
     }
-    // Five are expected, with a standard deviation of two.
+    // Five misses are expected, with a standard deviation of two.
     expect(missed).toBeLessThanOrEqual(11);
   });
 
-  test('finds the capacity of a queue within 10 % in three minutes, mostly', () => {
+  test('usually finds the capacity of a queue to within 10% in three minutes', () => {
     let [close, right] = [0, 0];
     for (let seed = 1; seed <= 20; seed++) {
       const random = new Xoshiro128([seed, 2, 3]);
       const trials: Trial[] = [];
-      // A trial takes 12 s and its start.
+      // A trial takes 12 s plus startup time.
       while (trials.length < 14) {
         const step = nextStep(trials, settings);
         if (step.kind !== 'try') break;
@@ -176,10 +176,10 @@ describe('a search', () => {
   });
 });
 
-/** At this rate, 99 % of the responses of a queue with 2 ms of service take less than 20 ms. */
+/** The rate at which a queue with a 2 ms service time has a p99 of 20 ms. */
 const queueCapacity = 387;
 
-/** Ten seconds of Poisson arrivals at such a queue, after two seconds that do not count. */
+/** Simulates ten seconds of Poisson arrivals at that queue, after a two-second warm-up. */
 function queueTrial(rate: number, random: Xoshiro128): Trial {
   const [fromMs, endMs, serviceMs] = [2000, 12_000, 2];
   let [atMs, freeMs, served] = [0, 0, 0];

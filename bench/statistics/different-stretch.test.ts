@@ -5,14 +5,14 @@ import { changeWithin, differentStretch } from './different-stretch.js';
 const limits = { relativeMin: 0.05, absoluteMin: 0 };
 const random = new Xoshiro128([3, 4, 5]);
 
-/** A tenth up and down around a value for each window. */
+/** Returns one value per window, with ±10% noise. */
 function noisy(length: number, of: (index: number) => number): number[] {
   return Array.from({ length }, (_, index) => of(index) * (0.9 + (0.2 * random.next()) / 2 ** 32));
 }
 
-test('finds a slow beginning of a short run, and how far it moves the mean', () => {
+test('finds a slow start in a short run, and how much it shifts the mean', () => {
   for (let trial = 0; trial < 50; trial++) {
-    // New servers, as they are measured: a quarter of their speed at first.
+    // Freshly started servers were measured at a quarter of their final speed.
     const found = differentStretch(
       noisy(20, (i) => [2000, 4000, 6000, 7000, 7500][i] ?? 9000),
       limits,
@@ -25,14 +25,14 @@ test('finds a slow beginning of a short run, and how far it moves the mean', () 
   }
 });
 
-test('finds the first three seconds of new servers in a run of twenty', () => {
+test('finds the three-second warm-up of fresh servers in a 20-second run', () => {
   const measured = [
     2243, 4380, 7111, 9144, 9705, 9560, 9630, 9780, 9440, 9730, 9760, 10_160, 9930, 9920, 9640,
   ];
   const found = differentStretch([...measured, 10_350, 10_050, 9930, 10_020, 10_200], limits);
   expect(found).toMatchObject({ from: 0, to: 0.15 });
   expect(found!.relativeEffect).toBeCloseTo(-0.08, 2);
-  // A stall is one window.
+  // A single slow window is a stall, not a stretch.
   expect(differentStretch([0, ...measured.slice(4), 9700, 9800], limits)).toBeNull();
 });
 
@@ -41,7 +41,7 @@ test('finds a stretch in the middle or at the end of a long run', () => {
     noisy(600, (i) => (i >= 200 && i < 300 ? 500 : 1000)),
     limits,
   );
-  // By ranks, neighbours that are low by chance belong to it.
+  // The test is rank-based, so neighboring windows that happen to be low are included.
   expect(Math.abs(middle!.from - 1 / 3)).toBeLessThan(0.13);
   expect(Math.abs(middle!.to - 1 / 2)).toBeLessThan(0.13);
   expect(middle!.relativeChange).toBeLessThan(-0.25);
@@ -53,7 +53,7 @@ test('finds a stretch in the middle or at the end of a long run', () => {
   ).toMatchObject({ to: 1 });
 });
 
-test('leaves alone what is chance, and what hardly moves the mean', () => {
+test('ignores noise, and stretches that barely shift the mean', () => {
   let alarms = 0;
   for (let trial = 0; trial < 500; trial++)
     if (
@@ -74,7 +74,7 @@ test('leaves alone what is chance, and what hardly moves the mean', () => {
   expect(differentStretch(new Array(20).fill(0), limits)).toBeNull();
 });
 
-test('compares a stretch of another series with the rest of it', () => {
+test('compares a stretch of another series with the rest of that series', () => {
   expect(changeWithin([1, 1, 2, 2, 2, 2, 2, 2, 2, 2], { from: 0, to: 0.2 })).toBe(-0.5);
   expect(changeWithin([1], { from: 0, to: 1 })).toBe(0);
 });

@@ -16,7 +16,7 @@ function recorded(values: readonly number[]): LatencyHistogram {
 }
 
 describe('LatencyHistogram', () => {
-  test('counts like hdr-histogram-js does when it records the same values itself', () => {
+  test('has the same counts as hdr-histogram-js for the same values', () => {
     fc.assert(
       fc.property(fc.array(latency, { minLength: 1, maxLength: 200 }), (values) => {
         const oracle = build({
@@ -78,13 +78,13 @@ describe('LatencyHistogram', () => {
     expect(histogram.minUs).toBe(7);
   });
 
-  test('counts what is longer than it can track at its end, with the exact maximum', () => {
+  test('counts out-of-range values in the last bucket, and keeps the exact maximum', () => {
     const histogram = recorded([10, 1e12]);
     expect(histogram.maxUs).toBe(1e12);
     expect(histogram.fold().totalCount).toBe(2);
   });
 
-  test('refuses what is no latency', () => {
+  test('rejects invalid latencies', () => {
     expect(() => recorded([-1])).toThrow();
     expect(() => recorded([Number.NaN])).toThrow();
     expect(() => recorded([Number.POSITIVE_INFINITY])).toThrow();
@@ -92,7 +92,7 @@ describe('LatencyHistogram', () => {
 });
 
 describe('statistics', () => {
-  test('of two samples are those two samples, not zeros', () => {
+  test('report the actual values for two samples, not zeros', () => {
     const histogram = recorded([1_999_000, 2_001_000]);
     const window = { elapsedSeconds: 5, windowSeconds: 5, n: 2, errors: 0 };
     expect(latencyRow(histogram, window)).toMatchObject({
@@ -105,7 +105,7 @@ describe('statistics', () => {
     expect(statistics.p50).toBeCloseTo(1999, -1);
   });
 
-  test('of fractions of a microsecond keep their mean', () => {
+  test('keep the mean of sub-microsecond samples', () => {
     expect(latencyStatistics(recorded([0.25, 0.75]))).toMatchObject({
       min: 0.00025,
       mean: 0.0005,
@@ -113,7 +113,7 @@ describe('statistics', () => {
     });
   });
 
-  test('of nothing are null, and zeros in a row', () => {
+  test('are null without samples, and zeros in a CSV row', () => {
     expect(latencyStatistics(new LatencyHistogram())).toBeNull();
     const window = { elapsedSeconds: 1, windowSeconds: 1, n: 0, errors: 3 };
     expect(latencyRow(new LatencyHistogram(), window)).toMatchObject({ maxUs: 0, p99Us: 0, errors: 3 });
@@ -132,7 +132,7 @@ describe('statistics', () => {
   });
 });
 
-test('percentiles take in what has been added since they were last read', () => {
+test('percentiles include samples added since the last read', () => {
   const histogram = recorded([20, 30]);
   expect(histogram.percentilesUs([1, 100])).toEqual([20, 30]);
   histogram.record(10);

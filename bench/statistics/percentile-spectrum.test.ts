@@ -9,7 +9,7 @@ function histogramOf(values: readonly number[]): LatencyHistogram {
 }
 
 describe('percentileSpectrum', () => {
-  it('is empty without a sample, and begins and ends at the extremes with one', () => {
+  it('is empty without samples, and otherwise spans the minimum to the maximum', () => {
     expect(percentileSpectrum(new LatencyHistogram())).toEqual([]);
     expect(percentileSpectrum(histogramOf([7]))).toEqual([
       { percentile: 0, us: 7, count: 1 },
@@ -17,7 +17,7 @@ describe('percentileSpectrum', () => {
     ]);
   });
 
-  it('gives what sorting all samples gives, at every step', () => {
+  it('matches the sorted samples at every step', () => {
     // Below 2048 µs the histogram is exact.
     const samples = fc.array(fc.integer({ min: 1, max: 2047 }), { minLength: 1, maxLength: 3000 });
     fc.assert(

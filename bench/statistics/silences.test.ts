@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { createRandom } from '../random/index.js';
 import { SilenceWatch } from './silences.js';
 
-/** Seconds with so many successes each, in a closed loop; `pauseMs` is what replies take. */
+/**
+ * Finds the silences in a closed loop with the given successes per second. `pauseMs` is the response time.
+ */
 function silencesOf(counts: readonly number[], pauseMs = 1): [number, number][] {
   const watch = new SilenceWatch();
   counts.forEach((ok, i) => {
@@ -14,7 +16,7 @@ function silencesOf(counts: readonly number[], pauseMs = 1): [number, number][] 
 }
 
 describe('silences', () => {
-  test('are the spans in which a store that had served did nothing, in a run of any length', () => {
+  test('are periods in which a previously responsive store completed nothing, in a run of any length', () => {
     expect(silencesOf([56904, 77316, 36056, 0, 0, 0, 0, 0, 0, 0])).toEqual([[3000, 10_000]]);
     expect(silencesOf([900, 0, 0])).toEqual([[1000, 3000]]);
     expect(silencesOf([900, 0, 0, 900, 900, 0])).toEqual([
@@ -27,7 +29,7 @@ describe('silences', () => {
   test('are not the empty windows of a slow store', () => {
     const random = createRandom('exsss', [1, 2, 3]);
     for (const perSecond of [0.5, 1, 3]) {
-      // As many as arrive in a second by chance: a thousand chances of one in a thousand each.
+      // Random arrivals per second: 1,000 trials with a probability of 0.001 each.
       const counts = Array.from({ length: 60 }, () => {
         let ok = 0;
         for (let i = 0; i < 1000; i++) if (random.float() < perSecond / 1000) ok++;
@@ -38,13 +40,13 @@ describe('silences', () => {
     }
   });
 
-  test('are not the time that replies take, when workers wait in step', () => {
+  test('are not the normal response time when workers wait in lockstep', () => {
     const inStep = Array.from({ length: 60 }, (_, i) => (i % 5 === 4 ? 50 : 0));
     expect(silencesOf(inStep, 5000)).toEqual([]);
     expect(silencesOf(inStep, 1)).toHaveLength(12);
   });
 
-  test('need that something was due, in an open loop', () => {
+  test('require that an operation was due, in an open loop', () => {
     const watch = new SilenceWatch();
     const windows = [
       [100, 100],
@@ -61,7 +63,7 @@ describe('silences', () => {
     expect(watch.significant(context)).toEqual([{ fromMs: 4000, toMs: 6000, offered: 200, isLast: true }]);
   });
 
-  test('are kept within a limit, the longest ones', () => {
+  test('are limited in number, keeping the longest', () => {
     const counts = Array.from({ length: 10_000 }, (_, i) => (i < 20 || i % 2 === 0 ? 0 : 10_000));
     const found = silencesOf(counts);
     expect(found.length).toBeLessThanOrEqual(2048);

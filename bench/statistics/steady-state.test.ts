@@ -9,24 +9,24 @@ function windows(count: number, of: (index: number) => Partial<WindowSample>): W
   return Array.from({ length: count }, (_, index) => ({ opsPerSecond: 1000, medianMs: 1, ...of(index) }));
 }
 
-/** Noise of a tenth up and down. */
+/** Adds ±10% noise. */
 function noisy(value: number): number {
   return value * (0.9 + 0.2 * random.float());
 }
 
 describe('mannKendall', () => {
-  test('finds S, its variance with ties, and the slope, as by hand', () => {
+  test('matches a manual calculation of S, its variance with ties, and the slope', () => {
     // S = 45 of 45 pairs; the variance is 10 * 9 * 25 / 18 = 125; z = 44 / sqrt(125) = 3.9355, p = 8.3e-5.
     const rising = mannKendall([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(rising.pValue).toBeCloseTo(8.3e-5, 6);
     expect(rising.slope).toBe(1);
-    // S = 4 (0 0 0 1: three rises; 0 0 0: none; ...): pairs 1-1 0, 1-2 +, 1-3 +, 1-2 +, 1-3 +, 2-3 + = 5; ties take 18.
-    // Variance (4 * 3 * 13 - 2 * 1 * 9) / 18 = 7.667; z = 4 / 2.769 = 1.4446, p = 0.1486.
+    // The pairs are 1-1 (tie), 1-2, 1-3, 1-2, 1-3 and 2-3, so S = 5. The tie subtracts 18 in the variance:
+    // (4 * 3 * 13 - 2 * 1 * 9) / 18 = 7.667; z = 4 / 2.769 = 1.4446, p = 0.1486.
     expect(mannKendall([1, 1, 2, 3]).pValue).toBeCloseTo(0.1486, 3);
     expect(mannKendall([5, 5, 5, 5, 5])).toEqual({ pValue: 1, slope: 0 });
   });
 
-  test('calls noise a trend about as often as its p-value says', () => {
+  test('has a false positive rate close to its p-value', () => {
     let alarms = 0;
     for (let run = 0; run < 1000; run++) {
       const values = Array.from({ length: 30 }, () => random.float());
@@ -68,14 +68,14 @@ describe('steadyStateOf', () => {
     expect(medianResponseTime!.relativeChange).toBeGreaterThan(1);
   });
 
-  test('sees a fall to nothing, though the median window is empty', () => {
+  test('detects a drop to zero, even though the median window is empty', () => {
     const dying = windows(20, (i) => ({ opsPerSecond: i < 9 ? 1000 - i : 0 }));
     const { throughput } = steadyStateOf({ windows: dying, isConstant: true, windowSeconds: 1 });
     expect(throughput).toMatchObject({ isTrend: true });
     expect(throughput!.relativeChange).toBeLessThan(0);
   });
 
-  test('does not take a significant but tiny drift for a trend', () => {
+  test('does not treat a significant but tiny drift as a trend', () => {
     const drift = windows(3600, (i) => ({ opsPerSecond: 1000 + i * 0.01, medianMs: 1 + i * 1e-5 }));
     const {
       throughput,
@@ -87,7 +87,7 @@ describe('steadyStateOf', () => {
     expect([throughput!.isTrend, medianResponseTime!.isTrend]).toEqual([false, false]);
   });
 
-  test('sees a slow beginning that no trend shows, and a machine that was slow then', () => {
+  test('detects a slow start that the trend test misses, and whether the machine was slow then', () => {
     const starting = windows(20, (i) => ({ opsPerSecond: noisy(i < 5 ? 2500 : 9000) }));
     const machine = Array.from({ length: 20 }, (_, i) => (i < 5 ? 0.5 : 1));
     const steady = steadyStateOf({ windows: starting, windowSeconds: 0.5, isConstant: true, machine });
@@ -112,7 +112,10 @@ describe('steadyStateOf', () => {
 });
 
 describe('hasSettled', () => {
-  /** Seconds until servers that gain `gain` in all, half of the rest in each `halfLife` seconds, count as steady. */
+  /**
+   * Returns the seconds until servers count as steady. They speed up by `gain` in total, with the given
+   * half-life.
+   */
   const secondsFor = (gain: number, halfLife: number): number => {
     const speeds: number[] = [];
     while (!hasSettled(speeds) && speeds.length < 1000)
@@ -122,7 +125,7 @@ describe('hasSettled', () => {
     return speeds.length;
   };
 
-  test('waits for servers as long as they become faster, and no longer', () => {
+  test('waits while servers are still speeding up, and no longer', () => {
     expect(secondsFor(0, 1)).toBe(10);
     expect(secondsFor(2, 1)).toBeLessThanOrEqual(15);
     expect(secondsFor(2, 5)).toBeGreaterThan(20);

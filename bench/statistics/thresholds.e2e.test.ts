@@ -1,4 +1,4 @@
-// Thresholds as a CI uses them: the exit code, the report, and the JUnit file.
+// Tests thresholds as CI uses them: the exit code, the report and the JUnit file.
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { runRkv, withFolder } from '../testing/run-rkv.js';
 
 const run = ['bench', 'run', '--driver', 'null', '--duration', '500ms', '--no-charts', '--quiet'];
 
-test('a threshold that is not kept is exit code 4, and stands in every output', async () => {
+test('a failed threshold gives exit code 4 and appears in every output', async () => {
   await withFolder(async (folder) => {
     const junit = join(folder, 'rkv.xml');
     const thresholds = ['--threshold', 'put.max < soon', '--threshold', 'rate > 9000000000'];

@@ -4,13 +4,13 @@ import { type LiveState, renderBlock } from './live-block.js';
 import { isLineDue, LiveView } from './live-view.js';
 
 describe('a sparkline', () => {
-  test('of counts begins at zero', () => {
+  test('starts at zero for counts', () => {
     expect(countSparkline([100, 99, 50, 0, 100])).toBe('██▅▁█');
     expect(countSparkline([0, 0])).toBe('▁▁');
     expect(countSparkline([])).toBe('');
   });
 
-  test('of latencies shows a stall, and no drama where there is none', () => {
+  test('shows a latency stall, but does not exaggerate small variations', () => {
     expect(latencySparkline([1, 1.1, 1, undefined, 1000, 1])).toBe('▁▁▁ █▁');
     expect(latencySparkline([1, 1.3, 1, 1.2])).toBe('▁▁▁▁');
     expect(latencySparkline([undefined])).toBe(' ');
@@ -31,7 +31,7 @@ describe('the live view', () => {
     history: Array.from({ length: 50 }, (_, i) => ({ opsPerSecond: i === 49 ? 0 : 100, p99Ms: [0.5] })),
   };
 
-  test('has a row of the last windows, as long as the terminal has room for', () => {
+  test('shows as many recent windows as fit in the terminal', () => {
     for (const columns of [90, 120, 300]) {
       const lines = renderBlock(state, undefined, { columns, rows: 24 });
       expect(lines.every((line) => line.length <= columns)).toBe(true);
@@ -41,22 +41,22 @@ describe('the live view', () => {
     }
   });
 
-  test('waits with its line for the window that ends with the ten seconds', () => {
+  test('delays its progress line until the window that ends at ten seconds is complete', () => {
     const isDue = (elapsedMs: number, nextWindowMs: number) =>
       isLineDue({ ...state, elapsedMs, nextWindowMs }, 10_000);
     expect(isDue(9990, 10_000)).toBe(false);
     expect(isDue(10_010, 10_000)).toBe(false);
     expect(isDue(10_260, 11_000)).toBe(true);
-    // Not for ever, and not for one that ends later.
+    // The wait is bounded, and does not apply to a window that ends later.
     expect(isDue(11_010, 10_000)).toBe(true);
     expect(isDue(10_010, 30_000)).toBe(true);
   });
 
-  test('has none on a narrow terminal', () => {
+  test('omits the sparkline on a narrow terminal', () => {
     expect(renderBlock(state, undefined, { columns: 70, rows: 24 }).slice(1).join('')).not.toMatch(/[▁█]/);
   });
 
-  test('fits on a terminal of 80 by 24, with the spread of latencies and the ring', () => {
+  test('fits an 80x24 terminal, including the latency distribution and the ring', () => {
     const latencies = new Map([
       [48, 1_000_000],
       [60, 3],
@@ -75,11 +75,11 @@ describe('the live view', () => {
     expect(lines[0]).toContain('warm-up: 15s elapsed, 45s to go');
     expect(lines.join('\n')).toContain('abca|bcab|cabc');
     expect(lines.join('\n')).toContain('node2 down, 1 partition moves');
-    // A single slow operation has its square.
+    // Even a single slow operation gets a square.
     expect(lines.at(-1)).toMatch(/up to +12\.1 ms ■ 1$/);
   });
 
-  test('leaves news on the screen, above the lines that are redrawn', () => {
+  test('keeps messages on the screen, above the lines that are redrawn', () => {
     const terminal = new Terminal();
     const view = new LiveView(terminal);
     view.note('Starting 3 servers ...');
@@ -99,7 +99,10 @@ describe('the live view', () => {
   });
 });
 
-/** Knows the two control sequences that the view needs, and has no columns, as some terminals say of themselves. */
+/**
+ * A fake terminal that supports the view's two control sequences. Like some real terminals, it reports no
+ * width.
+ */
 class Terminal {
   readonly isTTY = true;
   readonly columns = 0;

@@ -7,7 +7,7 @@ function latencies(p99: number, mean = 1): LatencyStatistics {
   return { count: 1000, min: 0.1, mean, p50: 1, p95: 2, p99, p999: p99, p9999: p99, max: p99 };
 }
 
-/** In seconds. */
+/** `from` and `to` are in seconds. */
 function silence(from: number, to: number, isLast = false): Silence {
   return { fromMs: from * 1000, toMs: to * 1000, offered: 0, isLast };
 }
@@ -71,7 +71,7 @@ const verification: Verification = {
 const trend = { pValue: 0.0001, relativeChange: -0.3, isTrend: true };
 
 describe('the verdict', () => {
-  test('of a run without a flaw is VALID, without reasons', () => {
+  test('is VALID, with no reasons, for a clean run', () => {
     expect(verdictOf(good)).toEqual({ kind: 'VALID', reasons: [] });
     expect(verdictOf({ ...good, schedule, scheduleLagMs: latencies(0.9), verification }).kind).toBe('VALID');
   });
@@ -216,7 +216,7 @@ describe('the verdict', () => {
       'UNSTABLE',
       /^No operation succeeded for 2\.0 of 10\.0 s, first at 3\.0 s.*\. Check the store$/,
     ],
-  ])('says so when %s', (_what, change, kind, reason) => {
+  ])('gives the reason when %s', (_what, change, kind, reason) => {
     const verdict = verdictOf({ ...good, ...change });
     expect(verdict.kind).toBe(kind);
     expect(verdict.reasons.join('\n')).toMatch(reason);
@@ -305,13 +305,13 @@ describe('the verdict', () => {
       },
       /\. Write the keys first, with --preload 'COMMAND'/,
     ],
-  ])('is UNSTABLE, with what to do first, when %s', (_what, change, reason) => {
+  ])('is UNSTABLE, with advice, when %s', (_what, change, reason) => {
     const { kind, reasons } = verdictOf({ ...good, busyShare: 1, ...change });
     expect(kind, 'whatever the generator did').toBe('UNSTABLE');
     expect(reasons[0]).toMatch(reason);
   });
 
-  test('says whether the store changed or the machine did', () => {
+  test('says whether the store or the machine changed', () => {
     const faster = { pValue: 0.0001, relativeChange: 0.44, isTrend: true };
     const reasonWith = (machine: Trend | null) =>
       verdictOf({ ...good, steadyState: { ...good.steadyState, throughput: faster, machine } });
@@ -332,7 +332,7 @@ describe('the verdict', () => {
     );
   });
 
-  test('does not blame the store for a change on a disturbed machine', () => {
+  test('does not blame the store for a change on a noisy machine', () => {
     const faster = { pValue: 0.0001, relativeChange: 0.44, isTrend: true };
     const { reasons } = verdictOf({
       ...good,
@@ -352,12 +352,12 @@ describe('the verdict', () => {
     ]);
   });
 
-  test('lets workers run out of keys where the last key or operation ends the run', () => {
+  test('allows workers to run out of keys when the last key or operation ends the run', () => {
     expect(verdictOf({ ...good, keylessWorkers: 9, plannedSeconds: null }).kind).toBe('VALID');
     expect(verdictOf({ ...good, keylessWorkers: 10, end: 'all-workers-stopped' }).kind).toBe('VALID');
   });
 
-  test('names a stretch that moves the result, and how to leave it out', () => {
+  test('names a stretch that shifts the result, and says how to exclude it', () => {
     const stretch = {
       of: 'throughput' as const,
       ...{ fromSeconds: 0, toSeconds: 5, relativeChange: -0.6, relativeEffect: -0.15, machineChange: 0.01 },
@@ -377,7 +377,7 @@ describe('the verdict', () => {
     expect(reasonWith({ machineChange: -0.5 })).toMatch(
       /^In the.*\. Measure again when the machine is idle$/,
     );
-    // The charts' axis includes the warm-up, and the advice must be more than the run had.
+    // The chart axis includes the warm-up, and the suggested warm-up must be longer than the current one.
     expect(reasonWith({}, 20)).toMatch(/^From 20 s to 25 s throughput.*\. Use --warm-up 30s$/);
     expect(reasonWith({ fromSeconds: 9, toSeconds: 13 }, 600)).toMatch(/^From 609 s to 613 s throughput/);
   });
@@ -391,7 +391,7 @@ describe('the verdict', () => {
     });
   });
 
-  test('while a run lasts is none as long as a run of that length could not be judged', () => {
+  test('is withheld during a run until the run is long enough to assess', () => {
     expect(runningVerdictOf(good)).toEqual({ kind: 'VALID', reasons: [] });
     const early = { ...good, steadyState: { ...good.steadyState, windows: 3, notTested: 'too few' } };
     expect(verdictOf(early).kind).toBe('UNSTABLE');
@@ -399,7 +399,7 @@ describe('the verdict', () => {
     expect(runningVerdictOf({ ...early, failed: 5000 })).toMatchObject({ kind: 'INVALID' });
   });
 
-  test('names the errors where workers were busy with what failed, and advises no more workers', () => {
+  test('names the errors, and does not suggest more workers, when workers were busy with failing operations', () => {
     const error = { operation: 'get', definite: false, example: '' };
     const errors = [
       { ...error, code: 'timeout', count: 60 },
@@ -412,7 +412,7 @@ describe('the verdict', () => {
     expect(reasons).toEqual([
       expect.stringMatching(/: failing operations kept all 10 workers busy \(90 timeout, 5 not_connected\)/),
     ]);
-    // A few failures are not why workers are busy all of the time with what succeeds.
+    // A few failures do not explain workers that are always busy with successful operations.
     const slow = { ...good, schedule: late, failed: 5, errors, serviceTimeMs: latencies(90, 50) };
     expect(verdictOf(slow)).toMatchObject({ kind: 'GENERATOR-BOUND' });
     expect(verdictOf(slow).reasons[0]).toMatch(/all 10 workers were busy.*Add --workers/);
@@ -442,11 +442,11 @@ describe('the verdict', () => {
       'a trend was not meant',
       { steadyState: { ...good.steadyState, throughput: { ...trend, isTrend: false } } },
     ],
-  ])('lets pass that %s', (_what, change) => {
+  ])('does not object when %s', (_what, change) => {
     expect(verdictOf({ ...good, ...change }).kind).toBe('VALID');
   });
 
-  test('keeps to the weightiest kind, and gives all of its reasons', () => {
+  test('reports only the most severe kind, with all of its reasons', () => {
     const both = { ...good, busyShare: 1, steadyState: { ...good.steadyState, throughput: trend } };
     expect(verdictOf(both)).toMatchObject({ kind: 'GENERATOR-BOUND' });
     expect(verdictOf(both).reasons).toHaveLength(2);
@@ -456,7 +456,7 @@ describe('the verdict', () => {
     ]);
   });
 
-  describe('of a run whose load came from several machines', () => {
+  describe('for a run with load from several machines', () => {
     const fine: AgentReport = {
       name: 'one',
       host: 'one',
@@ -476,7 +476,7 @@ describe('the verdict', () => {
     const withSecond = (changes: Partial<AgentReport>) =>
       verdictOf({ ...good, agents: [fine, { ...fine, name: 'two', ...changes }] });
 
-    test('looks at each of them, and names the one that did badly', () => {
+    test('checks each machine, and names the one that had problems', () => {
       expect(withSecond({}).kind).toBe('VALID');
       for (const [changes, reason] of [
         [{ loadThreadUtilization: 0.97 }, /^Agent two: a load thread was busy 97%/],
