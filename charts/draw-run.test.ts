@@ -115,7 +115,7 @@ describe('drawRun', () => {
     const line = `Tag=get_own_puts,0.000,1.000,0.250,${encodeIntoCompressedBase64(histogram)}\n`;
     await writeFile(join(directory, 'histograms.hlog'), line);
     const drawn = (await drawRun(directory)).map((path) => basename(path).replace(/_.*\./, '_<label>.'));
-    const readme = await readFile(new URL('./README.md', import.meta.url), 'utf8');
+    const readme = await readFile(new URL('../docs/reference/charts.md', import.meta.url), 'utf8');
     const listed = [...readme.matchAll(/^\| `(\S+\.(?:png|html))` \|/gm)].map(([, name]) => name);
     expect(listed).toEqual(expect.arrayContaining(drawn));
     expect((await chartFiles()).filter((name) => name.startsWith('heatmap'))).toEqual([
