@@ -17,19 +17,50 @@ export interface Metric {
 }
 
 export type StatisticName = keyof typeof countedStatistics | 'min' | 'mean' | LatencyQuantile | 'max';
-export type MetricUnit = 'ops/s' | 'share' | 'ms';
+type MetricUnit = 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
 
 interface CountedStatistic {
   readonly unit: Exclude<MetricUnit, 'ms'>;
   readonly isHigherBetter: boolean;
-  /** Returns undefined if the run has no samples. */
-  valueOf(operation: OperationStatistics): number | undefined;
+  /** The store does not tell operations apart, so its metrics exist only for the whole run. */
+  readonly isOfStore?: true;
+  /** `operation` is null for the whole run. Returns undefined if the run has no evidence. */
+  valueOf(statistics: OperationStatistics, results: Results, operation: string | null): number | undefined;
 }
 
 /** The statistics that come from counts; all others are latencies. */
 const countedStatistics = {
   rate: { unit: 'ops/s', isHigherBetter: true, valueOf: ({ opsPerSecond }) => opsPerSecond },
-  errors: { unit: 'share', isHigherBetter: false, valueOf: ({ ok, failed }) => shareOf(failed, ok + failed) },
+  errors: { unit: 'share', isHigherBetter: false, valueOf: ({ ok, failed }) => ratioOf(failed, ok + failed) },
+  hit_ratio: { unit: 'share', isHigherBetter: true, valueOf: (_, results, name) => hitRatio(results, name) },
+  bytes_per_second: {
+    unit: 'bytes/s',
+    isHigherBetter: true,
+    isOfStore: true,
+    valueOf: (_, { store, run }) => {
+      const { receivedBytes = 0, sentBytes = 0 } = store?.totals ?? {};
+      // Some compatible servers report counters that never move.
+      return receivedBytes > 0 && sentBytes > 0
+        ? ratioOf(receivedBytes + sentBytes, run.measuredSeconds)
+        : undefined;
+    },
+  },
+  store_cpu_us_per_op: {
+    unit: 'us/op',
+    isHigherBetter: false,
+    isOfStore: true,
+    // Failed operations do not count, so that rejecting requests never makes a store look cheaper.
+    valueOf: ({ ok }, { store }) => (store?.totals?.cpuUs ? ratioOf(store.totals.cpuUs, ok) : undefined),
+  },
+  store_bytes_per_key: {
+    unit: 'bytes',
+    isHigherBetter: false,
+    isOfStore: true,
+    valueOf: (_, { store }) => {
+      const { dataBytes = 0, freshDataBytes = Number.POSITIVE_INFINITY, keys = 0 } = store?.totals ?? {};
+      return dataBytes > freshDataBytes ? ratioOf(dataBytes - freshDataBytes, keys) : undefined;
+    },
+  },
 } satisfies Record<string, CountedStatistic>;
 
 const statisticNames: readonly string[] = [
@@ -54,20 +85,22 @@ export function parseMetric(text: string): Metric | string {
   const statistic = match[3]!.replace('.', '') as StatisticName;
   if (match[2] !== undefined && unitOf(statistic) !== 'ms')
     return `"${text}": ${statistic} has no ${match[2]} time; write ${operation === null ? '' : `${operation}.`}${statistic}`;
+  if (operation !== null && isCounted(statistic) && 'isOfStore' in countedStatistics[statistic])
+    return `"${text}": the store reports ${statistic} only for all operations together; write ${statistic}`;
   const parts = [operation, time === 'service' ? 'service' : null, statistic];
   return { name: parts.filter((part) => part !== null).join('.'), operation, time, statistic };
 }
 
 /**
- * Returns a metric's value in operations per second, as a share from 0 to 1, or in milliseconds. Returns
- * undefined if the run has no samples, and an error message if it has no such operation.
+ * Returns a metric's value in the unit that `unitOf` names, where a share is between 0 and 1. Returns
+ * undefined if the run has no evidence, and an error message if it has no such operation.
  */
 export function metricValue(results: Results, metric: Metric): number | undefined | string {
   const { operation, time, statistic } = metric;
   const statistics = operation === null ? results.total : results.operations[operation];
   if (statistics === undefined)
     return `the run has no operation "${operation}"; it has ${Object.keys(results.operations).join(', ')}`;
-  if (isCounted(statistic)) return countedStatistics[statistic].valueOf(statistics);
+  if (isCounted(statistic)) return countedStatistics[statistic].valueOf(statistics, results, operation);
   const value = latenciesOf(statistics, time)?.[statistic];
   if (!isLowerBound(statistics, metric)) return value;
   // Results of version 0.1 have no inclusive times, but they do say how long the timeouts took.
@@ -110,6 +143,12 @@ export function formatMetric(value: number, statistic: StatisticName): string {
       return `${significant(value * 100)}%`;
     case 'ms':
       return value < 1 ? `${significant(value * 1000)} µs` : `${significant(value)} ms`;
+    case 'us/op':
+      return `${significant(value)} µs`;
+    case 'bytes':
+      return bytesText(value);
+    case 'bytes/s':
+      return `${bytesText(value)}/s`;
   }
 }
 
@@ -122,7 +161,35 @@ function isCounted(statistic: StatisticName): statistic is keyof typeof countedS
   return statistic in countedStatistics;
 }
 
-function shareOf(part: number, whole: number): number | undefined {
+/** Reads of one value, as the name of a driver's operation or of a store's command. */
+const readNames = /^(get|get_own_puts|get_or_put|read|getex|getdel|hget|gets|gat|gats|mg)$/i;
+
+/**
+ * The share of successful reads that found a value. For the whole run, only operations that are known to be reads count.
+ * A custom command or a sequence of steps counts when it is asked for by name.
+ */
+function hitRatio({ config, operations }: Results, only: string | null): number | undefined {
+  let [reads, misses] = [0, 0];
+  for (const { name, operation = name, command, steps, outcomes } of config.operations) {
+    if (only !== null && name !== only) continue;
+    const isCustom = command !== undefined || steps !== undefined;
+    const verb = command === undefined ? operation : ([command].flat(2)[0]?.trim().split(/\s/)[0] ?? '');
+    const isRead = steps === undefined && readNames.test(verb);
+    if (!isRead && !(isCustom && only !== null)) continue;
+    // If misses were counted as something else, the run cannot tell them from hits.
+    if ((outcomes?.missing ?? config.outcomes?.missing ?? 'missing') !== 'missing') return undefined;
+    reads += operations[name]?.ok ?? 0;
+    misses += operations[name]?.missing ?? 0;
+  }
+  return ratioOf(reads - misses, reads);
+}
+
+function bytesText(bytes: number): string {
+  const step = Math.min(3, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${significant(bytes / 1000 ** step)} ${['B', 'kB', 'MB', 'GB'][step]}`;
+}
+
+function ratioOf(part: number, whole: number): number | undefined {
   return whole === 0 ? undefined : part / whole;
 }
 

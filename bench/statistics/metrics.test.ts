@@ -54,7 +54,7 @@ describe('metrics', () => {
 
   test('say what is right when a name is wrong', () => {
     expect(parseMetric('get.p98')).toContain('unknown metric "get.p98"');
-    expect(parseMetric('')).toContain('Statistics: rate, errors, min, mean, p50, p95, p99, p999, p9999, max');
+    expect(parseMetric('')).toContain('store_bytes_per_key, min, mean, p50, p95, p99, p999, p9999, max');
     expect(parseMetric('service.rate')).toContain('rate has no service time');
     expect(metricValue(results, metric('scan.p99'))).toContain(
       'no operation "scan"; it has get, get_own_puts',
@@ -107,5 +107,61 @@ describe('thresholds', () => {
     ['speed > 3', 'unknown metric "speed"'],
   ])('%s is refused with a sentence', (text, sentence) => {
     expect(parseThreshold(text)).toContain(sentence);
+  });
+});
+
+describe('cache and store metrics', () => {
+  const counts = (ok: number, missing: number) => ({ ...statistics, ok, missing });
+  const totals = { seconds: 2, cpuUs: 5000, receivedBytes: 3e6, sentBytes: 1e6 };
+  const sizes = { keys: 100, dataBytes: 13_000, freshDataBytes: 1000 };
+  const run = {
+    run: { end: 'completed', measuredSeconds: 2 },
+    config: {
+      operations: [
+        { name: 'lookup', operation: 'get' },
+        { name: 'field', command: 'HGET user:{key} name' },
+        { name: 'pop', command: 'LPOP {key}' },
+        { name: 'put' },
+        { name: 'delete' },
+      ],
+    },
+    total: counts(1000, 175),
+    operations: {
+      ...{ lookup: counts(300, 30), field: counts(100, 70), pop: counts(100, 25) },
+      ...{ put: counts(400, 0), delete: counts(100, 50) },
+    },
+    store: { totals: { ...totals, ...sizes } },
+  } as unknown as Results;
+
+  test.each([
+    ['hit_ratio', 0.75, '75%'],
+    ['lookup.hit_ratio', 0.9, '90%'],
+    ['pop.hit_ratio', 0.75, '75%'],
+    ['bytes_per_second', 2e6, '2 MB/s'],
+    ['store_cpu_us_per_op', 5, '5 µs'],
+    ['store_bytes_per_key', 120, '120 B'],
+  ])('%s is %d, and a threshold can quote its printed value', (name, value, text) => {
+    expect(metricValue(run, metric(name))).toBe(value);
+    expect(formatMetric(value, metric(name).statistic)).toBe(text);
+    expect(checkThreshold(run, threshold(`${name} <= ${text}`)).outcome).toBe('passed');
+    expect(checkThreshold(run, threshold(`${name} < ${text}`)).outcome).toBe('failed');
+  });
+
+  test.each<[string, object]>([
+    ['put.hit_ratio > 0%', {}],
+    ['hit_ratio > 0%', { config: { ...run.config, outcomes: { missing: 'ok' } } }],
+    ['bytes_per_second < 1GB/s', { store: undefined }],
+    ['store_cpu_us_per_op < 1ms', { store: { totals: { seconds: 2, cpuUs: 0 } } }],
+    ['store_bytes_per_key < 1kB', { store: { totals: { keys: 100, dataBytes: 13_000 } } }],
+    ['store_bytes_per_key < 1kB', { store: { totals: { ...sizes, keys: 0 } } }],
+  ])('%s is inconclusive without evidence', (text, changes) => {
+    expect(checkThreshold({ ...run, ...changes }, threshold(text))).toMatchObject({
+      outcome: 'inconclusive',
+      value: null,
+    });
+  });
+
+  test('the store has no metrics per operation', () => {
+    expect(parseMetric('get.store_cpu_us_per_op')).toContain('only for all operations together');
   });
 });
