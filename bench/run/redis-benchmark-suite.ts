@@ -1,11 +1,12 @@
 // Runs redis-benchmark's tests in sequence. Each is a separate run with its own folder, and one row in a
 // table that has redis-benchmark's columns.
 
+import { parseStoreSpec } from '../config/plan-store.js';
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
 import { isSupported, oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
-import { driverNameOf } from '../config/bench-plan.js';
+import { driverNameOf, startsStore } from '../config/bench-plan.js';
 import { readFlags, readLayer } from '../config/config-layer.js';
 import type { RunArguments } from '../config/flags.js';
 import type { ResolvedConfig } from '../config/resolved-config.js';
@@ -119,7 +120,9 @@ export async function prepareTests(
   if (missing.length > 0) note(`Skipping tests whose commands rkv does not support: ${missing.join(', ')}`);
   // Here a bare --preload loads each test's own data, rather than one record per key.
   const wantsData = settings.preload === true;
-  const isEmpty = wantsData || (isRkv && settings.endpoints === undefined);
+  const [store] = given.endpoint === undefined ? (settings.store ?? []) : [];
+  const isStarted = store === undefined ? isRkv && settings.endpoints === undefined : parseStoreSpec(store).type !== 'url';
+  const isEmpty = wantsData || isStarted;
   const prepared: PreparedTest[] = [];
   for (const test of left) {
     const { maxOperations: operations = operationsDefault, keyPrefix } = settings;
@@ -142,7 +145,7 @@ export async function prepareTests(
 
 /** Returns false if the store is unreachable. The run itself then reports that error. */
 async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
-  if (plan.driver !== 'redis') return false;
+  if (plan.driver !== 'redis' || startsStore(plan)) return false;
   const { isRedisCluster } = await import('../../drivers/redis.js');
   const { endpoints, timeoutMs, driverOptions: settings } = plan;
   return isRedisCluster({
