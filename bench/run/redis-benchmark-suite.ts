@@ -1,7 +1,6 @@
 // Runs redis-benchmark's tests in sequence. Each is a separate run with its own folder, and one row in a
 // table that has redis-benchmark's columns.
 
-import { parseStoreSpec } from '../config/plan-store.js';
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
 import { isSupported, oneLine } from '../../results/format.js';
@@ -9,6 +8,7 @@ import type { Results } from '../../results/schema.js';
 import { driverNameOf, startsStore } from '../config/bench-plan.js';
 import { readFlags, readLayer } from '../config/config-layer.js';
 import type { RunArguments } from '../config/flags.js';
+import { parseStoreSpec } from '../config/plan-store.js';
 import type { ResolvedConfig } from '../config/resolved-config.js';
 import {
   type ChosenTest,
@@ -121,7 +121,8 @@ export async function prepareTests(
   // Here a bare --preload loads each test's own data, rather than one record per key.
   const wantsData = settings.preload === true;
   const [store] = given.endpoint === undefined ? (settings.store ?? []) : [];
-  const isStarted = store === undefined ? isRkv && settings.endpoints === undefined : parseStoreSpec(store).type !== 'url';
+  const isStarted =
+    store === undefined ? isRkv && settings.endpoints === undefined : parseStoreSpec(store).type !== 'url';
   const isEmpty = wantsData || isStarted;
   const prepared: PreparedTest[] = [];
   for (const test of left) {

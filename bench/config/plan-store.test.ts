@@ -1,0 +1,55 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { ConfigurationError } from '../configuration-error.js';
+import { parseStoreSpec } from './plan-store.js';
+
+const runs = { seed: 38, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) };
+
+test.each<[string, object]>([
+  ['redis', { type: 'kind', kind: 'redis', label: 'redis', args: [] }],
+  ['io4=valkey --io-threads 4', { kind: 'valkey', label: 'io4', args: ['--io-threads', '4'] }],
+  ['redis --save "60 1" --x=\'\'', { label: 'redis', args: ['--save', '60 1', '--x='] }],
+  ['postgres -c fsync=off', { label: 'postgres', args: ['-c', 'fsync=off'] }],
+  ['new=./redis/src/valkey-server', { kind: 'valkey', label: 'new', program: './redis/src/valkey-server' }],
+  ['"/my builds/mariadbd"', { kind: 'mysql', label: 'mariadbd', program: '/my builds/mariadbd' }],
+  ['kvrocks.mjs --workers 2', { type: 'module', label: 'kvrocks', path: 'kvrocks.mjs' }],
+  ['prod=redis://db/?tls=true', { type: 'url', label: 'prod', url: 'redis://db/?tls=true' }],
+  ['redis://app:s3cret@db:6380/2', { type: 'url', label: 'redis://db:6380' }],
+  ['redis://app:s3cret', { type: 'url', label: 'redis' }],
+])('%s', (text, expected) => {
+  expect(parseStoreSpec(text)).toMatchObject(expected);
+});
+
+test.each([
+  ['reddis', 'did you mean "redis"'],
+  ['a=', 'names no store'],
+  ['redis --save "60', 'not closed'],
+  ['./server', 'defineStore'],
+  ['localhost:6379', 'needs a URL'],
+  ['redis://db --maxmemory 1gb', 'does not start'],
+])('%s is rejected', (text, message) => {
+  expect(() => parseStoreSpec(text)).toThrow(new RegExp(message, 'i'));
+});
+
+test('quoted arguments arrive unchanged', () => {
+  const quoted = (word: string): string => `'${word.replaceAll("'", `'"'"'`)}'`;
+  const property = fc.property(fc.array(fc.string()), (args) => {
+    expect(parseStoreSpec(['redis', ...args.map(quoted)].join(' ')).args).toEqual(args);
+  });
+  fc.assert(property, runs);
+});
+
+test('any text gives a label or a configuration error', () => {
+  const piece = fc.oneof(
+    fc.constantFrom('redis', '://', '=', ' ', '"', "'", '@', './', '.mjs', '\n'),
+    fc.string(),
+  );
+  const property = fc.property(fc.array(piece), (pieces) => {
+    try {
+      return parseStoreSpec(pieces.join('')).label !== '';
+    } catch (error) {
+      return error instanceof ConfigurationError;
+    }
+  });
+  fc.assert(property, runs);
+});

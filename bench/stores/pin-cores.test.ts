@@ -1,0 +1,27 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { isMainThread } from 'node:worker_threads';
+import { expect, test } from 'vitest';
+import { pinGenerator, splitCores } from './pin-cores.js';
+
+test('hardware threads of one core stay on one side, and each load thread gets a core', () => {
+  const cores = [0, 1, 2, 3, 4].map((cpu) => [cpu, cpu + 5]);
+  expect(splitCores(cores, 1)).toEqual({ generator: '0,5,1,6', store: '2,7,3,8,4,9' });
+  expect(splitCores(cores, 2)).toBeUndefined();
+  expect(splitCores(cores.slice(0, 3), 1)).toBeUndefined();
+});
+
+const canPin = isMainThread && availableParallelism() > 1 && spawnSync('taskset', ['-V']).status === 0;
+
+test.runIf(canPin)('the process is pinned until it is released', () => {
+  const allowed = () => /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'latin1'))![1];
+  const before = allowed();
+  const pinned = pinGenerator(1, (cores) => {
+    const [first, ...others] = cores.flat();
+    return { generator: `${first}`, store: others.join() };
+  })!;
+  const during = allowed();
+  pinned.release();
+  expect([during, allowed()]).toEqual([pinned.generator, before]);
+});

@@ -1,0 +1,154 @@
+// `--store` and the store's costs, checked against the store's own counters and against /proc.
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { Results } from '../../results/schema.js';
+import { type Metric, metricValue, parseMetric } from '../statistics/index.js';
+import { redisCli } from '../testing/redis-cluster.js';
+import { type StartedRun, startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { missingProgram, postgresMissing, redisMissing, startRedis } from '../testing/stores.js';
+
+const missing = redisMissing ?? postgresMissing ?? missingProgram('memcached', '-V');
+const metricOf = (results: Results, name: string) => metricValue(results, parseMetric(name) as Metric);
+
+/** Runs rkv with its own temporary folder, and then checks that nothing is left in it or running in it. */
+async function withRun<T>(flags: string[], use: (run: StartedRun, folder: string) => Promise<T>): Promise<T> {
+  return withFolder(async (folder) => {
+    const temporary = join(folder, 'tmp');
+    await mkdir(temporary);
+    await chmod(folder, 0o755);
+    const words = ['bench', 'run', '--no-charts', '--json', '--results', 'out', ...flags];
+    const run = startRkv(words, folder, { TMPDIR: temporary });
+    onTestFinished(() => void run.child.kill('SIGKILL'));
+    const result = await use(run, folder);
+    await run.ended;
+    const isClean = () =>
+      processesIn(temporary).length === 0 &&
+      readdirSync(temporary).every((name) => !name.startsWith('rkv-store'));
+    await until('the store and its folder to be gone', isClean);
+    return result;
+  });
+}
+
+function processesIn(folder: string): number[] {
+  const worksIn = (pid: string): boolean => {
+    try {
+      return readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
+    } catch {
+      return false;
+    }
+  };
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name) && worksIn(name))
+    .map(Number);
+}
+
+async function resultsOf(run: StartedRun): Promise<Results> {
+  const { code, stdout, stderr } = await run.ended;
+  expect(code, stderr).toBe(0);
+  return JSON.parse(stdout) as Results;
+}
+
+describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${missing ?? ''}`, () => {
+  test('a started Redis costs as much per key as one started by hand', async () => {
+    const keys = ['--key-generator', 'uniform_int:30000', '--preload', '--operations', 'get=1'];
+    const load = [...keys, '--workers', '50', '--connections', 'per-worker', '--max-operations', '2000'];
+    const store = 'mine=redis --maxmemory 64mb --masterauth s3cret';
+    const started = await withRun(['--store', store, ...load], resultsOf);
+    expect(started.store).toMatchObject({
+      ...{ label: 'mine', product: 'Redis', started: true },
+      settings: { persistence: 'none', memoryLimit: '64 MiB' },
+      // Each reply is `$100`, the value, and two line ends.
+      totals: { keys: 30_000, evictions: 0, sentBytes: 2000 * 108 },
+    });
+    expect(JSON.stringify(started)).not.toContain('s3cret');
+    expect(metricOf(started, 'hit_ratio')).toBe(1);
+
+    const redis = await startRedis();
+    onTestFinished(() => redis.stop());
+    const used = async () =>
+      Number(/used_memory:(\d+)/.exec(await redisCli(redis.port, 'INFO', 'memory'))![1]);
+    const fresh = await used();
+    const running = await withRun(['--store', `redis://127.0.0.1:${redis.port}`, ...load], resultsOf);
+    const perKey = ((await used()) - fresh) / 30_000;
+    expect(Math.abs(Number(metricOf(started, 'store_bytes_per_key')) / perKey - 1)).toBeLessThan(0.05);
+    expect(running.store).toMatchObject({ started: false, version: started.store!.version });
+    expect(metricOf(running, 'store_cpu_us_per_op')).toBeGreaterThan(0);
+    expect(metricOf(running, 'store_bytes_per_key')).toBeUndefined();
+  });
+
+  test('memcached is measured per window, and its totals leave out the warm-up', async () => {
+    const load = ['--operations', 'put=1', '--rate', '200', '--warm-up', '1s', '--duration', '1s'];
+    await withRun(['--store', 'memcached', ...load, '--report-interval', '250ms'], async (run, folder) => {
+      const { store, total } = await resultsOf(run);
+      const rows = await readFile(join(folder, 'out', 'current', 'measurements.csv'), 'utf8');
+      for (const metric of ['cpu', 'rss', 'keys', 'evictions']) expect(rows).toContain(`,store,${metric},`);
+      // A busy machine may read the edge of the phase too late, which leaves no total. Each reply is `STORED`.
+      expect((store!.totals?.sentBytes ?? 0) / 8).toBeLessThan(1.5 * total.ok);
+    });
+  });
+
+  test('a store that denies INFO still runs, and gets no more queries', async () => {
+    const redis = await startRedis();
+    onTestFinished(() => redis.stop());
+    await redisCli(redis.port, 'ACL', 'SETUSER', 'app', 'on', '>pw', '~*', '+get');
+    const load = ['--operations', 'get=1', '--rate', '100', '--duration', '1s', '--report-interval', '250ms'];
+    const results = await withRun(
+      ['--endpoint', `redis://app:pw@127.0.0.1:${redis.port}`, ...load],
+      resultsOf,
+    );
+    expect(results.total).toMatchObject({ ok: 100, failed: 0 });
+    expect(results.store).toMatchObject({ product: null, problem: expect.stringContaining('NOPERM') });
+    expect(await redisCli(redis.port, 'INFO', 'commandstats')).toMatch(/cmdstat_info:.*rejected_calls=1,/);
+  });
+
+  test('nothing survives kill -9 of rkv, even a paused PostgreSQL', async () => {
+    const flags = ['--store', 'postgres', '--rate', '10', '--fault', '100ms pause node1 50s'];
+    await withRun(flags, async (run, folder) => {
+      const isPaused = (pid: number) => /\) T /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
+      await until('the load', () => run.output().stderr.includes('started by rkv'), 60_000);
+      await until('the pause', () => {
+        const pids = processesIn(join(folder, 'tmp'));
+        return pids.length > 2 && pids.every(isPaused);
+      });
+      process.kill(-run.child.pid!, 'SIGKILL');
+    });
+  });
+
+  test('a killed store restarts on its port, and Ctrl-C stops it', async () => {
+    const flags = ['--store', 'redis', '--rate', '50', '--fault', '100ms kill node1 100ms'];
+    await withRun(flags, async (run, folder) => {
+      await until('the load', () => run.output().stderr.includes('started by rkv'));
+      const file = join(folder, 'out', 'current', 'measurements.csv');
+      await until(
+        'keys',
+        () => existsSync(file) && /,store,keys,count,[1-9]/.test(readFileSync(file, 'utf8')),
+      );
+      process.kill(-run.child.pid!, 'SIGINT');
+      const { faults, verdict } = JSON.parse((await run.ended).stdout) as Results;
+      expect(faults).toMatchObject([{ kind: 'kill', state: 'done' }]);
+      expect(verdict.reasons.join()).not.toContain('stopped');
+    });
+  });
+
+  test('a module can describe a store, and a failed start shows its log', async () => {
+    await withFolder(async (folder) => {
+      const module = join(folder, 'mine.mjs');
+      const args = "({ port, args }) => ['--port', String(port), '--bind', '127.0.0.1', ...args]";
+      await writeFile(
+        module,
+        `export default { name: 'Mine', program: 'redis-server', driver: 'redis', args: ${args} };`,
+      );
+      const { code, stderr } = await withRun(['--store', `${module} --no-such-flag 1`], (run) => run.ended);
+      expect([code, stderr]).toEqual([3, expect.stringMatching(/log ends with:.*no-such-flag/s)]);
+    });
+  });
+
+  test('a missing program is reported with its install command', async () => {
+    const example = new URL('../../docs/examples/store-kvrocks.mjs', import.meta.url).pathname;
+    const { code, stderr } = await startRkv(['bench', 'run', '--store', example], undefined, { PATH: '' })
+      .ended;
+    expect([code, stderr]).toEqual([3, expect.stringMatching(/kvrocks is not installed; .*conda install/)]);
+  });
+});
