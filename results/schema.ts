@@ -431,6 +431,8 @@ const configSchema = z.object({
       speed: z.number(),
       operations: z.number().int(),
       spanSeconds: z.number(),
+      /** The number of records that `--preload` wrote before the replay. */
+      preloaded: z.number().int().optional(),
     })
     .optional(),
   /** The named workload that the configuration came from. */

@@ -63,7 +63,7 @@ export const driversCommand: CommandModule<object, { json: boolean }> = {
     const drivers = await Promise.all(builtInDriverNames.map(driverFacts));
     const texts = drivers.map(
       ({ name, description, operations }) =>
-        `${name.padEnd(10)} ${description}\n${''.padEnd(10)} operations: ${operations.join(', ')}`,
+        `${name.padEnd(10)} ${description}\n${''.padEnd(10)} operations: ${operations.join(', ') || 'any name'}`,
     );
     console.log(json ? JSON.stringify(drivers, null, 2) : texts.join('\n'));
   },
@@ -92,7 +92,7 @@ function generatorEntry({ name, about, forms, example, aliases = [] }: AnyDefini
 
 async function driverEntry(driver: string): Promise<Entry> {
   const { name, description, operations, defaultEndpoint } = await driverFacts(driver);
-  const details = [`operations: ${operations.join(', ')}`];
+  const details = [`operations: ${operations.join(', ') || 'any name'}`];
   if (defaultEndpoint !== null) details.push(`default --endpoint ${defaultEndpoint}`);
   return { name, about: description, details };
 }

@@ -137,6 +137,19 @@ function textsWithoutSecrets(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, textsWithoutSecrets(one)]));
 }
 
-function traceFacts({ file, sha256, speed, entries }: PlannedTrace): NonNullable<Results['config']['trace']> {
-  return { file, sha256, speed, operations: entries.count, spanSeconds: entries.offsetUs.at(-1)! / 1e6 };
+function traceFacts({
+  file,
+  sha256,
+  speed,
+  entries,
+  preload,
+}: PlannedTrace): NonNullable<Results['config']['trace']> {
+  return {
+    file,
+    sha256,
+    speed,
+    operations: entries.count,
+    spanSeconds: entries.offsetUs.at(-1)! / 1e6,
+    ...(preload && { preloaded: preload.count }),
+  };
 }
