@@ -3,6 +3,7 @@
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
+import { writeHistory } from '../history/write-history.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
 import { keyLengthBytes, type OperationsReport, operationNumbers, valueMistakes } from '../load/load-plan.js';
@@ -10,13 +11,17 @@ import { auditorNumber, kindMistake } from '../load/operation-recorder.js';
 import type { LoadContext } from '../load/unmeasured-load.js';
 import {
   checkHistory,
+  corruptReadProof,
+  corruptValueId,
+  gapsIn,
   History,
+  type HistoryOperation,
   isEarlierValue,
   KeyNames,
   kindRead,
+  preloadSequenceFirst,
   runNumber,
   type Staleness,
-  sequencesMax,
   type Violation,
   type ViolationKind,
   ViolationList,
@@ -29,17 +34,22 @@ type VerificationResult = NonNullable<Results['verification']>;
 /** A violation with a printable key. */
 type NamedViolation = Omit<Violation, 'key'> & { readonly key: string };
 
+const interrupted = 'the run was interrupted';
+/** A history file has at most this many corrupt reads. One is enough to fail its check. */
+const corruptReadsMax = 1000;
+
 export class RunVerification {
   readonly #plan: PlannedVerification;
   readonly #history: History;
   readonly #mistakes = new ViolationList();
+  readonly #corruptReads: HistoryOperation[] = [];
   /** Set only when keys are identified by their bytes. */
   readonly #names: KeyNames | undefined;
   readonly #run = runNumber(performance.timeOrigin + performance.now());
   #sampledOneIn = 1;
   #unseenReads = 0;
   #startUs = 0;
-  #audit: VerificationResult['audit'] = { keys: 0, unread: 0, skipped: 'the run was interrupted' };
+  #audit: VerificationResult['audit'] = { keys: 0, unread: 0, skipped: interrupted };
 
   constructor(plan: PlannedVerification) {
     this.#plan = plan;
@@ -55,7 +65,7 @@ export class RunVerification {
   /** Makes a preload record its puts, so that they count as acknowledged writes. */
   preloadOptions(plan: BenchPlan): Pick<LoadContext, 'plan' | 'onOperations'> {
     return {
-      plan: this.scoped(plan, sequencesMax / 2),
+      plan: this.scoped(plan, preloadSequenceFirst),
       onOperations: (report) => {
         // The preload's workers are not the run's workers, although they have the same numbers.
         for (let at = 0; at < report.records.length; at += operationNumbers)
@@ -81,8 +91,9 @@ export class RunVerification {
       const value = records[at + 3]!;
       const callUs = records[at + 4]! - this.#startUs;
       const returnUs = records[at + 5]! - this.#startUs;
-      if (kind === kindMistake) this.#noteMistake(key, value, returnUs);
-      else this.#history.add({ kind, worker: records[at + 1]!, key, value, callUs, returnUs });
+      const operation = { kind, worker: records[at + 1]!, key, value, callUs, returnUs };
+      if (kind === kindMistake) this.#noteCorruptRead(operation);
+      else this.#history.add(operation);
       if (names === undefined) continue;
       const nameEnd = nameAt + keyLengthBytes + names.readUInt32BE(nameAt);
       if (this.#history.isRecorded(key))
@@ -135,6 +146,10 @@ export class RunVerification {
     const corrupt = this.#mistakes.counts.corrupt + found.counts.corrupt;
     const counts: Record<ViolationKind, number> = { ...found.counts, corrupt };
     const { staleness, reads, writes, keys, sampledOneIn, evidence } = found;
+    const proofs = [...found.proofs, ...this.#mistakes.proofs]
+      .sort((a, b) => a.atSeconds - b.atSeconds)
+      .filter(({ kind }, i, all) => all.findIndex((one) => one.kind === kind) === i)
+      .map(({ kind, key, sentence, operations }) => ({ kind, key: this.#nameOf(key), sentence, operations }));
     const verification: VerificationResult = {
       keys,
       reads,
@@ -145,12 +160,28 @@ export class RunVerification {
       evidence: { ...evidence, collidingKeys: skip.size },
       audit: this.#audit,
       violations: counts,
+      ...(proofs.length > 0 && { proofs }),
       expected: [...this.#plan.expect],
       broken: this.#plan.expect.filter((one) => violationsOf(one, counts).length > 0),
       staleness: stalenessOf(staleness, reads),
     };
     const violations = [...found.examples, ...this.#mistakes.kept].sort((a, b) => a.atSeconds - b.atSeconds);
     return { verification, violations: violations.map((one) => ({ ...one, key: this.#nameOf(one.key) })) };
+  }
+
+  /** Writes the history as JSON Lines. Call it after `finish`, with the result. Throws the file system's error. */
+  writeHistory(path: string, verification: VerificationResult): void {
+    const history = this.#history;
+    for (const read of this.#corruptReads.splice(0)) history.add(read);
+    const { skipped } = verification.audit;
+    const gaps = gapsIn('linearizable', verification);
+    if (skipped === interrupted) gaps.unshift(skipped);
+    writeHistory(path, {
+      history,
+      auditor: auditorNumber,
+      nameOf: (key) => (this.#names?.mixed.has(key) === true ? undefined : this.#nameOf(key)),
+      incomplete: gaps.length > 0 ? gaps.join('; ') : undefined,
+    });
   }
 
   /** Formats a key, escaping unprintable bytes as \xNN. */
@@ -177,9 +208,13 @@ export class RunVerification {
     return keys;
   }
 
-  #noteMistake(key: number, mistake: number, returnUs: number): void {
-    const detail = (): string => `a read returned ${corruptions[valueMistakes[mistake]!]}`;
-    this.#mistakes.add('corrupt', key, returnUs / 1e6, detail);
+  #noteCorruptRead(record: HistoryOperation): void {
+    const { key, value, returnUs } = record;
+    const what = corruptions[valueMistakes[value]!];
+    const read = { ...record, kind: kindRead, value: corruptValueId };
+    if (this.#corruptReads.length < corruptReadsMax) this.#corruptReads.push(read);
+    this.#mistakes.add('corrupt', key, returnUs / 1e6, () => `a read returned ${what}`);
+    this.#mistakes.prove('corrupt', key, returnUs / 1e6, () => corruptReadProof(read, what, auditorNumber));
   }
 }
 

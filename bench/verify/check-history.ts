@@ -12,8 +12,10 @@ import {
   kindRead,
 } from './history.js';
 import { initialValue, KeyWrites } from './key-writes.js';
-import { isLinearizable } from './linearize.js';
+import { firstUnplaceable } from './linearize.js';
+import { type ProofBody, Prover } from './proof.js';
 import { type CheckedHistory, type ViolationKind, ViolationList } from './verification.js';
+import { zoneConflict } from './zone-conflict.js';
 
 /** Newer versions are counted up to this number. */
 const versionsBehindMax = 1000;
@@ -46,18 +48,23 @@ class Check {
   readonly #newer = new NewerWrites();
   readonly #violations = new ViolationList();
   readonly #staleness = { staleReads: 0, agesMs: [] as number[], versionsBehind: [] as number[] };
-  /** The value of the current key that each worker last read and last wrote. */
+  /** The value of the current key that each worker last read and last wrote, and the index of that read. */
   readonly #seen = new Map<number, number>();
+  readonly #seenAt: number[] = [];
   readonly #written = new Map<number, number>();
   readonly #readers = new Set<number>();
   readonly #evidence = { intactReads: 0, readsAfterOwnWrite: 0, repeatedReads: 0 };
   readonly #unexplained: { key: number; atSeconds: number }[] = [];
+  /** Holds the proof for the unexplained values, in case they turn out to be corrupt. */
+  readonly #suspected = new ViolationList();
   #reads = 0;
   #writeCount = 0;
   readonly #operations = new KeyOperations();
+  readonly #prover: Prover;
 
   constructor({ auditor }: CheckOptions) {
     this.#auditor = auditor;
+    this.#prover = new Prover(this.#operations, auditor);
   }
 
   found(): Omit<CheckedHistory, 'keys' | 'sampledOneIn'> {
@@ -65,12 +72,15 @@ class Check {
     const mangled = this.#evidence.intactReads === 0 ? this.#unexplained.splice(0) : [];
     for (const { key, atSeconds } of mangled)
       this.#violations.add('corrupt', key, atSeconds, () => 'a read returned other bytes than were written');
+    for (const proof of mangled.length > 0 ? this.#suspected.proofs : [])
+      this.#violations.prove('corrupt', proof.key, proof.atSeconds, () => proof);
     return {
       reads: this.#reads,
       writes: this.#writeCount,
       evidence: { ...this.#evidence, unexplainedKeys: this.#unexplained.length },
       counts: this.#violations.counts,
       examples: this.#violations.kept,
+      proofs: this.#violations.proofs,
       staleness: this.#staleness,
     };
   }
@@ -82,7 +92,11 @@ class Check {
     let hasPhantom = false;
     writes.load(operations, (operation, mistake) => {
       hasPhantom = true;
-      this.#violation('phantom', operation, `a read saw a value that was ${mistake}`);
+      this.#violation('phantom', operation, `a read saw a value that was ${mistake}`, () => {
+        const write =
+          mistake === 'never written' ? -1 : writes.writeAt[writes.numberOf(operations.value[operation]!)]!;
+        return this.#prover.phantom(operation, write, writes.lastAt[initialValue]!);
+      });
     });
     this.#reads += operations.reads;
     this.#writeCount += operations.count - operations.reads;
@@ -91,11 +105,10 @@ class Check {
     if (hasPhantom) return;
     this.#noteUnexplainedValue();
     // Zones alone cannot decide when a read that found nothing may have seen any of several deletes.
-    if (this.#hasConflict() || writes.isExact || isLinearizable(operations)) return;
-    this.#violation(
-      'not-linearizable',
-      operations.count - 1,
-      'no order of its operations explains its reads',
+    const stuck = this.#hasConflict() || writes.isExact ? undefined : firstUnplaceable(operations);
+    if (stuck === undefined) return;
+    this.#violation('not-linearizable', stuck, 'no order of its operations explains its reads', () =>
+      this.#prover.unexplained(stuck, 'which no order of the writes and deletes explains'),
     );
   }
 
@@ -103,12 +116,19 @@ class Check {
     const writes = this.#writes;
     const conflict = zoneConflict(writes);
     if (conflict === undefined) return false;
-    const [first, second] = conflict;
+    const { older, newer, readAt } = conflict;
     // Report the conflict at the time when both values had been observed or written.
-    const us = Math.max(writes.last[first]!, writes.last[second]!);
+    const us = Math.max(writes.last[older]!, writes.last[newer]!);
     const detail = (): string =>
-      `${describe(writes, first)} and ${describe(writes, second)} have no possible order`;
+      `${describe(writes, older)} and ${describe(writes, newer)} have no possible order`;
     this.#violations.add('not-linearizable', this.#operations.key, us / 1e6, detail);
+    this.#violations.prove('not-linearizable', this.#operations.key, us / 1e6, () => {
+      const { writeAt, firstAt, lastAt } = writes;
+      // Two values that both predate the run have no first operation, so their reads show the conflict.
+      const newerAt = firstAt[newer]! < 0 ? lastAt[newer]! : firstAt[newer]!;
+      const order = [writeAt[older]!, firstAt[older]!, writeAt[newer]!, lastAt[newer]!];
+      return this.#prover.outdated(readAt, newerAt, order);
+    });
     return true;
   }
 
@@ -124,8 +144,16 @@ class Check {
       if (!isForeignValue(value[at]!)) continue;
       if (callUs[at]! <= acknowledgedUs) return;
       if (value[at] === foreignValueId(0))
-        this.#violation('corrupt', at, 'a read returned an empty value after an acknowledged write');
-      else this.#unexplained.push({ key, atSeconds: returnUs[at]! / 1e6 });
+        this.#violation('corrupt', at, 'a read returned an empty value after an acknowledged write', () =>
+          this.#prover.unexplained(at, 'which is an empty value that nobody wrote'),
+        );
+      else {
+        const atSeconds = returnUs[at]! / 1e6;
+        this.#unexplained.push({ key, atSeconds });
+        this.#suspected.prove('corrupt', key, atSeconds, () =>
+          this.#prover.unexplained(at, 'which differs from the bytes that were written'),
+        );
+      }
       return;
     }
   }
@@ -167,12 +195,21 @@ class Check {
         'read-your-writes',
         at,
         `worker ${session} read something older than what it had written`,
+        () => this.#outdated(at, seen, own, writes.writeAt[own]!),
       );
     const before = this.#seen.get(session);
     if (before !== undefined && this.#isOlder(seen, before))
-      this.#violation('monotonic-reads', at, `worker ${session} read something older than what it had read`);
+      this.#violation(
+        'monotonic-reads',
+        at,
+        `worker ${session} read something older than what it had read`,
+        () => this.#outdated(at, seen, before, this.#seenAt[session]!),
+      );
     // A read that may have seen any of several deletes does not constrain later reads.
-    if (!isAmbiguous) this.#seen.set(session, seen);
+    if (!isAmbiguous) {
+      this.#seen.set(session, seen);
+      this.#seenAt[session] = at;
+    }
     const overtakenUs = this.#newer.overtakenAtUs(seen);
     if (overtakenUs >= callUs[at]!) {
       if (seen === writes.absent && session === this.#auditor) this.#vanished(at);
@@ -197,18 +234,31 @@ class Check {
     };
     // Preloaded records were acknowledged before the run started.
     this.#violations.add('lost-write', key, Math.max(0, overtakenUs) / 1e6, detail);
+    this.#violations.prove('lost-write', key, overtakenUs / 1e6, () => {
+      const writes = this.#writes;
+      const newer = writes.return.findIndex((us, value) => us === overtakenUs && this.#isOlder(seen, value));
+      return this.#outdated(at, seen, newer, writes.writeAt[newer]!);
+    });
   }
 
   /** Reports the first read that no longer found the value. The exact time when it vanished is unknown. */
   #vanished(auditAt: number): void {
-    const { kind, value, returnUs } = this.#operations;
+    const { count, kind, value } = this.#operations;
     let at = auditAt;
     // Earlier reads that found nothing do not count if a later one found the value again.
     for (let i = auditAt - 1; i >= 0 && !isEarlierValue(value[i]!); i--)
       if (kind[i] === kindRead && isNothing(value[i]!)) at = i;
-    const detail = (): string =>
+    const detail =
       'the key held a value from before the run, which the run neither replaced nor deleted, and at the end it held nothing: the value was lost, expired or evicted';
-    this.#violations.add('vanished', this.#operations.key, returnUs[at]! / 1e6, detail);
+    this.#violation('vanished', at, detail, () =>
+      this.#prover.outdated(at, value.subarray(0, count).findLastIndex(isEarlierValue), []),
+    );
+  }
+
+  /** Proves that the read `at` returned the value `older` after the operation `newerAt` had shown the value `newer`. */
+  #outdated(at: number, older: number, newer: number, newerAt: number): ProofBody {
+    const { writeAt } = this.#writes;
+    return this.#prover.outdated(at, newerAt, [writeAt[older]!, writeAt[newer]!]);
   }
 
   #stale(seen: number, callUs: number, overtakenUs: number): void {
@@ -225,10 +275,11 @@ class Check {
     return a !== b && this.#writes.return[a]! < this.#writes.call[b]!;
   }
 
-  #violation(kind: ViolationKind, operation: number, detail: string): void {
+  #violation(kind: ViolationKind, operation: number, detail: string, prove: () => ProofBody): void {
     const { key, returnUs, callUs } = this.#operations;
     const us = Number.isFinite(returnUs[operation]) ? returnUs[operation]! : callUs[operation]!;
     this.#violations.add(kind, key, us / 1e6, () => detail);
+    this.#violations.prove(kind, key, us / 1e6, prove);
   }
 }
 
@@ -237,44 +288,6 @@ function describe(writes: KeyWrites, value: number): string {
   if (writes.call[value] === Number.NEGATIVE_INFINITY) return 'a read that found nothing';
   if (writes.call[value]! < 0) return 'the preloaded value';
   return `the write at ${(writes.call[value]! / 1e6).toFixed(6)} s`;
-}
-
-/**
- * Two values of which neither can come first; undefined if the key's history is linearizable. No search is needed, as
- * no value is written twice (Gibbons and Korach, Testing Shared Memories, 1997). The operations on one value must
- * take effect together. Let f be the first return among them, and s the last call. If f < s, the time from f to s
- * belongs to this value alone (a forward zone); otherwise any time from s to f suits all of them (a backward zone).
- * The history is linearizable if no read comes before its write, no two forward zones overlap, and no backward zone
- * is within a forward one. O(n log n); equal times count as concurrent.
- */
-function zoneConflict(writes: KeyWrites): readonly [number, number] | undefined {
-  const { first, last, count } = writes;
-  const forward: number[] = [];
-  for (let value = 0; value < count; value++)
-    if (writes.isCertain(value) && first[value]! < last[value]!) forward.push(value);
-  if (forward.length === 0) return undefined;
-  forward.sort((a, b) => first[a]! - first[b]!);
-  for (let i = 1; i < forward.length; i++) {
-    const [before, zone] = [forward[i - 1]!, forward[i]!];
-    if (first[zone]! < last[before]!) return [before, zone];
-  }
-  for (let value = initialValue; value < count; value++) {
-    if (!writes.isCertain(value) || first[value]! < last[value]!) continue;
-    const around = lastBefore(forward, first, last[value]!);
-    if (around !== undefined && first[value]! < last[around]!) return [around, value];
-  }
-  return undefined;
-}
-
-/** The last forward zone that begins before a time. Zones are disjoint here, so no other can contain it. */
-function lastBefore(forward: readonly number[], first: Float64Array, time: number): number | undefined {
-  let [low, high] = [0, forward.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (first[forward[middle]!]! < time) low = middle + 1;
-    else high = middle;
-  }
-  return forward[low - 1];
 }
 
 /**

@@ -68,7 +68,7 @@ function evidenceFor(guarantee: Guarantee, { audit, evidence, reads, writes }: V
 }
 
 /** Lists what went unchecked. Any of it could hide a violation. */
-function gapsIn(guarantee: Guarantee, verification: Verification): string[] {
+export function gapsIn(guarantee: Guarantee, verification: Verification): string[] {
   const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence } = verification;
   const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
   const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};

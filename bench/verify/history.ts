@@ -39,7 +39,27 @@ export function isEarlierValue(id: number): boolean {
 }
 
 /** An upper bound on the number of puts by one worker. */
-export const sequencesMax = 2 ** 36;
+const sequencesMax = 2 ** 36;
+
+/** The preload numbers its writes from here, so that they differ from those of the run. */
+export const preloadSequenceFirst = sequencesMax / 2;
+
+/** Stands for a damaged value in a history file. No put has this id, because no worker has this number. */
+export const corruptValueId = valueId(0x1_0000, 0);
+
+/**
+ * Names a value in reports and history files: `v3.7` is the seventh put of client 3, `p3.7` is from the preload, and
+ * `old3.7` is from an earlier run. A value without rkv's header is named after its CRC-32.
+ */
+export function valueName(id: number): string {
+  if (id === corruptValueId) return 'corrupt';
+  if (isForeignValue(id)) return `crc-${(foreignValueId(0) - id).toString(16).padStart(8, '0')}`;
+  const own = id < 0 ? -2 - id : id;
+  const sequence = own % sequencesMax;
+  const isPreloaded = sequence >= preloadSequenceFirst;
+  const prefix = id < 0 ? `old${isPreloaded ? '-p' : ''}` : isPreloaded ? 'p' : 'v';
+  return `${prefix}${Math.floor(own / sequencesMax)}.${sequence % preloadSequenceFirst}`;
+}
 
 /** Ids below this belong to deletes. */
 const deletesBelow = -2 - 2 ** 52;
@@ -224,8 +244,7 @@ export class KeyOperations {
   /** Copies the operations `order[from..to)`, which must have the same key. */
   take(history: History, order: Int32Array, from: number, to: number): this {
     const count = to - from;
-    if (count > this.kind.length) this.#makeRoom(2 ** Math.ceil(Math.log2(count)));
-    this.count = count;
+    this.resize(count);
     this.reads = 0;
     this.key = history.key[order[from]!]!;
     for (let i = 0; i < count; i++) {
@@ -239,6 +258,12 @@ export class KeyOperations {
       this.returnUs[i] = history.returnUs[at]!;
     }
     return this;
+  }
+
+  /** Sets the number of operations, which the caller then fills in. */
+  resize(count: number): void {
+    if (count > this.kind.length) this.#makeRoom(2 ** Math.ceil(Math.log2(count)));
+    this.count = count;
   }
 
   #makeRoom(capacity: number): void {

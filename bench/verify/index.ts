@@ -1,21 +1,27 @@
 /** Verification: self-identifying values, the history of reads and writes, and the checks on it. */
 export { type CheckOptions, checkHistory } from './check-history.js';
-export { guaranteeChecks } from './guarantee-checks.js';
+export { checkRegister } from './check-register.js';
+export { gapsIn, guaranteeChecks } from './guarantee-checks.js';
 export {
+  corruptValueId,
   earlierValueId,
   foreignValueId,
   History,
   type HistoryOperation,
   isEarlierValue,
+  isNothing,
   kindDelete,
   kindPut,
   kindRead,
   namedDeleteId,
+  preloadSequenceFirst,
   revisionId,
   sawNothing,
-  sequencesMax,
   valueId,
+  valueName,
 } from './history.js';
+export { clientName, corruptReadProof } from './proof.js';
+export { type RegisterOperation, searchStepsMax } from './search-order.js';
 export {
   type Checksum,
   hashKey,

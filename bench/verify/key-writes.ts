@@ -35,6 +35,10 @@ export class KeyWrites {
   first = new Float64Array(64);
   last = new Float64Array(64);
   reads = new Int32Array(64);
+  /** For each value: the indices of its write and of the operations at `first` and `last`, or -1 if there is none. */
+  writeAt = new Int32Array(64);
+  firstAt = new Int32Array(64);
+  lastAt = new Int32Array(64);
   /**
    * The id that the first read of the initial value returned: nothing, or a value from before the run. NaN
    * until that read.
@@ -67,7 +71,7 @@ export class KeyWrites {
       this.#firstsUntilUs = Math.min(this.#firstsUntilUs, returnUs[at]!);
       const times = { callUs: callUs[at]!, returnUs: returnUs[at]! };
       const id = value[at]!;
-      const number = this.#add(times.callUs, times.returnUs);
+      const number = this.#add(times.callUs, times.returnUs, at);
       if (kind[at] !== kindPut) this.#deletes.add(at, number, id, times);
       if (id !== sawNothing && !isRevision(id)) this.#numbers.set(id, number);
     }
@@ -77,6 +81,8 @@ export class KeyWrites {
       if (number < 0) onMistake(at, 'never written');
       else if (returnUs[at]! < this.call[number]!) onMistake(at, 'read before it was written');
       else {
+        if (returnUs[at]! < this.first[number]!) this.firstAt[number] = at;
+        if (callUs[at]! > this.last[number]!) this.lastAt[number] = at;
         this.first[number] = Math.min(this.first[number]!, returnUs[at]!);
         this.last[number] = Math.max(this.last[number]!, callUs[at]!);
         this.reads[number]! += 1;
@@ -156,7 +162,7 @@ export class KeyWrites {
     return this.return[number] !== Number.POSITIVE_INFINITY || this.reads[number]! > 0;
   }
 
-  #add(call: number, returned: number): number {
+  #add(call: number, returned: number, at = -1): number {
     const number = this.count++;
     if (number === this.call.length) this.#grow();
     this.call[number] = call;
@@ -164,6 +170,9 @@ export class KeyWrites {
     this.first[number] = returned;
     this.last[number] = call;
     this.reads[number] = 0;
+    this.writeAt[number] = at;
+    this.firstAt[number] = at;
+    this.lastAt[number] = at;
     return number;
   }
 
@@ -177,9 +186,11 @@ export class KeyWrites {
     this.return = larger(this.return);
     this.first = larger(this.first);
     this.last = larger(this.last);
-    const reads = new Int32Array(this.reads.length * 2);
-    reads.set(this.reads);
-    this.reads = reads;
+    for (const name of ['reads', 'writeAt', 'firstAt', 'lastAt'] as const) {
+      const array = new Int32Array(this.call.length);
+      array.set(this[name]);
+      this[name] = array;
+    }
   }
 }
 

@@ -13,6 +13,8 @@ interface Item {
   readonly kind: 'block' | 'delete' | 'miss';
   /** The latest call of its operations. In a block this can be later than `returnUs`. */
   callUs: number;
+  /** The index of the operation with that call. */
+  lastAt: number;
   /** The earliest return of its operations: its deadline. */
   returnUs: number;
   isPlaced: boolean;
@@ -21,11 +23,14 @@ interface Item {
   next: Item | undefined;
 }
 
-/** Requires a history without phantoms: each read value was written no later than the read, or is the initial value. */
-export function isLinearizable(operations: KeyOperations): boolean {
+/**
+ * Returns the index of the operation at which no order can continue, or undefined if the history is linearizable. It must
+ * have no phantoms: each read value was written no later than the read, or is the initial value.
+ */
+export function firstUnplaceable(operations: KeyOperations): number | undefined {
   const { items, initial, unknownDeletesUs } = itemsOf(operations);
   const unplaced = new UnplacedItems(items);
-  if (initial !== undefined && initial.callUs > unplaced.deadlineUs) return false;
+  if (initial !== undefined && initial.callUs > unplaced.deadlineUs) return initial.lastAt;
   const byCall = items.toSorted((a, b) => a.callUs - b.callUs);
   const ready: Record<Item['kind'], Item[]> = { block: [], delete: [], miss: [] };
   let called = 0;
@@ -45,10 +50,10 @@ export function isLinearizable(operations: KeyOperations): boolean {
     if (item !== undefined) unplaced.remove(item);
     else if (ready.miss.length > 0 && (unknownDeletesUs[unknownUsed] ?? Infinity) <= first.returnUs)
       unknownUsed++;
-    else return false;
+    else return first.lastAt;
     isEmpty = item?.kind !== 'block';
   }
-  return true;
+  return undefined;
 }
 
 function itemsOf({ count, kind, value, callUs, returnUs }: KeyOperations) {
@@ -59,6 +64,7 @@ function itemsOf({ count, kind, value, callUs, returnUs }: KeyOperations) {
   const itemAt = (at: number, itemKind: Item['kind']): Item => ({
     kind: itemKind,
     callUs: callUs[at]!,
+    lastAt: at,
     returnUs: returnUs[at]!,
     isPlaced: false,
     previous: undefined,
@@ -71,7 +77,8 @@ function itemsOf({ count, kind, value, callUs, returnUs }: KeyOperations) {
     else if (kind[at] !== kindPut && isNothing(id)) items.push(itemAt(at, 'miss'));
     else {
       const block = blocks.get(id) ?? itemAt(at, 'block');
-      block.callUs = Math.max(block.callUs, callUs[at]!);
+      block.callUs = callUs[at]!;
+      block.lastAt = at;
       block.returnUs = Math.min(block.returnUs, returnUs[at]!);
       blocks.set(id, block);
       if (isEarlierValue(id)) initial = block;

@@ -1,5 +1,6 @@
 // The kinds of violation that a verified run can find, and the guarantees that each of them breaks.
 import type { Verification } from '../../results/schema.js';
+import type { ProofBody } from './proof.js';
 
 /**
  * - phantom: a read returned a value that was never written, or not yet.
@@ -31,6 +32,9 @@ export interface Violation {
   readonly detail: string;
 }
 
+/** The earliest violation of a kind, with the operations that show it. */
+export interface ProvenViolation extends Omit<Violation, 'detail'>, ProofBody {}
+
 export interface Staleness {
   /** Reads that returned a value, or nothing, although a newer write had been acknowledged before they began. */
   staleReads: number;
@@ -50,6 +54,7 @@ export interface CheckedHistory {
   readonly counts: Readonly<Record<ViolationKind, number>>;
   /** The first violations of each kind, and later ones up to one per tenth of a second. */
   readonly examples: readonly Violation[];
+  readonly proofs: readonly ProvenViolation[];
   readonly staleness: Staleness;
 }
 
@@ -107,6 +112,7 @@ const perTenthMax = 1000;
 export class ViolationList {
   readonly counts: Record<ViolationKind, number>;
   readonly #kept: Violation[] = [];
+  readonly #proofs = new Map<ViolationKind, ProvenViolation>();
   readonly #tenths = new Map<ViolationKind, Set<number>>();
 
   constructor() {
@@ -127,6 +133,16 @@ export class ViolationList {
     if (!isFirst && (tenths.has(tenth) || tenths.size >= perTenthMax)) return;
     tenths.add(tenth);
     this.#kept.push({ kind, key, atSeconds, detail: detail() });
+  }
+
+  /** Keeps a violation's proof if it is the earliest of its kind so far. Only then is `prove` called. */
+  prove(kind: ViolationKind, key: number, atSeconds: number, prove: () => ProofBody): void {
+    if (atSeconds < (this.#proofs.get(kind)?.atSeconds ?? Infinity))
+      this.#proofs.set(kind, { kind, key, atSeconds, ...prove() });
+  }
+
+  get proofs(): ProvenViolation[] {
+    return [...this.#proofs.values()];
   }
 
   /** The kept violations in time order. */

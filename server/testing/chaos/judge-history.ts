@@ -2,7 +2,7 @@
  * Checks a history, key by key, against the guarantees of its requests' consistency level. It uses no
  * knowledge of servers, clients or faults beyond the history itself.
  */
-import { linearizableMistake, type RegisterOperation } from '../linearizable.js';
+import { linearizabilityViolation, type RegisterOperation } from '../linearizable.js';
 import {
   type Circumstance,
   type HistoryOperation,
@@ -41,7 +41,7 @@ export function judgeKey(operations: readonly HistoryOperation[]): string[] {
     operations.some(({ consistency }) => consistency === promised),
   )!;
   violations.push(...newestWriteMistakes(operations, weakest));
-  const mistake = weakest === 'atomic' ? linearizableMistake(registerHistory(operations)) : undefined;
+  const mistake = weakest === 'atomic' ? linearizabilityViolation(registerHistory(operations)) : undefined;
   if (mistake !== undefined) violations.push(`its requests are not linearizable: ${mistake}`);
   return violations;
 }

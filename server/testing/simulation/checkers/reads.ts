@@ -4,7 +4,7 @@
  */
 import type { Consistency } from '../../../coordinator/index.js';
 import { maxSkewMsDefault } from '../../../storage/index.js';
-import { linearizableMistake, type RegisterOperation, searchLinearizable } from '../../linearizable.js';
+import { linearizabilityViolation, type RegisterOperation } from '../../linearizable.js';
 import { ClientConnection } from '../cluster/client-connection.js';
 import { type LastDisturbed, still } from '../cluster/disturbances.js';
 import type { VersionText } from '../cluster/observation.js';
@@ -146,9 +146,6 @@ function excusesOf({ loss, removal, move, absence }: LastDisturbed, consistency:
   return excuses;
 }
 
-/** A history with deletes requires a search. Longer histories are skipped and count as unknown. */
-const searchedMax = 400;
-
 /**
  * C3: with atomic requests each key is a linearizable register. Some order of its operations, each between its call and
  * its return, explains all replies.
@@ -186,8 +183,8 @@ export const linearizable: CheckerSpec = {
           const now = observation.tick();
           if (read?.startsWith('-') !== true)
             history.push({ kind: 'read', value: read, call: now, return: observation.tick() });
-          const mistake = mistakeOf(history);
-          if (mistake !== undefined) report(`${key}: ${mistake}`, excuse());
+          const violation = linearizabilityViolation(history);
+          if (violation !== undefined) report(`${key}: ${violation}`, excuse());
           histories.set(key, heritage(history, read, now));
         }
         beganAt = observation.tick();
@@ -207,13 +204,6 @@ function heritage(
   const open = history.filter((operation) => operation.return === Number.POSITIVE_INFINITY);
   if (value === undefined) return open;
   return [{ kind: 'write', value, call: now, return: now }, ...open.filter((write) => write.value !== value)];
-}
-
-function mistakeOf(history: readonly RegisterOperation[]): string | undefined {
-  const hasDeletes = history.some(({ kind, value }) => kind === 'write' && value === undefined);
-  if (!hasDeletes) return linearizableMistake(history);
-  if (history.length > searchedMax || searchLinearizable(history) !== false) return undefined;
-  return 'no order of its operations explains their replies';
 }
 
 /** C2, C12: no get returns a value that was never written to the key, or whose write definitely failed. */

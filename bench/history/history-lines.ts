@@ -1,0 +1,85 @@
+// Formats the history of a verified run as JSON Lines with Jepsen's fields. See docs/reference/history-format.md.
+import { clientName, type History, isEarlierValue, isNothing, kindRead, valueName } from '../verify/index.js';
+
+export interface RecordedRun {
+  readonly history: History;
+  /** The worker number of the preload and of the final reads. */
+  readonly auditor: number;
+  /** Returns a key's name, or undefined to leave the key out. */
+  nameOf(key: number): string | undefined;
+  /** Why the history cannot show that the run was linearizable, if it cannot. */
+  readonly incomplete: string | undefined;
+}
+
+/** Yields the events in time order, without line endings. */
+export function* historyLines(run: RecordedRun): Generator<string> {
+  const { history, auditor, nameOf, incomplete } = run;
+  const { count, kind, worker, key, value, callUs, returnUs } = history;
+  const calls = Int32Array.from({ length: count }, (_, at) => at).sort((a, b) => callUs[a]! - callUs[b]!);
+  const returns = calls.filter((at) => returnUs[at]! < Infinity).sort((a, b) => returnUs[a]! - returnUs[b]!);
+  const processes = new Processes();
+  const processOf = new Int32Array(count);
+  const eventAt = (at: number, type: string, us: number): string => {
+    const isRead = kind[at] === kindRead;
+    const hasValue = !isNothing(value[at]!) && !(isRead && type === 'invoke');
+    return JSON.stringify({
+      process: processOf[at],
+      type,
+      f: isRead ? 'read' : 'write',
+      value: hasValue ? valueName(value[at]!) : null,
+      key: nameOf(key[at]!),
+      time: Math.round(us * 1000),
+      client: clientName(worker[at]!, kind[at]!, auditor),
+    });
+  };
+  if (incomplete !== undefined)
+    yield JSON.stringify({ process: 'nemesis', type: 'info', f: 'incomplete', value: incomplete });
+  yield* initialWrites(run, calls, processes.take(-1));
+  for (let called = 0, returned = 0; called < count || returned < returns.length; ) {
+    // At equal times the call goes first, because the run's own check treats such operations as concurrent.
+    const isCall =
+      called < count && callUs[calls[called]!]! <= (returnUs[returns[returned] ?? -1] ?? Infinity);
+    const at = isCall ? calls[called++]! : returns[returned++]!;
+    if (nameOf(key[at]!) === undefined) continue;
+    if (isCall) {
+      processOf[at] = processes.take(worker[at]!);
+      yield eventAt(at, 'invoke', callUs[at]!);
+      // The process is never released, because a process must not continue after `info`.
+      if (returnUs[at] === Infinity) yield eventAt(at, 'info', callUs[at]!);
+    } else {
+      yield eventAt(at, 'ok', returnUs[at]!);
+      processes.release(worker[at]!, processOf[at]!);
+    }
+  }
+}
+
+/** A register starts empty, so the first value from before the run that a key showed is written before everything else. */
+function* initialWrites(
+  { history, nameOf }: RecordedRun,
+  calls: Int32Array,
+  process: number,
+): Generator<string> {
+  const time = Math.round(history.callUs[calls[0] ?? 0]! * 1000);
+  const written = new Set<number>();
+  for (const at of calls) {
+    if (!isEarlierValue(history.value[at]!) || written.has(history.key[at]!)) continue;
+    written.add(history.key[at]!);
+    const [key, value] = [nameOf(history.key[at]!), valueName(history.value[at]!)];
+    for (const type of key === undefined ? [] : ['invoke', 'ok'])
+      yield JSON.stringify({ process, type, f: 'write', value, key, time, client: 'before the run' });
+  }
+}
+
+/** Numbers the processes. A process belongs to one worker and has at most one operation in flight. */
+class Processes {
+  readonly #idle = new Map<number, number[]>();
+  #count = 0;
+
+  take(worker: number): number {
+    return this.#idle.get(worker)?.pop() ?? this.#count++;
+  }
+
+  release(worker: number, process: number): void {
+    if (this.#idle.get(worker)?.push(process) === undefined) this.#idle.set(worker, [process]);
+  }
+}

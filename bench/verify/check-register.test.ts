@@ -1,0 +1,83 @@
+import { describe, expect, test } from 'vitest';
+import { Xoshiro128 } from '../random/index.js';
+import { checkRegister } from './check-register.js';
+import { type RegisterOperation, searchOrder } from './search-order.js';
+
+type Operation = RegisterOperation<number | undefined>;
+
+const at =
+  (kind: 'read' | 'write') =>
+  (value: number | undefined, call: number, end: number): Operation => ({ kind, value, call, return: end });
+const [read, write] = [at('read'), at('write')];
+
+/** The definition of linearizability: tries every order that respects real time. */
+function bruteForce(rest: readonly Operation[], held?: number): boolean {
+  if (rest.every((one) => one.return === Infinity)) return true;
+  return rest.some((one, index) => {
+    if (rest.some((other) => other.return < one.call)) return false;
+    if (one.kind !== 'write' && held !== (one.kind === 'cas' ? one.expected : one.value)) return false;
+    return bruteForce(rest.toSpliced(index, 1), one.value);
+  });
+}
+
+/** Simulates a register, and then changes some results, so that both verdicts are common. */
+function randomHistory(seed: number, isUnique: boolean): Operation[] {
+  const random = new Xoshiro128([seed, 2, 3]);
+  const below = (count: number): number => (random.next() >>> 8) % count;
+  const length = 1 + below(9);
+  const anyValue = (): number | undefined => below(isUnique ? length + 1 : 4) || undefined;
+  let held: number | undefined;
+  return Array.from({ length }, (_, i): Operation => {
+    const kind = (['read', 'write', 'cas'] as const)[below(isUnique ? 2 : 3)]!;
+    const seen = below(3) === 0 ? anyValue() : held;
+    const times = { call: 2 * i - below(5), return: 2 * i + below(5) };
+    if (kind === 'read') return { kind, value: seen, ...times };
+    const value = isUnique && below(3) > 0 ? i + 1 : isUnique ? undefined : anyValue();
+    const isUnknown = below(3) === 0;
+    if (!isUnknown || below(2) === 0) held = value;
+    return { kind, value, expected: seen, ...times, ...(isUnknown && { return: Infinity }) };
+  });
+}
+
+describe('the register check', () => {
+  test.each([
+    ['repeated values and compare-and-set', false],
+    ['unique values and deletes', true],
+  ])(
+    'agrees with brute force on %s',
+    (_, isUnique) => {
+      const count = Number(process.env.FUZZ_RUNS ?? 10_000);
+      let valid = 0;
+      for (let seed = 1; seed <= count; seed++) {
+        const history = randomHistory(seed, isUnique);
+        const verdict = bruteForce(history) ? 'valid' : 'invalid';
+        if (verdict === 'valid') valid++;
+        // Without any steps, only the fast path can decide.
+        for (const found of [checkRegister(history, isUnique ? 0 : undefined), searchOrder(history)]) {
+          const isBlamed = found.verdict !== 'invalid' || found.operation.return < Infinity;
+          if (found.verdict !== verdict || !isBlamed)
+            expect.fail(`seed ${seed} is ${verdict}: ${JSON.stringify(found)}`);
+        }
+      }
+      expect(valid / count).toBeGreaterThan(0.2);
+      expect(valid / count).toBeLessThan(0.8);
+    },
+    600_000,
+  );
+
+  test('names the stale read, with or without a search', () => {
+    const history = [write(1, 0, 1), write(2, 2, 3), read(2, 4, 5), read(1, 6, 7), read(2, 8, 9)];
+    for (const check of [checkRegister, searchOrder])
+      expect(check(history)).toEqual({ verdict: 'invalid', operation: history[3] });
+  });
+
+  test('returns unknown at its limit rather than guessing', () => {
+    const crowd = Array.from({ length: 30 }, (_, i) => write(i % 29, 0, 100));
+    expect(checkRegister([...crowd, read(99, 101, 102)], 10_000)).toEqual({ verdict: 'unknown' });
+  });
+
+  test('searches a long history without recursion', () => {
+    const history = Array.from({ length: 40_000 }, (_, i) => (i % 2 ? read : write)((i >> 1) % 5, i, i + 3));
+    expect(checkRegister(history).verdict).toBe('valid');
+  });
+});

@@ -1,0 +1,167 @@
+// Draws the operations that prove a violation: one lane per client, and a bar from each call to its return. Operations take
+// microseconds and can be seconds apart, so the axis spaces their times evenly. That keeps the order, which is the proof.
+import type { TopLevelSpec } from 'vega-lite';
+import type { Annotation, Proof, Results } from '../results/schema.js';
+import { boxLayer, type ChartLayer, type PlacedText, textLayer } from './chart-layer.js';
+import { fitText, wrapText } from './font.js';
+import { framedChart } from './framed-chart.js';
+import { annotationColors, chartSize, inkColors, latencySeries } from './theme.js';
+
+type Operation = Proof['operations'][number];
+
+const leftPx = 100;
+const rightPx = 30;
+const lanePx = 50;
+const barPx = 36;
+const linePx = 19;
+const faultLabelPx = 17;
+/** Only the latest faults are drawn, so that the operations keep enough room. */
+const faultsMax = 3;
+/** The height of the header and of the margins that `framedChart` adds. */
+const framePx = 78 + chartSize.bottomPx;
+const faultFill = '#fae9de';
+const barColors = { read: inkColors.quiet, write: latencySeries.median.color, delete: inkColors.title };
+
+interface EventAxis {
+  readonly times: readonly number[];
+  readonly widthPx: number;
+  /** Times before the first event or after the last one are at the edge of the plot. */
+  xPx(seconds: number): number;
+}
+
+export function violationChart(proof: Proof, { annotations }: Pick<Results, 'annotations'>): TopLevelSpec {
+  const { kind, key, operations } = proof;
+  const clients = [...new Set(operations.map(({ client }) => client))];
+  const times = operations.flatMap(({ callSeconds, returnSeconds }) => [
+    callSeconds,
+    returnSeconds ?? callSeconds,
+  ]);
+  const [from, to] = [Math.min(...times), Math.max(...times)];
+  const faults = annotations
+    .filter((one) => one.kind === 'fault' && one.fromSeconds <= to && one.toSeconds >= from)
+    .slice(-faultsMax);
+  const edges = faults
+    .flatMap((one) => [one.fromSeconds, one.toSeconds])
+    .filter((at) => at > from && at < to);
+  const sentence = `${proof.sentence.charAt(0).toUpperCase()}${proof.sentence.slice(1)}.`;
+  const lines = wrapText(sentence, chartSize.widthPx - 36, 2, { sizePx: 14 });
+  const lanesPx = (lines.length - 1) * linePx + faults.length * faultLabelPx;
+  const frame = { title: `Violation: ${kind} on key ${key}`, run: null, leftPx, rightPx, lanesPx };
+  return framedChart({ ...frame, heightPx: framePx + lanesPx + clients.length * lanePx }, (area) => {
+    const axis = eventAxis([...times, ...edges], area.widthPx);
+    const yOf = (client: string): number => (clients.indexOf(client) + 0.5) * lanePx;
+    const texts = [
+      ...lines.map((text, i) => ({ text, xPx: 18 - leftPx, yPx: i * linePx - lanesPx - 26, sizePx: 14 })),
+      ...clients.map((text) => ({ text, xPx: 18 - leftPx, yPx: yOf(text), sizePx: 12 })),
+    ];
+    const layers = [
+      ...faultLayers(faults, axis, area.heightPx),
+      ...axisLayers(axis, area.heightPx),
+      ...barLayers(operations, axis, yOf),
+      textLayer(...texts.map((text) => ({ ...text, color: inkColors.text }))),
+    ];
+    return { layers, isEmpty: false };
+  });
+}
+
+function eventAxis(seconds: readonly number[], widthPx: number): EventAxis {
+  const times = [...new Set(seconds)].sort((a, b) => a - b);
+  const xPx = (at: number): number => {
+    if (times.includes(at)) return ((times.indexOf(at) + 0.5) / times.length) * widthPx;
+    return at < times[0]! ? 0 : widthPx;
+  };
+  return { times, widthPx, xPx };
+}
+
+function faultLayers(
+  faults: readonly Annotation[],
+  { xPx, widthPx }: EventAxis,
+  heightPx: number,
+): ChartLayer[] {
+  if (faults.length === 0) return [];
+  const color = annotationColors.fault.text;
+  const bands = faults.map(({ label, fromSeconds, toSeconds }, i) => {
+    const abovePx = (faults.length - i) * faultLabelPx;
+    const place = { xPx: xPx(fromSeconds), yPx: -abovePx, heightPx: heightPx + abovePx };
+    return { ...place, label, widthPx: xPx(toSeconds) - place.xPx };
+  });
+  const labels = bands.map(({ label, xPx: atPx, yPx }): PlacedText => {
+    const isLate = atPx > widthPx * 0.75;
+    const text = fitText(label, isLate ? atPx : widthPx - atPx, { sizePx: 11 });
+    return {
+      text,
+      xPx: atPx + (isLate ? -5 : 5),
+      yPx: yPx + 8,
+      sizePx: 11,
+      color,
+      align: isLate ? 'right' : 'left',
+    };
+  });
+  const boxes = (change: object) => bands.map((band) => ({ ...band, color: faultFill, ...change }));
+  return [boxLayer(...boxes({}), ...boxes({ widthPx: 1, color })), textLayer(...labels)];
+}
+
+function axisLayers({ times, widthPx, xPx }: EventAxis, heightPx: number): ChartLayer[] {
+  // Crowded labels alternate between two rows.
+  const dropPx = (i: number): number => (times.length > 9 && i % 2 === 1 ? 13 : 0);
+  const style = { sizePx: 11, color: inkColors.quiet, align: 'center' } as const;
+  const title = 'seconds since the start (in order, not to scale)';
+  return [
+    boxLayer(
+      ...times.map((at, i) => ({
+        xPx: xPx(at),
+        yPx: 0,
+        widthPx: 1,
+        heightPx: heightPx + 4 + dropPx(i),
+        color: inkColors.grid,
+      })),
+    ),
+    textLayer(
+      ...times.map((at, i) => ({
+        ...style,
+        text: at.toFixed(6),
+        xPx: xPx(at),
+        yPx: heightPx + 12 + dropPx(i),
+      })),
+      { ...style, text: title, xPx: widthPx / 2, yPx: heightPx + 42 },
+    ),
+  ];
+}
+
+function barLayers(
+  operations: readonly Operation[],
+  { xPx }: EventAxis,
+  yOf: (client: string) => number,
+): ChartLayer[] {
+  const bars = operations.map((operation, i) => {
+    const { client, f, callSeconds, returnSeconds, isViolation } = operation;
+    // An operation with an unknown outcome never returns. Its bar ends where the client's next operation starts.
+    const next = operations.slice(i + 1).find((one) => one.client === client);
+    const widthPx = Math.max(2, xPx(returnSeconds ?? next?.callSeconds ?? Infinity) - xPx(callSeconds) - 1);
+    const color = isViolation ? inkColors.warning : barColors[f];
+    return {
+      operation,
+      xPx: xPx(callSeconds),
+      yPx: yOf(client) - barPx / 2,
+      widthPx,
+      heightPx: barPx,
+      color,
+    };
+  });
+  const labels = bars.flatMap(({ operation: { f, value, returnSeconds }, xPx: atPx, yPx, widthPx, color }) =>
+    [returnSeconds === null ? `${f} (no reply)` : f, f === 'delete' ? 'the key' : (value ?? 'nothing')].map(
+      (text, row): PlacedText => ({
+        ...{ yPx: yPx + 11 + row * 14, sizePx: 11 },
+        ...(widthPx < 20
+          ? { text, xPx: atPx + 6, color }
+          : {
+              text: fitText(text, widthPx - 2, { sizePx: 11 }),
+              xPx: atPx + widthPx / 2,
+              color: inkColors.paper,
+              align: 'center',
+            }),
+      }),
+    ),
+  );
+  return [boxLayer(...bars.map((bar) => ({ ...bar, radiusPx: 4 }))), textLayer(...labels)];
+}
