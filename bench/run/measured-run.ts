@@ -48,6 +48,8 @@ export interface RunOptions {
   strict?: boolean | undefined;
   /** Sinks that receive each window in addition to the plan's own. */
   sinks?: readonly Sink[];
+  /** The file to which a verified run writes its history. */
+  history?: string | undefined;
   /** The live page, if there is one. */
   watch?: RunWatch | undefined;
 }
@@ -227,7 +229,7 @@ export class MeasuredRun {
 
   /** Reads the final values, stops the bundled cluster, and checks the history. */
   async #verify({ files, servers }: RunParts): Promise<Results['verification']> {
-    const { plan, found, host, signal, note, store, watch } = this.#options;
+    const { plan, found, host, signal, note, store, watch, history } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
       note('Verifying: reading the written keys again ...');
@@ -239,6 +241,8 @@ export class MeasuredRun {
     if (this.#verification === undefined) return undefined;
     const { verification, violations } = this.#verification.finish();
     files.attempt('violations.csv', () => writeViolationsFile(files.folder, violations));
+    if (history !== undefined)
+      files.attempt(history, () => this.#verification!.writeHistory(history, verification));
     return verification;
   }
 
