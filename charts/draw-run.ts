@@ -35,6 +35,7 @@ import { runsChart } from './runs-chart.js';
 import { searchChart } from './search-chart.js';
 import { summaryChart } from './summary-chart.js';
 import { drawSweep } from './sweep/draw-sweep.js';
+import { violationChart } from './violation-chart.js';
 
 /** The data of one operation. `windows` and `percentiles` are missing if the run has no such files. */
 interface DrawnOperation extends OperationSubject {
@@ -114,9 +115,9 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
     options.onChart?.(name);
     paths.push(await write(await png, join(directory, name)));
   };
-  for (const { name, title, operation, spec } of chartsOf(run, windows)) {
+  for (const { name, spec, ...figure } of chartsOf(run, windows)) {
     const svg = await toSvg(spec);
-    figures.push({ title, operation, svg });
+    figures.push({ ...figure, svg });
     const png = painter.paint(svg);
     // The promise is awaited later. Until then, a failure must not be an unhandled rejection.
     png.catch(() => {});
@@ -131,7 +132,7 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
   return paths;
 }
 
-type DrawnFigure = Figure & { operation: string | undefined };
+type DrawnFigure = Figure & Pick<NamedChart, 'operation' | 'isProof'>;
 
 async function reportOf(
   directory: string,
@@ -139,14 +140,15 @@ async function reportOf(
   histograms: Map<string, HistogramWindow[]>,
   figures: readonly DrawnFigure[],
 ): Promise<string> {
-  const figuresOf = (name: string | undefined) => figures.filter(({ operation }) => operation === name);
+  const figuresOf = (name: string | undefined) =>
+    figures.filter(({ operation, isProof }) => operation === name && !isProof);
   const operations = run.operations.map(({ name }) => ({ name, figures: figuresOf(name) }));
   const measurements = join(directory, 'measurements.csv');
   return reportHtml({
     run,
     histograms,
     curves: existsSync(measurements) ? await readMachineCurves(measurements) : [],
-    figures: { run: figuresOf(undefined), operations },
+    figures: { run: figuresOf(undefined), operations, proofs: figures.filter(({ isProof }) => isProof) },
     assets: await readReportAssets(),
   });
 }
@@ -173,6 +175,8 @@ interface NamedChart {
   title: string;
   /** Undefined for a chart of all operations. */
   operation: string | undefined;
+  /** Marks the chart of a violation, which has its own section in the report. */
+  isProof?: true;
   spec: TopLevelSpec;
 }
 
@@ -188,6 +192,16 @@ function* chartsOf(
     const spec = chart(run);
     if (spec !== undefined)
       yield { name: `${what}.png`, title: `${what} of all operations`, operation: undefined, spec };
+  }
+  for (const proof of run.results?.verification?.proofs ?? []) {
+    const spec = violationChart(proof, run.results!);
+    yield {
+      name: `violation_${fileLabel(proof.kind)}.png`,
+      title: proof.sentence,
+      isProof: true,
+      operation: undefined,
+      spec,
+    };
   }
   for (const table of run.operations) {
     const { name: operation, label } = table;

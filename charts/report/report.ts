@@ -34,6 +34,7 @@ export interface ReportContent {
   /** The charts in reading order: first for the whole run, then for each operation. */
   figures: {
     run: readonly Figure[];
+    proofs?: readonly Figure[];
     operations: readonly { name: string; figures: readonly Figure[] }[];
   };
   assets: ReportAssets;
@@ -59,7 +60,9 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
     ...[of(verdictSection), of(checksSection), of(operationsSection), of(storeSection)],
     ...[of(scheduleSection), of(errorsSection), annotationsSection(run)],
-    ...[of(faultsSection), of(verificationSection), violationsSection(run)],
+    ...[of(faultsSection), of(verificationSection)],
+    figures.proofs?.length ? section('First violations', html`${figures.proofs.map(figure)}`) : nothing,
+    violationsSection(run),
     ...figures.operations.map((one) =>
       section(one.name, html`<div class="pair">${one.figures.map(figure)}</div>`),
     ),
