@@ -44,6 +44,7 @@ const order = [
   'bench/runs/read-arguments.ts',
   'bench/runs/stored-runs.ts',
   'bench/run',
+  'bench/history',
   'bench/store-data',
   'bench/terminal',
   'bench/verdict',
