@@ -78,6 +78,7 @@ export function renderReport(results: Results, folder: string): string {
     ...verdict.reasons.map(indented),
     ...faultLines(results.faults).map((line) => (line.startsWith(' ') ? indented(line) : line)),
     ...verificationLines(results),
+    ...proofLines(results),
     ...(conclusion === undefined ? [] : checkSection(conclusion)),
     ...sinkLines(results),
     ...serverMetricsLines(results),
@@ -199,6 +200,13 @@ function verificationLines({ verification }: Results): string[] {
   return [
     `${history}; ${counted(staleReads, 'stale read')} (${percent(share)}), ${age}, up to ${counted(versionsBehind.max, 'version')} behind`,
   ];
+}
+
+function proofLines({ verification }: Results): string[] {
+  return (verification?.proofs ?? []).map(
+    ({ kind, key, sentence }) =>
+      `  First ${oneLine(kind)} violation, on key ${oneLine(key, 60)}: ${oneLine(sentence)}`,
+  );
 }
 
 /** Reports sinks that missed data. The run's own results are still complete. */
