@@ -4,7 +4,7 @@ import { SlicedWork, type Steps } from './sliced-work.js';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Work whose steps take 0.06 ms each, and note a letter. */
+/** Returns work whose steps each take 0.06 ms and log a letter. */
 function letters() {
   const done: string[] = [];
   function* steps(text: string): Steps {
@@ -16,7 +16,7 @@ function letters() {
   return { work: new SlicedWork({ nowMs: () => done.length * 0.06 }), steps, done: () => done.join('') };
 }
 
-test('work pauses whenever its slice is used up, and ends by itself', () => {
+test('work pauses when its time slice is used up, and runs to completion', () => {
   const { work, steps, done } = letters();
   work.begin(steps('abcde'));
   for (const expected of ['', 'ab', 'abcd', 'abcde']) {
@@ -26,7 +26,7 @@ test('work pauses whenever its slice is used up, and ends by itself', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('work that is left is done before the next, and at the end', () => {
+test('pending work is finished before new work starts, and at the end', () => {
   const { work, steps, done } = letters();
   work.begin(steps('abcde'));
   vi.advanceTimersToNextTimer();

@@ -11,7 +11,7 @@ function errorWith(...frames: string[]): Error {
 
 const own = join(process.cwd(), 'my driver.ts');
 
-test('an error is placed in the user’s own file', () => {
+test('an error is located in the user’s own file', () => {
   const inPackage = 'Client.send (/app/node_modules/ioredis/built/Redis.js:5:1)';
   expect(thrownAt(errorWith(inPackage, `Object.run (${pathToFileURL(own).href}:12:7)`))).toBe(
     'my driver.ts:12:7',
@@ -22,7 +22,7 @@ test('an error is placed in the user’s own file', () => {
   );
 });
 
-test('an error without a place has none', () => {
+test('an error without a source location gets none', () => {
   expect(thrownAt(errorWith('node:internal/process/task_queues:95:5'))).toBeUndefined();
   expect(thrownAt('text')).toBeUndefined();
 });

@@ -20,7 +20,7 @@ test('a new driver and a new configuration run unchanged', async () => {
   });
 });
 
-test('a new storage, new commands and a new app pass their tests, and a server runs them', async () => {
+test('the storage, command and app templates pass their tests and run in a server', async () => {
   await withFolder(async (folder) => {
     const absolute = join(folder, 'kv');
     expect((await runRkv(['new', 'storage', absolute], folder)).stdout).toContain(`--storage ${absolute}.ts`);

@@ -90,7 +90,7 @@ describe('the npm package', () => {
   });
 });
 
-test('rkv --version prints the version of rkv in a project of another version', () => {
+test('rkv --version prints rkv’s version, not that of the enclosing project', () => {
   const project = join(folder, 'project');
   writeFileSync(join(project, 'package.json'), '{ "name": "project", "version": "9.9.9" }');
   // This checkout's node_modules replaces the dependencies that npm would install.

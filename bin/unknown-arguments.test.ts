@@ -28,7 +28,7 @@ test('a bare URL or configuration file gets a hint if the command has the matchi
   expect(describeUnknown('Unknown argument: load.yaml', [], help)).toBe('Unknown argument: load.yaml');
 });
 
-test('other messages stay as they are', () => {
+test('leaves other messages unchanged', () => {
   expect(describeUnknown('No command given.', [], help)).toBe('No command given.');
 });
 

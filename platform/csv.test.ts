@@ -65,7 +65,7 @@ describe('a number in a cell', () => {
   const points = { delimiter: ',', hasDecimalCommas: false };
   const commas = { delimiter: ';', hasDecimalCommas: true };
 
-  test('has the sign that the table has', () => {
+  test('uses the table’s decimal separator', () => {
     expect(rowsOf('a;b\n1,5;2').format).toEqual(commas);
     expect(rowsOf('a;b\n1.5;2').format).toEqual({ ...points, delimiter: ';' });
     expect(rowsOf('a,b\n1,5').format).toEqual(points);

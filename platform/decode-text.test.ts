@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { decodeMarked, decodeSecret, decodeText, TextEncodingError } from './decode-text.js';
 
 const bigEndian = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
-/** How editors, shells and spreadsheets save the same text. */
+/** The ways in which editors, shells and spreadsheets encode the same text. */
 const savedAs: Readonly<Record<string, (text: string) => Buffer>> = {
   'UTF-8': (text) => Buffer.from(text),
   'UTF-8 with a mark': (text) => Buffer.from(`\ufeff${text}`),
@@ -12,7 +12,7 @@ const savedAs: Readonly<Record<string, (text: string) => Buffer>> = {
 };
 
 describe('text', () => {
-  test.each(Object.entries(savedAs))('is the same when it was saved as %s', (_, save) => {
+  test.each(Object.entries(savedAs))('decodes the same when saved as %s', (_, save) => {
     const letter = fc.constantFrom('a', '"', '\r', '\n', 'é', '€', '語', '😀');
     fc.assert(
       fc.property(fc.string({ unit: letter, maxLength: 50 }), (text) => {

@@ -9,7 +9,7 @@ test('a local resource limit is explained, with a remedy', () => {
   );
 });
 
-test('other errors stay as they are', () => {
+test('leaves other errors unchanged', () => {
   expect(machineLimitMessage('a:1', 'connect ECONNREFUSED')).toBeUndefined();
   expect(withMachineLimit('connect ECONNREFUSED')).toBe('connect ECONNREFUSED');
 });

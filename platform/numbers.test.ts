@@ -22,13 +22,13 @@ describe('a number', () => {
   });
 
   test.each(['', 'k', '1,5', '1,23', '10x', '0x10', '1..5', '5s', '1 2', 'Infinity', '1e999', 'toString'])(
-    '%j is none',
+    '%j is rejected',
     (text) => {
       expect(readNumber(text)).toBeUndefined();
     },
   );
 
-  test('is read as it is printed', () => {
+  test('round-trips through its printed form', () => {
     fc.assert(
       fc.property(fc.nat(), (value) => {
         expect(readNumber(formatCount(value))).toBe(value);
@@ -36,9 +36,12 @@ describe('a number', () => {
     );
   });
 
-  test.each(['3,511 ops/s', '3511/s', '3.511k ops/s', '3511'])('of operations may be %s', (text) => {
-    expect(readRate(text)).toBe(3511);
-  });
+  test.each(['3,511 ops/s', '3511/s', '3.511k ops/s', '3511'])(
+    'of operations per second may be written as %s',
+    (text) => {
+      expect(readRate(text)).toBe(3511);
+    },
+  );
 });
 
 describe('a duration', () => {
@@ -71,7 +74,7 @@ describe('a duration', () => {
     expect(parseDurationMs(text)).toBe(message);
   });
 
-  test('is read as it is printed', () => {
+  test('round-trips through its printed form', () => {
     const seconds = fc.integer({ min: 1, max: 1_000_000 });
     const check = (ms: number): void => {
       expect(parseDurationMs(formatDurationMs(ms))).toBe(ms);

@@ -48,7 +48,7 @@ test.each([100, 70_001, 9_000_000])(
     };
     while (write(size));
     const received: Buffer[] = [];
-    // The kernel has room again while older bytes still wait in the stream.
+    // The kernel buffer has space again while older bytes are still queued in the stream.
     far.on('data', (chunk: Buffer) => {
       if (received.push(chunk) < 200) write(10);
       else near.end();
@@ -58,7 +58,7 @@ test.each([100, 70_001, 9_000_000])(
   },
 );
 
-test('writes nothing to the next owner of its descriptor', async () => {
+test('does not write to its file descriptor after that was reused', async () => {
   const pair = await listening();
   const old = await pair();
   old.near.destroy();
@@ -75,7 +75,7 @@ test('writes to a socket that is still connecting', async () => {
   expect(String(await buffer(far))).toBe('early');
 });
 
-test('reports a reset connection as an error of the socket', async () => {
+test('reports a connection reset as a socket error', async () => {
   const { near, far, writer } = await (await listening())();
   const failed = once(near, 'error');
   far.resetAndDestroy();

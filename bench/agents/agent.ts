@@ -24,7 +24,7 @@ import {
 interface AgentOptions {
   connection: NatsConnection;
   name: string;
-  /** Runs may only use modules and files below this folder. */
+  /** Runs may only use modules and files under this folder. */
   folder: string;
   note(line: string): void;
 }
@@ -91,7 +91,7 @@ interface AgentRunOptions {
   connection: NatsConnection;
   agent: string;
   run: string;
-  /** Runs may only use modules and files below this folder. */
+  /** Runs may only use modules and files under this folder. */
   folder: string;
   note(line: string): void;
   /** Called when all threads have exited. `lost` gives the reason if the run was abandoned. */
@@ -125,7 +125,7 @@ class AgentRun {
     });
   }
 
-  /** Lets the threads finish operations in flight, and sends the run everything that they measured. */
+  /** Lets the threads finish in-flight operations, then sends their remaining measurements to the run. */
   async leave(): Promise<void> {
     this.#channel.post({ kind: 'leaving' });
     for (const thread of this.#threads.values()) thread.postMessage({ kind: 'stop' });

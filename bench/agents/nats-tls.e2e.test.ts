@@ -7,7 +7,7 @@ import { freePort, missingProgram, startStore, type TestStore } from '../testing
 
 const missing = missingProgram('nats-server', '--version') ?? opensslMissing;
 
-describe.skipIf(missing !== undefined)('agents behind a NATS server with TLS', () => {
+describe.skipIf(missing !== undefined)('agents that connect to NATS over TLS', () => {
   let authority: Authority;
   let nats: TestStore;
   let ours: { NATS_CA: string; NATS_CERT: string; NATS_KEY: string };

@@ -43,7 +43,7 @@ function windowOf(latenciesUs: readonly number[], failures: number): WindowRepor
   return deserialize(serialize(report)) as WindowReport;
 }
 
-test('percentiles and counts of the agents’ windows are those of all their samples', () => {
+test('merged agent windows give the same percentiles and counts as all samples together', () => {
   const samples = fc.array(fc.double({ min: 0.1, max: 5e9, noNaN: true }), { maxLength: 60 });
   fc.assert(
     fc.property(fc.array(fc.tuple(samples, fc.nat(3)), { minLength: 1, maxLength: 6 }), (agents) => {
@@ -72,7 +72,7 @@ test('percentiles and counts of the agents’ windows are those of all their sam
   );
 });
 
-test('each worker is on one machine, and every machine has a share', () => {
+test('each worker is on exactly one machine, and every machine has workers', () => {
   const driver = { name: 'x', open: () => ({ run: () => ({ kind: 'ok' }) as const }) };
   const counts = fc.record({
     agents: fc.integer({ min: 1, max: 5 }),

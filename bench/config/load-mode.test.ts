@@ -5,8 +5,8 @@ import { resolveBenchPlan } from './bench-plan.js';
 
 test.each<[string, string, BenchConfigInput, number, number]>([
   ['a plain run on servers that rkv starts', 'rkv', {}, 2000, 60_000],
-  ['the same with a span of its own', 'rkv', { duration: '20s' }, 0, 20_000],
-  ['the same with a warm-up of its own', 'rkv', { warmUp: '3s' }, 3000, 60_000],
+  ['the same with an explicit duration', 'rkv', { duration: '20s' }, 0, 20_000],
+  ['the same with an explicit warm-up', 'rkv', { warmUp: '3s' }, 3000, 60_000],
   ['the same with stages', 'rkv', { mode: { stages: [{ duration: '5s', rate: 100 }] } }, 0, 5000],
   ['the same until its operations are done', 'rkv', { maxOperations: 100 }, 0, Number.POSITIVE_INFINITY],
   [

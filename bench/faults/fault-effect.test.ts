@@ -23,7 +23,7 @@ const open = { isOpen: true, isConstant: true };
 const span = { fromMs: 5000, toMs: 7000, disturbedUntilMs: 0, comparableFromMs: 0, limitMs: 20_000 };
 
 describe('the effect of a fault', () => {
-  test('is measured against the seconds before it, over spans of a second', () => {
+  test('is measured in one-second intervals against the seconds before it', () => {
     const timeline = timelineOf(200, (slice) => {
       if (slice >= 50 && slice < 70) return { ok: 0, failed: slice === 55 ? 3 : 0 };
       return { ok: 10, worstUs: slice === 70 ? 2_000_000 : 1000 };
@@ -70,7 +70,7 @@ describe('the effect of a fault', () => {
     expect(faultEffect(timeline, span, closed).backSeconds).toBe(2.5);
   });
 
-  test('is measured against the last three seconds before it, not against servers that were cold', () => {
+  test('uses the last three seconds before it as the baseline, not the cold start', () => {
     const timeline = timelineOf(200, (slice) => ({ ok: slice < 20 ? 5 : 20 }));
     expect(faultEffect(timeline, span, closed).beforePerSecond).toBe(200);
   });

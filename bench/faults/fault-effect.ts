@@ -35,7 +35,7 @@ export interface FaultSpan {
 export interface FaultEffect {
   /** Baseline throughput. Null if there was no comparable second before the fault. */
   beforePerSecond: number | null;
-  /** The lowest throughput of any second. */
+  /** The lowest throughput in any one second. */
   lowestPerSecond: number | null;
   /** The lowest throughput divided by the baseline. */
   depth: number | null;

@@ -25,7 +25,7 @@ const pause: FaultReport = {
   effect,
 };
 
-test('a fault explains the silences from its beginning until the load has recovered', () => {
+test('a fault explains the silences from its start until the load has recovered', () => {
   const begins = [3, 5, 8, 9, 10, 60];
   const explained = (fault: FaultReport) =>
     begins.filter((seconds) => explainsSilence(fault, { fromMs: seconds * 1000 }, 1000));
@@ -47,7 +47,7 @@ test('a killed server that is restarted is shown as down, then as starting', () 
   expect(faultLines([killed])[1]).toContain('down for 2.0 s, ready 3.9 s after its start');
 });
 
-test('faults that were added during the run are reported in the order of their times', () => {
+test('faults added during the run are reported in chronological order', () => {
   const outcome = (label: string, fromMs: number, state: 'done' | 'not-begun') => ({
     ...{ fault: { atMs: fromMs, label, nodes: [0], durationMs: null, kind: 'kill' as const }, state },
     ...{ message: null, fromMs, undoneFromMs: null, toMs: fromMs },

@@ -22,7 +22,7 @@ function begin(faults: PlannedFault[], perform: Perform) {
 async function until(condition: () => boolean): Promise<void> {
   const endMs = performance.now() + 30_000;
   while (!condition()) {
-    if (performance.now() > endMs) throw new Error('waited in vain');
+    if (performance.now() > endMs) throw new Error('timed out');
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
 }
@@ -131,7 +131,7 @@ describe('the fault runner', () => {
   });
 });
 
-test('the password of a command is neither in its file nor in its error', async () => {
+test('a command’s password is redacted from its output file and its error', async () => {
   await withFolder(async (folder) => {
     const command = ['false', '--password', 'hunter2 pw'];
     const planned = fault(0, { kind: 'command', command, undo: command, timeoutMs: 30_000 }) as CommandFault;

@@ -24,13 +24,13 @@ function problems(faults: unknown[], more: BenchConfigInput = {}, driver: Driver
   }
 }
 
-describe('faults of a configuration', () => {
-  test('have no password in the label, which the log shows', () => {
+describe('configured faults', () => {
+  test('have no password in their label, which is logged', () => {
     const { faults } = plan([{ at: '1s', command: ['redis-cli', '-a', 'hunter2 pw', 'ping'] }]);
     expect(faults[0]!.label).toBe('redis-cli -a (not kept) ping');
   });
 
-  test('are planned in the order of their times, with nodes from 0 and a label for charts', () => {
+  test('are planned in chronological order, with zero-based nodes and a chart label', () => {
     const { faults } = plan([
       { at: '20s', kind: 'kill', target: 'node3' },
       { at: '10s', kind: 'pause', target: [1, 'node2@127.0.0.1'], duration: '2s' },
@@ -122,15 +122,15 @@ describe('faults of a configuration', () => {
       /^faults\.1\.target: node4 joined the cluster without a data directory/,
     ],
     [
-      'all nodes to part from nobody',
+      'a partition that isolates every node',
       [{ at: '10s', kind: 'partition', target: [1, 2, 3], duration: '1s' }],
       /^faults\.0\.target: lists all nodes/,
     ],
-  ])('refuse %s', (_what, faults, message) => {
+  ])('reject %s', (_what, faults, message) => {
     expect(problems(faults)).toEqual([expect.stringMatching(message)]);
   });
 
-  test('may restart what was killed, and a joined node that has its data on disk', () => {
+  test('may restart a killed node, and a joined node that has its data on disk', () => {
     const faults: Faults = [
       { at: '10s', kind: 'kill', target: 2 },
       { at: '15s', kind: 'restart', target: 2 },
@@ -175,11 +175,11 @@ describe('--fault', () => {
       '5s command redis-cli -p 1 shutdown',
       { at: '5s', kind: 'command', command: ['redis-cli', '-p', '1', 'shutdown'] },
     ],
-  ])('takes "%s"', (text, fault) => {
+  ])('accepts "%s"', (text, fault) => {
     expect(parseFaultText(text)).toEqual(fault);
   });
 
-  test('keeps a quote that is never closed in its word', () => {
+  test('keeps an unclosed quote as part of its word', () => {
     expect(parseFaultText("10s command echo 'tis late")).toMatchObject({ command: ['echo', "'tis", 'late'] });
   });
 
@@ -188,7 +188,7 @@ describe('--fault', () => {
     ['10s kil node1', /has the unknown kind "kil"; did you mean "kill"\?/],
     ['10s kill node1 2s now', /unexpected argument "now"/],
     ['10s join node4', /unexpected argument "node4"; write AT join/],
-  ])('says what is wrong with "%s"', (text, message) => {
+  ])('explains the error in "%s"', (text, message) => {
     expect(parseFaultText(text)).toMatch(message);
   });
 });

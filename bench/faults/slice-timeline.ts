@@ -74,7 +74,7 @@ export class SliceCounts {
   }
 }
 
-/** Counts of all load threads. A slice in which nothing ended has zeros. */
+/** The combined counts of all load threads. A slice in which no operation completed has zero counts. */
 export class SliceTimeline {
   readonly #ok: number[] = [];
   readonly #failed: number[] = [];

@@ -1,4 +1,4 @@
-// Loads of other tools on a real Redis server, from their command lines to the table and the store.
+// Runs other tools' command lines against real stores, and checks the report and the stored data.
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -29,7 +29,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
   const cli = (...words: string[]): string =>
     spawnSync('redis-cli', ['-p', String(redis.port), ...words], { encoding: 'utf8' }).stdout.trim();
 
-  test('redis-benchmark’s tests run one after the other, find their data, and are rows of one table', async () => {
+  test('redis-benchmark’s tests run in sequence, find their data, and are reported in one table', async () => {
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '-n', '600', '-c', '3', '-r', '50', '-d', '7', '--csv'];
       const tests = ['-t', 'set,lpop,sadd,spop,zadd,zpopmin,lrange_100,mset,mget,xadd'];
@@ -86,7 +86,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
-  test('--preload gives each of those tests its own data, and no other', async () => {
+  test('--preload loads only the data that each test needs', async () => {
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '--dbnum', '7', '-n', '50', '-c', '2', '-r', '20'];
       const { code, stdout, stderr } = await runRkv(
@@ -99,7 +99,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
-  test('the ten keys of their MSET and MGET share a slot on a cluster, and reach every master', async () => {
+  test('the ten keys of MSET and MGET share a cluster slot, and the load reaches every master', async () => {
     const cluster = await startRedisCluster({ hasReplicas: false });
     onTestFinished(() => cluster.stop());
     await withFolder(async (folder) => {
@@ -111,7 +111,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     for (const { port } of cluster.masters) expect(Number(await redisCli(port, 'DBSIZE'))).toBeGreaterThan(0);
   });
 
-  test('a sequence of valkey-benchmark sends as many commands, and its __rand_1st__ is one number', async () => {
+  test('a valkey-benchmark sequence sends the same number of commands, with one value for __rand_1st__', async () => {
     await withFolder(async (folder) => {
       const words = ['-p', String(redis.port), '--dbnum', '6', '-n', '500', '-c', '3', '-r', '4', '--'];
       const sequence = 'multi ; 2 incr twice:__rand_1st__ ; incr once:__rand_1st__ ; exec'.split(' ');
@@ -127,7 +127,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
-  test('a configuration from --dry-run runs the same, and only it goes to the standard output', async () => {
+  test('--dry-run prints only the configuration to stdout, and that runs the same load', async () => {
     await withFolder(async (folder) => {
       const words = ['-s', '127.0.0.1', '-p', String(redis.port), '-c', '1', '-t', '1', '-n', '200'];
       const made = await runRkv(
@@ -144,7 +144,7 @@ describe.skipIf(redisMissing !== undefined)(`on Redis${redisMissing ?? ''}`, () 
     });
   });
 
-  test('a password of the tool reaches the server, and no file', async () => {
+  test('a password from the command line reaches the server, but is not written to any file', async () => {
     cli('config', 'set', 'requirepass', 's3cret');
     try {
       await withFolder(async (folder) => {
@@ -174,7 +174,7 @@ describe.skipIf(postgresMissing !== undefined)(`on PostgreSQL${postgresMissing ?
     await postgres?.stop();
   });
 
-  test('pgbench’s own script finds the scale of its tables, and keeps their sums equal', async () => {
+  test('pgbench’s built-in script detects the scale of its tables, and keeps their sums equal', async () => {
     const to = ['-h', '127.0.0.1', '-p', String(postgres.port), '-U', 'postgres'];
     const early = await runRkv(['bench', 'from', 'pgbench', ...to, 'postgres']);
     expect([early.code, early.stderr]).toEqual([3, expect.stringContaining('create them with pgbench -i')]);
@@ -196,7 +196,7 @@ describe.skipIf(postgresMissing !== undefined)(`on PostgreSQL${postgresMissing ?
   });
 });
 
-test('wrk’s request reaches a server of HTTP with its headers', async () => {
+test('wrk’s request reaches an HTTP server with its headers', async () => {
   const requests = new Set<string>();
   const server = createServer((request, response) => {
     requests.add(`${request.method} ${request.url} ${request.headers['x-shop']}`);
@@ -218,7 +218,7 @@ test('wrk’s request reaches a server of HTTP with its headers', async () => {
   }
 });
 
-test('an rkv cluster runs the tests whose commands it has, and finds what it reads', async () => {
+test('an rkv cluster runs the tests whose commands it supports, with no read misses', async () => {
   await withFolder(async (folder) => {
     const load = ['--workload', 'redis-benchmark:get,incr,lpush,mset:20', '--max-operations', '300'];
     const flags = ['--nodes', '1', '--n', '1', '--workers', '2'];

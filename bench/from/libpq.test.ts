@@ -1,4 +1,4 @@
-// `FUZZ_RUNS=1000000 npx vitest run bench/from/libpq.test.ts` looks for mistakes for longer.
+// To fuzz for longer, run `FUZZ_RUNS=1000000 npx vitest run bench/from/libpq.test.ts`.
 import { expect, test } from 'vitest';
 import { createRandom } from '../random/index.js';
 import { connectionParameters } from './libpq.js';
@@ -15,7 +15,7 @@ test.each([
     'postgres://app:p%40ss@[::1]:5433/shop?sslmode=require',
     { user: 'app', password: 'p@ss', host: '::1', port: '5433', dbname: 'shop', sslmode: 'require' },
   ],
-])('%s names a connection', (text, expected) => {
+])('parses the connection string %s', (text, expected) => {
   expect(connectionParameters(text)).toEqual(expected);
 });
 
@@ -30,7 +30,7 @@ test.each(["password='s3cret", 'password=s3cret x', 'postgres://a:s3cret@@db/', 
 
 const rounds = Number(process.env.FUZZ_RUNS ?? 2000);
 
-test('reads what is written in either form, and throws for no text', () => {
+test('round-trips both forms, and never throws', () => {
   const random = createRandom('exsss', [1, 2, 3]);
   const letters = [..."ab1 '\\=@:/?&%[]é\n"];
   const drawn = (): string =>

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { commandOfScript } from './pgbench-script.js';
 
-describe('a script of pgbench', () => {
+describe('a pgbench script', () => {
   test('generates each variable once and inlines constants', () => {
     const script = [
       '\\set n 5 * :scale + 1',
@@ -16,7 +16,7 @@ describe('a script of pgbench', () => {
     );
   });
 
-  test('has no variable in a comment, and no text that begins there', () => {
+  test('ignores variables and quotes in comments', () => {
     expect(commandOfScript("-- don't use :x\nSELECT :n, 'a';", { n: 1 })).toBe(
       "-- don't use :x\nSELECT 1, 'a';",
     );

@@ -1,4 +1,4 @@
-// `FUZZ_RUNS=1000000 npx vitest run bench/from/redis-benchmark-command.test.ts` looks for mistakes for longer.
+// To fuzz for longer, run `FUZZ_RUNS=1000000 npx vitest run bench/from/redis-benchmark-command.test.ts`.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseCommand } from '../commands/command-template.js';

@@ -123,7 +123,7 @@ const translate: Translate = (words) => {
 
 export const redisBenchmarkTool: Tool = { flags, example: '-t set,get -n 100000 -r 10000', translate };
 
-/** The tool counts each command of a sequence as a request. */
+/** valkey-benchmark counts each command of a sequence as one request. */
 function lengthOf(given: Given, commands: number): BenchConfigInput {
   const warmUp = given.number('warmUp', 0, 0);
   if (given.has('duration')) {

@@ -13,7 +13,7 @@ const table = {
 
 const read = (...words: string[]) => new GivenFlags(table, words, { tool: 'it', style: 'getopt' });
 
-describe('flags as getopt takes them', () => {
+describe('getopt-style flags', () => {
   test.each([
     [['-c50', '-Sn', 'db']],
     [['db', '-nSc', '50']],
@@ -30,12 +30,12 @@ describe('flags as getopt takes them', () => {
     ]);
   });
 
-  test('a value may look like a flag, and may be left out where it must be attached', () => {
+  test('a value may look like a flag, and an attached value may be omitted', () => {
     expect(read('-c', '-5').text('clients')).toBe('-5');
     expect([read('-I', 'db').words, read('-Idt').text('steps')]).toEqual([['db'], 'dt']);
   });
 
-  test('all that is wrong is said together', () => {
+  test('reports all errors at once', () => {
     const given = read('--cl', '5', '-x', '-c');
     expect(() => given.check()).toThrow(/^--cl: .*\n-x: .*\n-c: needs a value$/s);
   });
@@ -75,7 +75,7 @@ test.each([
   ],
   ['bench from wrk url --', 'bench from wrk', 'url'],
   ['bench from ab -n 5 url', 'bench from ab', '-n 5 url'],
-])('of "%s", rkv reads "%s"', (line, own, ofTool) => {
+])('in "%s", rkv reads "%s"', (line, own, ofTool) => {
   const split = splitToolWords(line.split(' '));
   expect([split.own.join(' '), split.ofTool.join(' ')]).toEqual([own, ofTool]);
 });

@@ -1,4 +1,4 @@
-// Command lines of other tools, and the configurations that they become.
+// Tests the translation of other tools' command lines into configurations.
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { builtInDriver } from '../../drivers/index.js';
@@ -19,13 +19,13 @@ async function translated(line: string) {
   return { config: written, notes, secrets };
 }
 
-test('the configuration that a run prints has no token of a header', async () => {
+test('the printed configuration omits tokens in headers', async () => {
   const { config } = await translated("wrk -H 'Authorization: Bearer abc123' http://127.0.0.1/");
   expect(configurationText(config)).toContain('abc123');
   expect(configurationText(config, textWithoutSecrets)).not.toContain('abc123');
 });
 
-/** The plan of the configuration, of its first test if it has several. */
+/** Returns the plan for a configuration, or for its first test if it has several. */
 function planOf(config: BenchConfigInput, driver: Driver) {
   const { workload, ...rest } = config;
   const [test] = redisTestsOf(workload ?? '') ?? [];

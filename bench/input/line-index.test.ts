@@ -23,7 +23,7 @@ test.each([
   expect(linesOf(content)).toEqual(lines);
 });
 
-test('lines are the same whatever their ends are', () => {
+test('all line endings give the same lines', () => {
   const line = fc.stringMatching(/^[ -~\xa0-\xff]{1,8}$/);
   fc.assert(
     fc.property(fc.array(line, { minLength: 1, maxLength: 20 }), fc.boolean(), (lines, isOpen) => {

@@ -7,10 +7,10 @@ import { createRandom, randomAlgorithms, type Seed, workerStreams } from './work
 interface LimitVector {
   algorithm: string;
   seed: Seed;
-  /** Draw number i has limit number i, over and over. */
+  /** The limits of successive numbers. The list repeats. */
   limits: number[];
   draws: number[];
-  /** Draws up to 100000 after 37 such draws and a jump. */
+  /** Numbers up to 100000, generated after 37 such numbers and a jump. */
   jumpedAfter37: number[];
 }
 
@@ -18,21 +18,21 @@ const vectors = JSON.parse(
   readFileSync(new URL('./vectors/erlang-limits.json', import.meta.url), 'utf8'),
 ) as LimitVector[];
 
-describe('draws', () => {
-  test.each(vectors)('of $algorithm seeded $seed are those of Erlang whatever the limit', (vector) => {
+describe('random numbers', () => {
+  test.each(vectors)('from $algorithm seeded $seed match Erlang for every limit', (vector) => {
     const random = createRandom(vector.algorithm, vector.seed);
     const { draws, limits } = vector;
     expect(draws.map((_, index) => random.uniform(limits[index % limits.length]!))).toEqual(draws);
   });
 
-  test.each(vectors)('of $algorithm seeded $seed jump as Erlang does from wherever they are', (vector) => {
+  test.each(vectors)('from $algorithm seeded $seed match Erlang after a jump from any state', (vector) => {
     const random = createRandom(vector.algorithm, vector.seed);
     for (let i = 0; i < 37; i++) random.uniform(100_000);
     random.jump();
     expect(vector.jumpedAfter37.map(() => random.uniform(100_000))).toEqual(vector.jumpedAfter37);
   });
 
-  test.each(randomAlgorithms)('of a clone of %s go on as the original does, independently', (algorithm) => {
+  test.each(randomAlgorithms)('from a clone of %s continue like the original, independently', (algorithm) => {
     const original = createRandom(algorithm, [4, 5, 6]);
     for (let i = 0; i < 20; i++) original.uniform(10);
     const clone = original.clone();
@@ -40,11 +40,12 @@ describe('draws', () => {
     expect(drawn.map(() => clone.uniform(1_000_000))).toEqual(drawn);
   });
 
-  test.each(randomAlgorithms)('of %s are spread evenly', (algorithm) => {
+  test.each(randomAlgorithms)('from %s are uniformly distributed', (algorithm) => {
     const random = createRandom(algorithm, [1, 4, 3]);
     const counts = new Array<number>(100).fill(0);
     for (let i = 0; i < 100_000; i++) counts[random.uniform(100) - 1]! += 1;
-    // 99 degrees of freedom: above 149 happens once in a thousand; the seed is fixed, so this never flickers.
+    // With 99 degrees of freedom, chi-square exceeds 149 with p = 0.001. The fixed seed keeps this from being
+    // flaky.
     expect(counts.reduce((sum, count) => sum + (count - 1000) ** 2 / 1000, 0)).toBeLessThan(149);
   });
 
@@ -59,7 +60,8 @@ describe('draws', () => {
       fc.property(fc.bigInt({ min: 0n, max: (1n << 58n) - 1n }), limits, offsets, (any, limit, offset) => {
         const range = BigInt(limit);
         for (const word of [any, (any / range) * range + BigInt(offset)]) {
-          // A word in the last, incomplete run of remainders is drawn again; here it never ends.
+          // A word in the last, incomplete range of remainders is rejected, which would loop forever with
+          // this generator.
           if (word < 0n || word > (1n << 58n) - range) continue;
           expect(randomOf(word).uniform(limit)).toBe(Number(word % range) + 1);
         }
@@ -77,7 +79,7 @@ describe('draws', () => {
 });
 
 describe('worker streams', () => {
-  test('are one generator jumped ahead, once for keys and once more for each that follows', () => {
+  test('are one generator, jumped once for keys and once more for each further stream', () => {
     const streams = workerStreams('exsss', [1, 4, 3], 2);
     const erlang = createRandom('exsss', [3, 6, 5]);
     for (const stream of [streams.key, streams.value, streams.arrival, streams.own]) {
@@ -88,7 +90,7 @@ describe('worker streams', () => {
   });
 });
 
-/** Draws from one word over and over. */
+/** Returns a generator that always produces the same word. */
 function randomOf(word: bigint): Random {
   const [high, low] = [Number(word >> 29n), Number(word & 0x1fff_ffffn)];
   const generator = { high, low, advance: () => {}, jump: () => {}, clone: () => generator };

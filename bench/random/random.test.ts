@@ -29,16 +29,16 @@ function vectors<T>(name: string): T[] {
 const drawVectors = vectors<DrawVector>('erlang-rand.json');
 const jumpVectors = vectors<JumpVector>('erlang-jump.json');
 
-/** Generators made up for a test are not cloned. */
+/** The fake generators in these tests are never cloned. */
 const clone = (): never => expect.unreachable();
 
-describe('draws', () => {
-  test('are held to vectors of every algorithm', () => {
+describe('random numbers', () => {
+  test('have test vectors for every algorithm', () => {
     expect(new Set(drawVectors.map(({ algorithm }) => algorithm))).toEqual(new Set(randomAlgorithms));
     expect(new Set(jumpVectors.map(({ algorithm }) => algorithm))).toEqual(new Set(randomAlgorithms));
   });
 
-  test.each(drawVectors)('of $algorithm seeded $seed are those of Erlang', (vector) => {
+  test.each(drawVectors)('from $algorithm seeded $seed match Erlang', (vector) => {
     const draws = (count: number, limit: number): number[] => {
       const random = createRandom(vector.algorithm, vector.seed);
       return Array.from({ length: count }, () => random.uniform(limit));
@@ -50,13 +50,13 @@ describe('draws', () => {
     expect(vector.uniformFloat.map(() => random.float())).toEqual(vector.uniformFloat);
   });
 
-  test.each(jumpVectors)('of $algorithm seeded $seed after $jumps jumps are those of Erlang', (vector) => {
+  test.each(jumpVectors)('from $algorithm seeded $seed match Erlang after $jumps jumps', (vector) => {
     const random = createRandom(vector.algorithm, vector.seed);
     for (let i = 0; i < vector.jumps; i++) random.jump();
     expect(vector.uniform100000.map(() => random.uniform(100_000))).toEqual(vector.uniform100000);
   });
 
-  test('stay within their limit, the largest included', () => {
+  test('stay within their limit, including the largest limit', () => {
     const random = createRandom('exsss', [7, 8, 9]);
     for (const limit of [1, 2, 3, 2 ** 24, 2 ** 24 + 1, 2 ** 31, Number.MAX_SAFE_INTEGER]) {
       for (let i = 0; i < 200; i++) {
@@ -76,7 +76,7 @@ describe('draws', () => {
       fc.property(limb, limb, limit, (high, low, range) => {
         const word = (BigInt(high) << 29n) | BigInt(low);
         const rest = word % BigInt(range);
-        // A word so near the end that its remainder would be favoured is drawn again.
+        // Words near the end of the range are rejected to avoid modulo bias.
         fc.pre(word - rest <= (1n << 58n) - BigInt(range));
         const random = new Random({ high, low, advance: () => {}, jump: () => {}, clone });
         expect(random.uniform(range)).toBe(Number(rest) + 1);
@@ -85,7 +85,7 @@ describe('draws', () => {
     );
   });
 
-  test('pass over a word near the end of the range', () => {
+  test('skip a word near the end of the range', () => {
     const words = [
       [limbMask, limbMask],
       [0, 4],
@@ -109,13 +109,13 @@ describe('draws', () => {
 });
 
 describe('worker streams', () => {
-  test('begin with the tutorial’s seed for the worker', () => {
+  test('start with the tutorial’s seed for the worker', () => {
     const { operation } = workerStreams('exsss', [1, 4, 3], 2);
     const erlang = createRandom('exsss', [3, 6, 5]);
     for (let i = 0; i < 50; i++) expect(operation.uniform(15)).toBe(erlang.uniform(15));
   });
 
-  test('do not depend on what is drawn from their siblings', () => {
+  test('are independent of each other', () => {
     const one = workerStreams('exsss', [1, 4, 3], 1);
     const other = workerStreams('exsss', [1, 4, 3], 1);
     for (let i = 0; i < 100; i++) other.value.uniform(1_000_000);
@@ -124,7 +124,7 @@ describe('worker streams', () => {
 });
 
 describe('Xoshiro128', () => {
-  test('spreads its words evenly and repeats them for the same seed', () => {
+  test('is uniformly distributed, and deterministic for a seed', () => {
     const random = new Xoshiro128([1, 4, 3]);
     const again = new Xoshiro128([1, 4, 3]);
     const counts = new Array<number>(256).fill(0);
@@ -136,7 +136,8 @@ describe('Xoshiro128', () => {
     }
     expect(isSame).toBe(true);
     const chiSquare = counts.reduce((sum, count) => sum + (count - 1000) ** 2 / 1000, 0);
-    // 255 degrees of freedom: above 330 happens once in a thousand; the seed is fixed, so this never flickers.
+    // With 255 degrees of freedom, chi-square exceeds 330 with p = 0.001. The fixed seed keeps this from
+    // being flaky.
     expect(chiSquare).toBeLessThan(330);
   });
 });

@@ -1,4 +1,4 @@
-// `rkv bench replay --trace`: what a capture lists is done, on the keys and with the sizes that it names.
+// Tests that `rkv bench replay --trace` runs a capture's operations with its keys and value sizes.
 import { execFileSync, spawn } from 'node:child_process';
 import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import type { Results } from '../../results/schema.js';
 import { runRkv, until, withFolder } from '../testing/run-rkv.js';
 import { redisMissing, startRedis } from '../testing/stores.js';
 
-/** Notes each operation with the moment at which it was asked for. */
+/** A driver that logs each operation with the time it was called. */
 const recorder = `import { appendFileSync } from 'node:fs';
 export default {
   name: 'recorder', operations: ['get', 'put', 'delete'],
@@ -60,7 +60,7 @@ test('a MONITOR capture is replayed with its operations, keys, sizes and timing'
     expect(words.toSorted()).toEqual(['delete a 0', 'get a 0', 'get b\0 0', 'get c 0', 'put a 5'].toSorted());
     expect(words[0]).toBe('put a 5');
     expect(words.at(-1)).toBe('delete a 0');
-    // Nothing starts before it is due; how much later depends on the machine.
+    // No operation starts early. How late it starts depends on the machine.
     expect(asked.at(-1)!.atMs - asked[0]!.atMs).toBeGreaterThan(200);
     const results = JSON.parse(stdout) as Results;
     expect(results.total.ok).toBe(5);
@@ -96,7 +96,7 @@ test('a CSV trace is divided among threads, and nothing of it is lost', async ()
   });
 });
 
-/** Each of 40 keys is written, read, deleted or written anew, and one of them holds a large value. */
+/** Writes, reads, deletes or rewrites each of 40 keys. One of them holds a large value. */
 const mixed = [
   'offset_ms,operation,key,value_bytes',
   ...Array.from({ length: 400 }, (_, i) => {
@@ -105,7 +105,7 @@ const mixed = [
   }),
 ].join('\n');
 
-test.skipIf(redisMissing)('what a trace does is verified as any other load', async () => {
+test.skipIf(redisMissing)('a replayed trace is verified like any other load', async () => {
   await withFolder(async (folder) => {
     const redis = await startRedis();
     try {

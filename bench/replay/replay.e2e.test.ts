@@ -18,7 +18,7 @@ export default {
   }),
 };`;
 
-test('a run in an open loop is replayed: the same operations, keys and values, on another driver', async () => {
+test('an open-loop run is replayed on another driver with the same operations, keys and values', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'recorder.mjs'), recorder);
     const flags = ['--quiet', '--json', '--no-charts', '--results', 'out'];
@@ -60,7 +60,10 @@ test('a run in an open loop is replayed: the same operations, keys and values, o
   });
 });
 
-/** Answers at once, or after a while that is never the same, so that nobody can guess the moments of a closed loop. */
+/**
+ * A driver that replies at once or after a random delay, so that the timing of a closed loop is
+ * unpredictable.
+ */
 const halting = `import { appendFileSync } from 'node:fs';
 export default {
   name: 'halting', operations: ['get', 'put', 'get_own_puts'],
@@ -91,7 +94,7 @@ async function askedIn(file: string): Promise<Asked[]> {
   return asked.map(({ words, atMs }) => ({ words, atMs: atMs - asked[0]!.atMs }));
 }
 
-test('a closed loop that was recorded is replayed at its moments', async () => {
+test('a recorded closed loop is replayed with its original timing', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'halting.mjs'), halting);
     const flags = ['--quiet', '--json', '--no-charts', '--results', 'out', '--driver', './halting.mjs'];
@@ -119,7 +122,8 @@ test('a closed loop that was recorded is replayed at its moments', async () => {
     expect(after!.map(({ words }) => words).sort()).toEqual(before!.map(({ words }) => words).sort());
     expect(second.schedule).toMatchObject({ offered: before!.length, dropped: 0, backlog: 0 });
     expect(Object.keys(second.operations)).toEqual(Object.keys(first.operations));
-    // Nothing starts before its moment; how much later depends on the machine, so the halfway operation tells enough.
+    // No operation starts early. How late it starts depends on the machine, so only the middle operation is
+    // checked.
     const half = Math.floor(before!.length / 2);
     expect(after!.at(half)!.atMs).toBeGreaterThan(before!.at(half)!.atMs / 2);
     const printed = await runRkv(['bench', 'trace', run], folder);
@@ -133,7 +137,7 @@ test('a closed loop that was recorded is replayed at its moments', async () => {
   });
 });
 
-test('a recorded run that loaded the store first does so again', async () => {
+test('replaying a recorded run repeats its preload', async () => {
   await withFolder(async (folder) => {
     await writeFile(join(folder, 'halting.mjs'), halting);
     const config = {
@@ -158,17 +162,17 @@ test('a recorded run that loaded the store first does so again', async () => {
   });
 });
 
-test('the options of the driver are those of the run, unless another driver is asked', async () => {
+test('a replay uses the run’s driver options, unless the driver is changed', async () => {
   const asked: string[] = [];
   const server = createServer((request, response) => {
-    // Before a load, the driver asks for this key, to see whether somebody answers in HTTP.
+    // The driver requests this key before the run, to check that the server speaks HTTP.
     if (request.url !== '/kv/rkv-check') asked.push(request.url!);
     response.end('value');
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   try {
     await withFolder(async (folder) => {
-      // One worker: how many of ten operations each of several does is a matter of time.
+      // Uses one worker, because timing decides how several workers would share ten operations.
       const config = {
         driver: 'http',
         driverOptions: { path: '/kv/{key}' },

@@ -98,7 +98,7 @@ export class RunCollector {
   /** How much of the measured phase has elapsed, in milliseconds. */
   get measuredMs(): number {
     const { warmUpMs, durationMs, coolDownMs } = this.#plan;
-    // Without a cool-down, the phase lasts until its last operation has ended.
+    // Without a cool-down, the phase lasts until its last operation completes.
     const toMs = coolDownMs > 0 ? Math.min(this.endMs, warmUpMs + durationMs) : this.endMs;
     return Math.max(0, toMs - warmUpMs);
   }

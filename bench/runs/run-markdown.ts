@@ -1,5 +1,6 @@
-// A run as Markdown, for pull requests and tickets: the verdict and two numbers first, then a table of its operations and
-// what one needs to make the run again. Nothing that users or stores wrote can be markup in it.
+// Formats a run as Markdown for pull requests and tickets: the verdict and two headline numbers, a table of
+// operations, and how to reproduce the run. Text from users and stores is escaped, so it cannot inject
+// markup.
 
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
@@ -69,7 +70,7 @@ function latencyColumn(heading: string, field: Percentile) {
   return [heading, (statistics: OperationStatistics) => percentileText(statistics, field)] as const;
 }
 
-/** A percentile of a few operations stands with their number. */
+/** Formats a percentile, adding the sample count if there are few samples. */
 function percentileText({ responseTimeMs }: OperationStatistics, field: Percentile): string {
   if (responseTimeMs === null) return '–';
   const { count } = responseTimeMs;

@@ -1,4 +1,4 @@
-// `rkv bench show`: a run that has been measured, as its report, as Markdown or as JSON.
+// `rkv bench show`: prints a stored run as a report, Markdown or JSON.
 
 import type { Argv, CommandModule } from 'yargs';
 import type { Results } from '../../results/schema.js';

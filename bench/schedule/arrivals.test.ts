@@ -93,7 +93,7 @@ function firstUs(source: ArrivalSource, count: number): number[] {
 }
 
 describe('RateCurve', () => {
-  test('gives the moment at which the integral of the rate reaches a number, for every profile', () => {
+  test('inverts the integral of the rate, for every profile', () => {
     fc.assert(
       fc.property(
         profile,
@@ -138,7 +138,7 @@ describe('arrivals', () => {
     expect(arrivals.atUs).toBe(1_000_000_000);
   });
 
-  test('are one in each interval when uniform', () => {
+  test('occur once per interval when uniform', () => {
     firstUs(sourceOf({ arrival: 'uniform' }), 1000).forEach((atUs, index) => {
       expect(Math.floor(atUs / 1000)).toBe(index);
     });
@@ -162,7 +162,7 @@ describe('arrivals', () => {
     expect(firstUs({ ...source, randomSeed: [1, 4, 4] }, 100)).not.toEqual(firstUs(source, 100));
   });
 
-  test('end with the number of operations, which workers share out exactly', () => {
+  test('stop at the operation limit, which is divided exactly among workers', () => {
     const source = sourceOf({ per: 'worker' }, 23);
     const counts = Array.from({ length: 10 }, (_, i) => {
       const arrivals = workerArrivals(source, i + 1);
@@ -172,7 +172,7 @@ describe('arrivals', () => {
     expect(counts).toEqual([3, 3, 3, 2, 2, 2, 2, 2, 2, 2]);
   });
 
-  test('of workers are staggered, so that they do not all come at once', () => {
+  test('are staggered across workers, so that they do not all occur at once', () => {
     const source = sourceOf({ per: 'worker' });
     expect([1, 2, 10].map((id) => workerArrivals(source, id).atUs)).toEqual([0, 100, 900]);
   });

@@ -51,8 +51,8 @@ function startAll(dispatch: Dispatch, nowUs: number, endUs = forever): number[] 
   return due;
 }
 
-describe('the dispatch of one schedule for all workers', () => {
-  test('gives an operation when it is due and not before', () => {
+describe('dispatch with a shared schedule', () => {
+  test('returns an operation when it is due and not before', () => {
     const { dispatch } = runDispatch();
     expect(startAll(dispatch, 0)).toEqual([0]);
     expect(dispatch.nextUs).toBe(1000);
@@ -139,7 +139,7 @@ describe('the dispatch of one schedule for all workers', () => {
     );
   });
 
-  test('shares the schedule out to threads, each operation to one of them and to the same worker', () => {
+  test('gives each operation to exactly one thread, and always to the same worker', () => {
     const source = sourceOf({ arrival: 'poisson' }, 5);
     const drawn = (threads: number): [number, number][] => {
       const all: [number, number][] = [];
@@ -165,7 +165,7 @@ describe('the dispatch of one schedule for all workers', () => {
   });
 });
 
-describe('the dispatch of a schedule for each worker', () => {
+describe('dispatch with a schedule per worker', () => {
   const make = (atLimit: OpenSchedule['atLimit'] = 'queue') => {
     const dropped: Dropped[] = [];
     const dispatch = new PerWorkerDispatch({
@@ -183,14 +183,14 @@ describe('the dispatch of a schedule for each worker', () => {
     expect([dispatch.take(0, forever), dispatch.owner]).toEqual([0, 0]);
     expect([dispatch.take(500, forever), dispatch.owner]).toEqual([1, 1]);
     dispatch.release(1, 600);
-    // Worker 0 is due at 1000 and busy; worker 1 is free, and does not step in.
+    // Worker 0 is due at 1000 but busy. Worker 1 is free, but does not take over.
     expect(dispatch.take(1200, forever)).toBe(-1);
     dispatch.release(0, 1300);
     expect(dispatch.take(1300, forever)).toBe(0);
     expect([dispatch.intendedUs, dispatch.eligibleUs]).toEqual([1000, 1300]);
   });
 
-  test('does not let the time that operations take move the next ones', () => {
+  test('does not let slow operations shift later due times', () => {
     const { dispatch } = make();
     const due: number[] = [];
     for (let nowUs = 0; nowUs < 20_000; nowUs += 100) {
@@ -211,10 +211,10 @@ describe('the dispatch of a schedule for each worker', () => {
   });
 });
 
-describe('the dispatch with think time', () => {
+describe('dispatch with think time', () => {
   const streams = [createRandom('exsss', [1, 2, 3]), createRandom('exsss', [4, 5, 6])];
 
-  test('starts the next operation a think time after the end of the last', () => {
+  test('starts the next operation one think time after the previous one ends', () => {
     const thinkTime = { kind: 'constant' as const, meanMs: 10 };
     const dispatch = new ClosedLoopDispatch({ thinkTime, streams, operationsMax: 3 });
     dispatch.release(0, 0);
@@ -241,7 +241,7 @@ describe('the dispatch with think time', () => {
   });
 });
 
-test('DueHeap gives workers in the order in which they are due', () => {
+test('DueHeap returns workers in order of due time', () => {
   fc.assert(
     fc.property(fc.array(fc.nat({ max: 100 }), { maxLength: 50 }), (dues) => {
       const heap = new DueHeap(dues.length);

@@ -12,7 +12,7 @@ export interface SearchSettings {
   readonly to: number;
   /** The number of trials per rate, which must be odd. Trials stop early once there is a majority. */
   readonly repeats: number;
-  /** The search ends when the lowest failing rate is at most this share above the highest that holds. */
+  /** The search stops when the lowest failing rate is within this fraction of the highest passing rate. */
   readonly precision: number;
 }
 
@@ -116,7 +116,7 @@ function isClear(trial: Trial): boolean {
   return trial.passed ? (distanceOf(trial) ?? 0) < -nearMax : isOverloaded(trial);
 }
 
-/** Whether a rate holds; undefined until there is a majority. */
+/** Whether a rate passes, or undefined until its trials have a majority. */
 function decisionOn(trials: readonly Trial[], rate: number, repeats: number): boolean | undefined {
   const ofRate = trials.filter((trial) => trial.rate === rate && isCounted(trial));
   if (ofRate[0] !== undefined && isClear(ofRate[0])) return ofRate[0].passed;

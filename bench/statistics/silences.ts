@@ -19,7 +19,7 @@ export interface Silence {
   fromMs: number;
   toMs: number;
   offered: number;
-  /** No operation succeeded after it. */
+  /** True if no operation succeeded after this silence. */
   isLast: boolean;
 }
 

@@ -23,7 +23,7 @@ type Comparison = '<' | '<=' | '>' | '>=';
 
 const thresholdPattern = /^\s*(\S.*?)\s*(<=|>=|<|>)\s*([0-9.].*?)\s*$/;
 
-/** How each bound is written, for messages, and read; as reports print the values. */
+/** The syntax and parser of each kind of bound. Bounds use the same format as values in reports. */
 const bounds = {
   ms: { units: 'us, µs, ms, s', read: parseDurationMs },
   share: {
@@ -42,7 +42,7 @@ const bounds = {
   'bytes/s': { units: 'B/s, kB/s, MB/s, MiB/s, GB/s', read: readRate },
 } satisfies Record<string, { units: string; read(text: string): number | string | undefined }>;
 
-/** The threshold that a text states, or an error message. */
+/** Parses a threshold, or returns an error message. */
 export function parseThreshold(text: string): Threshold | string {
   const match = thresholdPattern.exec(text);
   if (match === null)

@@ -6,7 +6,7 @@ import { type LiveState, renderBlock, renderLine } from './live-block.js';
 
 const redrawMs = 250;
 const plainLineMs = 10_000;
-/** The plain view waits this long for a window from a delayed thread. */
+/** How long the plain view waits for a window from a delayed thread. */
 const lateWindowMs = 1000;
 
 /** The subset of a terminal or pipe stream that the view needs. */

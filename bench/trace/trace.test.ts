@@ -20,7 +20,7 @@ function entriesOf(trace: Trace) {
   }));
 }
 
-describe('a trace as CSV', () => {
+describe('a CSV trace', () => {
   test('round-trips with any keys', () => {
     const entry = fc.record({
       wait: fc.nat(1_000_000),
@@ -54,7 +54,7 @@ describe('a trace as CSV', () => {
     ]);
   });
 
-  test('has its columns found by their names', () => {
+  test('has its columns matched by name', () => {
     const trace = csvTrace('key,offset_s,operation\r\na,5,get\r\nhex:00ff,6.5,put\r\n');
     expect(entriesOf(trace)).toEqual([
       { atUs: 0, operation: 'get', key: 'a', valueBytes: 0 },
@@ -80,7 +80,7 @@ describe('a trace as CSV', () => {
     ]);
   });
 
-  test('keeps keys from being formulas in a spreadsheet', () => {
+  test('escapes keys that a spreadsheet would treat as formulas', () => {
     const builder = new TraceBuilder();
     for (const key of ['=1+1', '"a"', '007'])
       builder.add({ atUs: 0, operation: 'get', key: Buffer.from(key), valueBytes: 0 });
@@ -108,7 +108,7 @@ describe('a trace as CSV', () => {
   });
 });
 
-describe('a capture of MONITOR', () => {
+describe('a MONITOR capture', () => {
   const capture = [
     'OK',
     '1339518083.107412 [0 127.0.0.1:60866] "keys" "*"',
@@ -136,7 +136,7 @@ describe('a capture of MONITOR', () => {
     expect(skipped).toEqual(new Map([['keys', 1]]));
   });
 
-  test('may have what a terminal shows around it, and clients of every kind', () => {
+  test('may include terminal output, and clients of every kind', () => {
     const lines = [
       '127.0.0.1:6379> monitor',
       'OK',
@@ -156,7 +156,7 @@ describe('a capture of MONITOR', () => {
     expect(isRedisMonitor('offset_ms,operation,key\n')).toBe(false);
   });
 
-  test('keeps its order when the clock of the server is set back', () => {
+  test('keeps its order when the server’s clock goes backwards', () => {
     const { trace } = parseRedisMonitor('9.5 [0 a] "get" "k"\n8.5 [0 a] "get" "l"\n9.75 [0 a] "get" "m"\n');
     expect(entriesOf(trace).map(({ key, atUs }) => [key, atUs])).toEqual([
       ['k', 0],
@@ -175,7 +175,7 @@ describe('a capture of MONITOR', () => {
 describe('a recorded run', () => {
   const operations = [{ name: 'put' }, { name: 'read', operation: 'get' }];
 
-  /** A chunk per thread, each in the order in which its operations ended. */
+  /** Builds a recording with one chunk per thread, each in order of completion. */
   function recorded(
     threads: readonly (readonly { atUs: number; operation: number; key: number | Buffer; size: number }[])[],
   ) {
@@ -231,11 +231,11 @@ describe('a recorded run', () => {
     size: i % 2 === 0 ? 100 : 0,
   }));
 
-  test('takes about six bytes an operation', () => {
+  test('takes about six bytes per operation', () => {
     expect(recorded([usual]).length / usual.length).toBeLessThan(6.5);
   });
 
-  test('lacks no more than the last chunk when it was cut off; anything else is damage', () => {
+  test('loses only the last chunk when truncated, and reports any other corruption', () => {
     const [first, second] = [usual.slice(0, 500), usual.slice(500)];
     const bytes = recorded([first, second]);
     expect(parseRecording(bytes).trace.count).toBe(1000);

@@ -94,13 +94,13 @@ describe('the verdict', () => {
     ['more failed', { failed: 1001 }, 'INVALID', /more operations failed \(1001\) than succeeded \(1000\)/i],
     ['it was interrupted', { end: 'interrupted', measuredSeconds: 3 }, 'INVALID', /after 3\.0 s of 10\.0 s/i],
     [
-      'the store broke a promise',
+      'the store violated a guarantee',
       { verification: { ...verification, violations: { 'lost-write': 3 }, broken: ['no-lost-writes'] } },
       'INVALID',
       /broke a guarantee \(no-lost-writes\): lost-write 3/i,
     ],
     [
-      'nobody saw what was read',
+      'reads could not be verified',
       { verification: { ...verification, reads: 1, unseenReads: 99 } },
       'INVALID',
       /99 reads were not verified/,
@@ -112,7 +112,7 @@ describe('the verdict', () => {
       /^Servers lost during the run: node2\. Check the store$/,
     ],
     [
-      'the driver does not know get_own_puts',
+      'the driver does not support get_own_puts',
       {
         failed: 250,
         operations: { get: { ok: 1000, missing: 0 }, get_own_puts: { ok: 0, missing: 0 } },
@@ -132,19 +132,19 @@ describe('the verdict', () => {
       /^No put succeeded \(250 READONLY\)\. Check the errors$/,
     ],
     [
-      'the number of operations ended it long before its time',
+      'the number of operations ended it well before the planned duration',
       { ok: 50, plannedSeconds: 30, measuredSeconds: 0.01 },
       'UNSTABLE',
       /^50 operations are too few.*\. Run 1,200 operations or more$/,
     ],
     [
-      'the number of operations ended it, and its time is too short as well',
+      'the number of operations ended it, and the planned duration is also too short',
       { ok: 1, plannedSeconds: 2, measuredSeconds: 0.01 },
       'UNSTABLE',
       /^1 operation is too few.*\. Run 1,200 operations or more, and 20 s or more$/,
     ],
     [
-      'it had no planned time, and few keys',
+      'it had no planned duration, and few keys',
       { ok: 50, end: 'all-workers-stopped', plannedSeconds: null },
       'UNSTABLE',
       /^50 operations are too few.*\. Use more keys, or a generator that repeats them$/,
@@ -211,7 +211,7 @@ describe('the verdict', () => {
       /succeeded after 595\.0 s \(5\.0 of 600\.0 s\)/i,
     ],
     [
-      'the store was frozen now and then',
+      'the store stalled repeatedly',
       { silences: [silence(3, 4), silence(6, 7)] },
       'UNSTABLE',
       /^No operation succeeded for 2\.0 of 10\.0 s, first at 3\.0 s.*\. Check the store$/,
@@ -234,22 +234,22 @@ describe('the verdict', () => {
       /^CPU usage was 100%, so throughput is understated\. Stop other programs or generate the load from another machine$/,
     ],
     [
-      'the host of the machine had others to serve',
+      'the hypervisor stole CPU time',
       { machineLoad: { ...good.machineLoad!, stolenShare: 0.12 } },
       /^CPU steal time was 12%\. Measure later or on a dedicated machine$/,
     ],
     [
-      'a container was held back',
+      'a container was throttled',
       { machineLoad: { ...good.machineLoad!, throttledShare: 0.3 } },
       /^The container was throttled 30% of the time\. Raise the container’s CPU limit$/,
     ],
     [
-      'its 99th percentile is that of 22 operations',
+      'its 99th percentile is based on 22 operations',
       { ok: 22 },
       /^22 operations are too few for a 99th percentile\. Run 10 min or more$/,
     ],
     [
-      'nobody tested whether it was steady',
+      'steady state was not tested',
       {
         plannedSeconds: 5,
         measuredSeconds: 5,
@@ -419,27 +419,27 @@ describe('the verdict', () => {
   });
 
   test.each<[string, Partial<VerdictInput>]>([
-    ['as much failed as succeeded', { failed: 1000 }],
-    ['the thread worked nine tenths of its time', { busyShare: 0.9 }],
+    ['as many operations failed as succeeded', { failed: 1000 }],
+    ['the thread was busy 90% of the time', { busyShare: 0.9 }],
     [
       'lag is a tenth of the response time',
       { schedule, scheduleLagMs: latencies(2), responseTimeMs: latencies(20) },
     ],
     ['the loop was late by no more than replies took', { loopDelayP99Ms: 40, serviceTimeMs: latencies(40) }],
     ['one in a thousand was dropped', { schedule: { ...schedule, dropped: 1 } }],
-    ['the store stood still for a tenth of the time', { silences: [silence(9, 10, true)] }],
+    ['the store stalled for 10% of the time', { silences: [silence(9, 10, true)] }],
     [
-      'a load that changes by plan has no steady state',
+      'a load that is planned to vary has no steady state',
       { isSteadyLoad: false, steadyState: { ...good.steadyState, notTested: 'the rate was not constant' } },
     ],
     ['the run and its own servers fill the machine', { machineCpuShare: 1 }],
     [
-      'every operation had its turn, and a part was not counted',
+      'every operation ran, and some were not counted',
       { schedule: { ...schedule, offered: 2000, offeredPerSecond: 200 } },
     ],
     ['98% was achieved', { schedule: { ...schedule, achievedPerSecond: 98 } }],
     [
-      'a trend was not meant',
+      'a drift is not a trend',
       { steadyState: { ...good.steadyState, throughput: { ...trend, isTrend: false } } },
     ],
   ])('does not object when %s', (_what, change) => {

@@ -190,7 +190,7 @@ export default globalThis.seen === defineBench;`;
   expect(await load('modern', ...paths)).toEqual([true, true]);
 });
 
-test('a load thread loads TypeScript, too', async () => {
+test('a load thread also loads TypeScript', async () => {
   const path = write('modern/thread.ts', `import { store } from './store'; export default store;`);
   expect(await load('modern', '--thread', path)).toEqual(['store']);
 });

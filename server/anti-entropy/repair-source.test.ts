@@ -15,7 +15,7 @@ it.each([
   ['two partitions away', [11]],
   ['one partition away', [8]],
   ['on both sides, as where members own partitions in turn', [7, 8, 10, 11]],
-])('expects about as many records as it sends, from vnodes %s', (_, positions) => {
+])('estimates about as many records as it sends, from vnodes %s', (_, positions) => {
   const source = sourceOf(positions);
   const sent = countSent(source);
   expect(sent).toBeGreaterThan(300);

@@ -167,7 +167,7 @@ describe('logging in', () => {
   });
 });
 
-describe('rights', () => {
+describe('permissions', () => {
   const permitted = (rights: readonly UserRight[]) => {
     const { login } = oneNode({ someone: rights });
     return commandSpecs
@@ -185,7 +185,7 @@ describe('rights', () => {
     [['write'], ['readonly', 'admin']],
     [['admin'], ['readonly', 'write']],
     [['read', 'write', 'admin'], []],
-  ] as const)('of %s refuse all commands that are %s, and no other', (rights, refused) => {
+  ] as const)('of %s reject exactly the commands that are %s', (rights, refused) => {
     const expected = commandSpecs
       .filter(({ name }) => name !== 'quit' && name !== 'reset')
       .filter(({ flags }) => !flags.some((flag) => (refused as readonly string[]).includes(flag)))

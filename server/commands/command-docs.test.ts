@@ -72,7 +72,7 @@ describe('COMMAND DOCS', () => {
 describe('HELP', () => {
   const parents = commandSpecs.filter(({ name }) => subcommandsOf(name).length > 0);
 
-  it.each(parents)('of $name lists subcommands that are served', ({ name }) => {
+  it.each(parents)('for $name lists only supported subcommands', ({ name }) => {
     const help = ask(name, 'help');
     expect(help).toMatch(new RegExp(`^${name.toUpperCase()} subcommand .* HELP     Prints this help\\.$`));
     for (const [subname] of subcommandsOf(name)) {

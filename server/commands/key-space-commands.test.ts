@@ -1,8 +1,8 @@
-// SCAN among deleted keys, which stay as tombstones for a while.
+// Tests SCAN over deleted keys, which remain as tombstones for a while.
 import { expect, it } from 'vitest';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
 
-it.each([1, 3])('SCAN of %i nodes returns the few keys that are left at once', (nodes) => {
+it.each([1, 3])('SCAN on %i nodes returns the few remaining keys in one call', (nodes) => {
   const cluster = new SimulatedCluster({ nodes, seed: 1 });
   cluster.run(1000);
   const client = cluster.client(0);

@@ -67,7 +67,7 @@ describe('a client that tracks keys', () => {
     'RKV.PUT k 2 CONSISTENCY atomic',
     'RKV.DEL k',
     'COUNTER.ADD k 1',
-  ])('is told of %s', (command) => {
+  ])('gets an invalidation after %s', (command) => {
     const { client, other, heard } = oneNode('CLIENT TRACKING ON');
     heard(other, 'SET k 1');
     heard(client, 'GET k');
@@ -189,7 +189,7 @@ describe('CLIENT TRACKING options', () => {
     ['ON BCAST PREFIX a PREFIX ab', "Prefix 'a' overlaps with another provided prefix 'ab'"],
     ['ON PREFIX', 'syntax error'],
     ['MAYBE', 'syntax error'],
-  ])('%s is refused', (options, error) => {
+  ])('%s is rejected', (options, error) => {
     const { client, heard } = oneNode();
     expect(heard(client, `CLIENT TRACKING ${options}`)[0]).toContain(error);
   });
@@ -291,7 +291,7 @@ it.each([
   ['in memory', {}],
   ['on a disk', disk],
   ['on a disk, and atomic requests', { ...disk, consistency: 'atomic' as const }],
-])('a cache that listens holds no old value, with records %s', (_, options) => {
+])('a cache that handles invalidations holds no stale value, with records %s', (_, options) => {
   const steps = fc.array(fc.tuple(fc.nat(2), anyCommand, fc.nat(9)), { maxLength: 40 });
   fc.assert(
     fc.property(steps, (commands) => {

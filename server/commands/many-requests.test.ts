@@ -5,21 +5,24 @@ import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluste
 const quorum = { n: 3, r: 2, w: 2 };
 
 describe('a command with thousands of keys', () => {
-  it.each([1, 3])('does what it does with few, on %i nodes, and in its turn', (nodes) => {
-    const cluster = new SimulatedCluster({ nodes, seed: 1, quorum });
-    if (nodes > 1) cluster.form();
-    const client = cluster.client(0);
-    const keys = Array.from({ length: 5000 }, (_, i) => `k${i}`);
-    client.send('MSET', ...keys.flatMap((key) => [key, `v${key}`]));
-    client.send('GET', 'k4999');
-    client.send('EXISTS', ...keys, 'none');
-    client.send('MGET', ...keys, 'none');
-    client.send('DEL', ...keys, 'none');
-    client.send('EXISTS', ...keys);
-    cluster.runUntil('all replies', () => client.replies.length === 6);
-    const values = [...keys.map((key) => `v${key}`), 'nil'].join(' ');
-    expect(client.replies).toEqual(['OK', 'vk4999', '5000', values, '5000', '0']);
-  });
+  it.each([1, 3])(
+    'behaves as it does with few keys on %i nodes, and keeps its place in the pipeline',
+    (nodes) => {
+      const cluster = new SimulatedCluster({ nodes, seed: 1, quorum });
+      if (nodes > 1) cluster.form();
+      const client = cluster.client(0);
+      const keys = Array.from({ length: 5000 }, (_, i) => `k${i}`);
+      client.send('MSET', ...keys.flatMap((key) => [key, `v${key}`]));
+      client.send('GET', 'k4999');
+      client.send('EXISTS', ...keys, 'none');
+      client.send('MGET', ...keys, 'none');
+      client.send('DEL', ...keys, 'none');
+      client.send('EXISTS', ...keys);
+      cluster.runUntil('all replies', () => client.replies.length === 6);
+      const values = [...keys.map((key) => `v${key}`), 'nil'].join(' ');
+      expect(client.replies).toEqual(['OK', 'vk4999', '5000', values, '5000', '0']);
+    },
+  );
 
   it('lets other clients run in between', () => {
     const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });

@@ -215,7 +215,7 @@ export class ReplyQueue {
     this.#long.set(ticket, { parts: write(this.output), bytes });
   }
 
-  /** Whether the next reply is a long one. */
+  /** Whether the next reply is a long one that is written in pieces. */
   get hasPiece(): boolean {
     return this.#long.size > 0 && this.#long.has(this.#first);
   }

@@ -33,7 +33,10 @@ export class FullDisks {
   }
 }
 
-/** Whether every read of a key at `position` must hear from another primary than the `missed` ones that lack a write. */
+/**
+ * Whether every read at `position` must include a primary that has the write, given that `missed` primaries
+ * lack it.
+ */
 export function readsOverlap(
   { quorum, distinctOwners }: RequestRing,
   position: number,

@@ -37,7 +37,7 @@ describe('the sum of two long doubles', () => {
 });
 
 describe('a non-numeric string', () => {
-  it('is refused', () => {
+  it('is rejected', () => {
     for (const text of [
       '',
       ' 1',

@@ -57,7 +57,7 @@ export interface RequestLimits {
    * limited to an eighth of `requestsMax`.
    */
   readonly lingeringMax: number;
-  /** How long a get lingers. */
+  /** How long a completed get keeps waiting for late replies. */
   readonly lingerMs: number;
   readonly repair: ReadRepairLimits;
 }

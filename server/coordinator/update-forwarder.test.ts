@@ -105,7 +105,7 @@ describe('an update that computes the new value', () => {
     expect(outcomes).toMatchObject([{ kind: 'failed', code: 'unavailable' }]);
   });
 
-  it('is refused if it has a flag of a later version', () => {
+  it('is rejected if it has a flag from a later version', () => {
     const read = message(update, { ref: { slot: 0, generation: 0 }, flags: 128 });
     expect(decodeUpdate(read)).toBeUndefined();
   });

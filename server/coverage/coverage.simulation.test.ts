@@ -5,7 +5,7 @@ import {
   type SimulatedClusterOptions,
 } from '../testing/simulation/cluster/simulated-cluster.js';
 
-/** Small windows and slices, so that few keys go through every branch. */
+/** Small windows and slices, so that a few keys exercise every branch. */
 const tight = { sliceRecords: 7, windowKeysMax: 5, windowsMax: 3, pageVisitedMax: 4, windowIdleMs: 50 };
 
 /** Creates a cluster with these keys, written through its first node. */
@@ -55,7 +55,7 @@ describe('all keys of a cluster', () => {
     { nodes: 3, quorum: { n: 1, r: 1, w: 1 } },
     { nodes: 3, quorum: { n: 3, r: 2, w: 2 } },
     { nodes: 5, quorum: { n: 3, r: 1, w: 3 } },
-  ])('are told once each by KEYS, SCAN and DBSIZE at every node: $nodes nodes, $quorum', (options) => {
+  ])('are returned exactly once by KEYS, SCAN and DBSIZE on every node: $nodes nodes, $quorum', (options) => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = clusterWith(names, { ...options, seed });
       for (let node = 0; node < options.nodes; node++) {

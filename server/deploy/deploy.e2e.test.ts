@@ -99,7 +99,7 @@ describe.skipIf(!isLinux)('the servers (skipped where not all of 127.0.0.0/8 is 
   it.each([
     { file: 'docker-compose.yml', servers: composeServers() },
     { file: 'kubernetes.yaml', servers: kubernetesServers() },
-  ])('of $file form one cluster, which one of them may leave and come back to', async ({ servers }) => {
+  ])('of $file form one cluster, which one of them can leave and rejoin', async ({ servers }) => {
     const hosts = loopbackHosts(servers.length);
     const commands = hereInstead(servers, hosts, await secretsFolder());
     const running = commands.map((args) => run(process.execPath, [main, ...args]));

@@ -71,7 +71,7 @@ describe.each(deployments)('the servers of $file', ({ servers }) => {
 describe('docker-compose.yml', () => {
   const { services, secrets, volumes } = composeFile();
 
-  it('gives a server longer to stop than it drains', () => {
+  it('sets a stop timeout longer than the drain time', () => {
     for (const { stop_grace_period } of Object.values(services))
       expect(Number.parseInt(stop_grace_period, 10) * 1000).toBeGreaterThan(2 * drainTimeoutMs);
   });
@@ -121,7 +121,7 @@ describe('kubernetes.yaml', () => {
   const { template, serviceName, replicas, selector, volumeClaimTemplates } = statefulSet.spec;
   const [container] = template.spec.containers;
 
-  it('gives a server longer to stop than it drains', () => {
+  it('sets a stop timeout longer than the drain time', () => {
     expect(template.spec.terminationGracePeriodSeconds * 1000).toBeGreaterThan(2 * drainTimeoutMs);
   });
 
@@ -156,7 +156,7 @@ describe('kubernetes.yaml', () => {
     ]);
   });
 
-  it('mounts what the flags name', () => {
+  it('mounts every path that the flags refer to', () => {
     const mounts = container.volumeMounts.map(({ mountPath }) => mountPath);
     const volumes = [...template.spec.volumes, ...volumeClaimTemplates.map(({ metadata }) => metadata)];
     expect(container.volumeMounts.map(({ name }) => name).sort()).toEqual(

@@ -144,7 +144,7 @@ describe('a server with users', () => {
 });
 
 describe('a server reachable from other hosts', () => {
-  it.each(['0.0.0.0', '::', '192.0.2.1'])('does not begin on %s without protection', async (host) => {
+  it.each(['0.0.0.0', '::', '192.0.2.1'])('refuses to start on %s without protection', async (host) => {
     const { code, err } = await rkv(['server', '--port', '0', '--host', host]);
     expect(code).toBe(3);
     expect(err).toContain(`A server on ${host} can be reached from other machines`);

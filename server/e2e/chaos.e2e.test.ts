@@ -45,7 +45,7 @@ describe('five real nodes under load, with kills, stops, partitions and full dis
   const history = join(folder, 'history.jsonl');
 
   // The next run starts concurrently, since both spend most of their time waiting.
-  it.concurrent('keep what they promised to every client, and answer every request', async () => {
+  it.concurrent('keep their guarantees to every client, and answer every request', async () => {
     const load = ['--minutes', '0.5', '--seed', '11', '--pace', '0.8', '--clients', '16', '--writes', '500'];
     const { code, report, progress } = await chaos(...load, '--history', history);
     expect([code, report?.violations], progress).toEqual([0, []]);

@@ -85,7 +85,7 @@ describe('a node that does not know the secret', () => {
       right,
       'this node has a cluster secret, but that cluster does not use one',
     ],
-  ])('does not join: it has %s', async (_, ofFirst, ofSecond, why) => {
+  ])('cannot join with %s', async (_, ofFirst, ofSecond, why) => {
     const [first, second] = [
       await started(1, { clusterSecret: ofFirst }),
       await started(2, { clusterSecret: ofSecond }),
@@ -152,7 +152,7 @@ describe('a node that does not know the secret', () => {
     await until('the last are closed', () => idle.filter((socket) => socket.closed).length === 70 - 64);
     for (const socket of idle) socket.destroy();
     const second = await started(2, { clusterSecret: right });
-    await until('a node joins all the same', async () => (await join(second, server)).includes('Success'));
+    await until('a node still joins', async () => (await join(second, server)).includes('Success'));
     await commit(second);
   });
 });

@@ -165,7 +165,7 @@ function load(
   };
 }
 
-it('a rolling restart by the health checks has no error and no stale read', async () => {
+it('a rolling restart that follows the health checks has no errors or stale reads', async () => {
   const members = await cluster();
   const stop = load(members);
   for (const member of members) {

@@ -115,9 +115,9 @@ describe('a cluster of three servers', () => {
     for (let i = 0; i < 100; i++) expect((await second.get(`k${i}`)).value?.toString()).toBe(`v${i}`);
     await cluster.kill(2, 'SIGKILL');
     expect(isAlive(cluster.members[2]!.pid)).toBe(false);
-    await until('the end is told', () => exits.length === 1 && exits[0] === 2);
+    await until('the exit is reported', () => exits.length === 1 && exits[0] === 2);
     // A write in flight to the dead node may have an unknown outcome. Later writes avoid the node.
-    await until('writes go on', async () => {
+    await until('writes resume', async () => {
       for (let i = 0; i < 100; i++) if (!(await isDone(() => first.put(`k${i}`, `w${i}`)))) return false;
       return true;
     });

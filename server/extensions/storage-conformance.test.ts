@@ -27,7 +27,7 @@ const problems: [string, Partial<MapStorage>, RegExp][] = [
     /reduce|is empty/,
   ],
   ['a storage that never looks empty', { isEmpty: () => false }, /new storage is empty/],
-  ['a text in place of bytes', { get: (map, key) => map.get(key)?.toString() as never }, /last value put/],
+  ['a string instead of bytes', { get: (map, key) => map.get(key)?.toString() as never }, /last value put/],
   ['an asynchronous put', { put: () => Promise.resolve() }, /last value put/],
   ['an asynchronous delete', { delete: (map, key) => Promise.resolve(map.delete(key)) }, /delete removes/],
   ['an asynchronous dispose', { dispose: () => Promise.resolve() }, /is empty/],

@@ -6,7 +6,7 @@ import { claim, joinMovesMax, unowned } from './claim.js';
 const ringSizes = [16, 32, 64, 128, 256, 512, 1024];
 
 describe('claim', () => {
-  it("gives the tutorial's ring when two members join one at once", () => {
+  it("gives the tutorial's ring when two members join a single node together", () => {
     const owners = claim({ before: new Int16Array(16), members: 3, seed: 1 });
     expect(letters(owners)).toBe('abcabcabcabcabca');
     expect(movesBetween(new Int16Array(16), owners)).toBe(10);

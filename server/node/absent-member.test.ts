@@ -48,7 +48,7 @@ describe('a stopped member', () => {
       const reads = all(cluster, client, get);
       expect(new Set(writes.replies)).toEqual(new Set(['OK']));
       expect(reads.replies).toEqual(keys.map((key) => `after${key}`));
-      // Long before it is suspected, after 2 s.
+      // This is well before the failure detector suspects the member, at 2 s.
       expect(Math.max(writes.ms, reads.ms)).toBeLessThan(600);
       expect(counter(cluster, 0, 'requests_redirected_total')).toBeGreaterThan(0);
     }
@@ -148,7 +148,7 @@ describe('a value on a live primary', () => {
       cluster.survey.primaries(key, 3).some(({ node }) => node !== 1 && node !== 3);
     expect(keys.every(isHeldElsewhere)).toBe(true);
     expect(replies).toEqual(keys);
-    // Long before it is suspected, after 2 s.
+    // This is well before the failure detector suspects the member, at 2 s.
     expect(ms).toBeLessThan(600);
   });
 });
@@ -179,7 +179,7 @@ function missWrites(cluster: SimulatedCluster, client: SimulatedClient): void {
 it.each([
   { form: 'GET', words: get, expected: (key: string) => `w${key}` },
   {
-    form: 'a get with a quorum of its own',
+    form: 'a get with its own quorum',
     words: (key: string) => ['RKV.GET', key, 'N', '3', 'R', '2'],
     expected: (key: string) => expect.stringContaining(`ok w${key} `),
   },

@@ -224,7 +224,7 @@ describe('a corrupt record', () => {
   it.each([
     ['GET', 'k'],
     ['RKV.GET', 'k', 'N', '3', 'R', '2'],
-  ])('is answered for by the other replicas, and repaired from them: %s', (...command) => {
+  ])('is served by the other replicas, and repaired from them: %s', (...command) => {
     const { damaged, wrapStorage } = damageOnNode1();
     // Use a ring that divides evenly among the members, so every key has three owners.
     const four = cluster({ nodes: 4, wrapStorage });
@@ -314,7 +314,7 @@ describe('a data directory restored from a backup', () => {
     return warnings();
   }
 
-  it.each([1, 2])('is warned of after %i starts since the copy', (starts) => {
+  it.each([1, 2])('triggers a warning after %i starts since the copy', (starts) => {
     for (const seed of [1, 2, 3])
       expect(warningsAfter(starts, seed)[0]?.reason).toMatch(/keys deleted since then may reappear/);
   });

@@ -371,8 +371,8 @@ export class PeerLinks {
 
   /**
    * A data directory restored from a copy repeats an incarnation. If it repeats the most recent one,
-   * whichever side gets the first hello notices, because a new process has heard of nobody and nobody has
-   * heard of it.
+   * whichever side gets the first hello notices, because a new process knows no peer and no peer
+   * knows it.
    */
   #checkIncarnations(hello: Hello & { readonly name: NodeName }, own: number): void {
     const { name, incarnation, heardIncarnation, protocolVersion } = hello;

@@ -48,8 +48,8 @@ export class ServedRing implements RingHolder {
   }
 
   /**
-   * Records that this node has lost its data but is still a member of this cluster. It serves nobody until
-   * `returned`.
+   * Records that this node has lost its data but is still a member of this cluster. It serves no requests
+   * until `returned`.
    */
   set formerCluster(clusterId: string) {
     this.#formerCluster = clusterId;

@@ -6,16 +6,16 @@ import { joinOfferFetcher } from './join-at-start.js';
 
 it.each<[string, (socket: Socket) => void, JoinOffer]>([
   [
-    'is another one',
+    'is not rkv',
     (socket) => socket.write("-ERR unknown command 'RKV.STATE', with args beginning with: 'ab' \r\n"),
     { kind: 'refused', why: 'it is not an rkv server' },
   ],
   [
-    'wants TLS',
+    'requires TLS',
     (socket) => socket.destroy(),
     { kind: 'failed', why: expect.stringContaining('start this node with --tls-cert') },
   ],
-])('a node that wants to join hears so when the server there %s', async (_, answer, offer) => {
+])('a joining node gets the reason when the target server %s', async (_, answer, offer) => {
   const server = createServer((socket) => {
     socket.on('error', () => {});
     socket.once('data', () => answer(socket));

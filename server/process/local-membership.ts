@@ -121,7 +121,10 @@ async function untilSettled(
     );
 }
 
-/** Nothing is transferred for a member that is down. */
+/**
+ * Whether transfers have settled. Members that are down are not waited for, because nothing is transferred
+ * for them.
+ */
 function isAtRest(status: string): boolean {
   return status === 'valid' || status === 'down';
 }

@@ -232,7 +232,7 @@ describe('the command reader', () => {
     ['a'.repeat(70_000), 'too big inline request'],
     [`*${'1'.repeat(70_000)}`, 'too big mbulk count string'],
     [`*1\r\n$${'1'.repeat(70_000)}`, 'too big bulk count string'],
-  ])('refuses %j', (bytes, text) => {
+  ])('rejects %j', (bytes, text) => {
     expect(parse([Buffer.from(bytes)])).toEqual({ commands: [], error: `ERR Protocol error: ${text}` });
   });
 

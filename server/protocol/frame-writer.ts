@@ -192,7 +192,7 @@ export class FrameWriter {
 
   #text(kind: number, ref: RequestRef, text: string): void {
     const bytes = Buffer.from(text);
-    assert(bytes.length < textBytesMax, `a text of ${bytes.length} bytes`);
+    assert(bytes.length < textBytesMax, `a string of ${bytes.length} bytes`);
     this.#header(kind, 0, 0, ref, 4 + bytes.length);
     this.#u32(bytes.length);
     this.#bytes(bytes, 0, bytes.length);

@@ -1,21 +1,21 @@
-// biome-ignore-all format: a round of the hash is easier to check when it stands in one or two lines.
+// biome-ignore-all format: each round is easier to check on one or two lines.
 /**
- * SHA-1 of a message that fits one block, as far as a ring needs it: the first 32 bits of the digest. Every
- * request hashes its key, and a call of node:crypto costs some 260 ns and a string; this costs some 100 ns and
- * no garbage. The rounds are written out because a loop over them, with its words in memory, takes 180 ns.
+ * Computes the first bits of the SHA-1 digest of a single-block message, which is all that the ring needs.
+ * Every request hashes its key: node:crypto takes about 260 ns and allocates a string, while this takes about
+ * 100 ns and allocates nothing. The rounds are unrolled because a loop takes 180 ns.
  *
- * Source: FIPS 180-4, 6.1. The test compares it with node:crypto.
+ * The algorithm is from FIPS 180-4, section 6.1. The test compares the result with node:crypto.
  */
 
-/** The largest message, in bytes: a block less the end mark and the length. */
+/** The largest message that fits in one block together with the padding marker and the length. */
 export const sha1BlockMessageBytesMax = 55;
 
 /**
- * The first 32 bits, unsigned, of the digest of one padded block: `words` are its 16 words, big-endian, the
- * message followed by a 1 bit, zeroes, and the length of the message in bits. Leaves the next 32 bits of the
- * digest, signed, in the last of the words.
+ * Returns the first 32 bits of the digest, unsigned. `words` is the padded block as 16 big-endian words: the
+ * message, a 1 bit, zeros, and the message length in bits. The next 32 bits of the digest are written to the
+ * last word, signed.
  */
-// biome-ignore lint/complexity/noExcessiveLinesPerFunction: the rounds are written out, since a loop takes twice as long.
+// biome-ignore lint/complexity/noExcessiveLinesPerFunction: the rounds are unrolled, since a loop takes twice as long.
 export function sha1BlockTop(words: Int32Array): number {
   let w0 = words[0]!;
   let w1 = words[1]!;

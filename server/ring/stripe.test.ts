@@ -15,7 +15,7 @@ describe('striped owners', () => {
     expect(letters(16, 8)).toBe('abcdefghabcdefgh');
   });
 
-  it('gives three members 37.5, 31.3 and 31.3 % of a ring of 16', () => {
+  it('gives three members 37.5%, 31.3% and 31.3% of a ring of 16', () => {
     expect(counts(16, 3)).toEqual([6, 5, 5]);
   });
 

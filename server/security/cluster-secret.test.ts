@@ -174,7 +174,7 @@ describe('an invalid proof', () => {
     ['a web browser', Buffer.from('GET / HTTP/1.1\r\n\r\n')],
     ['more than was asked', Buffer.concat([hello, Buffer.alloc(1)])],
     ['a megabyte', Buffer.alloc(1 << 20, 7)],
-  ])('is refused: %s', async (_, bytes) => {
+  ])('is rejected: %s', async (_, bytes) => {
     const [one, other] = await pair();
     const accepted = proving(proveAsAcceptor, other, right);
     one.write(bytes);

@@ -24,7 +24,7 @@ async function fileWith(
 }
 
 describe('a secret in a file', () => {
-  it.skipIf(process.platform === 'win32')('is warned of if others can read it', async () => {
+  it.skipIf(process.platform === 'win32')('triggers a warning if others can read it', async () => {
     const own = await fileWith('own', 0o600);
     const open = await fileWith('open', 0o640);
     expect(await openSecretWarnings([own, open, join(folder, 'none')])).toEqual([
@@ -46,7 +46,7 @@ describe('a secret in a file', () => {
     ]);
   });
 
-  it('is rejected with the file name if it is not text', async () => {
+  it('is rejected with the file name if it is not UTF-8', async () => {
     const broken = await fileWith('broken', 0o600, Buffer.from([0x70, 0xe4, 0x70]));
     await expect(readClusterSecret(broken)).rejects.toThrow(
       `The cluster secret file ${broken} is not text in UTF-8`,

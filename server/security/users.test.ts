@@ -45,7 +45,7 @@ describe('a password hash', () => {
     'scrypt:999999:8:1:AAAAAAAAAAAAAAAAAAAAAA:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA',
     'scrypt:16384:8:9:AAAAAAAAAAAAAAAAAAAAAA:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA',
     'scrypt:16384:8:1:short:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA',
-  ])('is not read from %j', (line) => expect(parsePasswordHash(line)).toBeUndefined());
+  ])('cannot be parsed from %j', (line) => expect(parsePasswordHash(line)).toBeUndefined());
 });
 
 describe('checking passwords', () => {

@@ -41,7 +41,7 @@ describe('tombstones', () => {
     expect(reaped(forever)).toBe(0);
   });
 
-  it('stay while a member is down, whether or not it is a primary, and go when it is back', () => {
+  it('remain while any member is down, primary or not, and are deleted when it returns', () => {
     for (const name of names) {
       const net = cluster();
       bury(net, 'k', 2);

@@ -4,7 +4,7 @@ import { HandoffNet, type HandoffNode } from '../testing/handoff-net.js';
 import { handoffLimitsDefault, TransferThrottle } from './transfer-throttle.js';
 
 describe('the transfer throttle', () => {
-  it('is open without requests, however much time was spent', () => {
+  it('does not throttle while there are no requests, however much time was spent', () => {
     const { throttle, work } = throttleOf({ isBusy: false });
     for (let i = 0; i < 10; i++) work(20);
     expect([throttle.isOpen(), throttle.windowBytes, throttle.chunkBytes]).toEqual([
@@ -68,7 +68,7 @@ describe('a transfer while both sides have requests', () => {
     }
   });
 
-  it('sends partitions no faster while others come in', () => {
+  it('sends partitions no faster while it is also receiving some', () => {
     const arrivedIn = (isReceiving: boolean) => {
       const net = new HandoffNet({
         names: ['a@host', 'b@host', 'c@host'],

@@ -16,7 +16,7 @@ export interface PowerLossReport {
   /** Keys that had lost an acknowledged write after the restart. */
   lostWrites: number;
   lostReads: number;
-  /** Rounds in which something was lost. */
+  /** The number of rounds in which data was lost. */
   roundsWithLoss: number;
 }
 
