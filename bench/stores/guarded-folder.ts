@@ -14,14 +14,17 @@ const stopMsMax = 5000;
 const logBytesShown = 2000;
 const logLinesShown = 12;
 
-/** Each input line is the complete list of what to kill. $1 is the folder, and $2 is the stop signal. */
+/**
+ * Each input line is the complete list of what to kill, starting with the server's process group. $1 is the folder,
+ * and $2 is the stop signal.
+ */
 const guardScript = `
 trap '' HUP INT TERM
 while read -r line; do targets=$line; done
 if [ -n "$targets" ]; then
   kill -s "$2" -- $targets; kill -s CONT -- $targets
   tries=0
-  while [ "$2" != KILL ] && [ $tries -lt ${stopMsMax / 100} ] && kill -s 0 -- $targets; do sleep 0.1; tries=$((tries + 1)); done
+  while [ "$2" != KILL ] && [ $tries -lt ${stopMsMax / 100} ] && kill -s 0 -- \${targets%% *}; do sleep 0.1; tries=$((tries + 1)); done
   kill -s KILL -- $targets
 fi
 rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`;
