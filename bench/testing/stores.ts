@@ -3,12 +3,14 @@
 import { type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { chownSync, existsSync, readdirSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { builtInStores } from '../stores/built-in-stores.js';
+import { findProgram } from '../stores/find-store.js';
+import { defineStore, type StoreDefinition } from '../stores/store-definition.js';
+import { StoreNode } from '../stores/store-node.js';
 import { until } from './run-rkv.js';
 
 export interface TestStore {
@@ -108,9 +110,7 @@ export interface TestRedis extends TestStore {
 }
 
 export async function startRedis(): Promise<TestRedis> {
-  const port = await freePort();
-  const args = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
-  const store = await startStore(port, 'redis-server', args);
+  const store = await startNode(builtInStores.redis, []);
   return {
     ...store,
     freeze: (ms) => {
@@ -120,53 +120,26 @@ export async function startRedis(): Promise<TestRedis> {
   };
 }
 
-// PostgreSQL runs in a temporary folder, and as the user `postgres` if the tests run as root.
-const programs = findPrograms();
-
-export const postgresMissing: string | undefined = missingUnless(programs !== undefined, 'postgresql');
-
-export async function startPostgres(): Promise<TestStore> {
-  const port = await freePort();
-  const folder = await mkdtemp(join(tmpdir(), 'rkv-postgres-'));
-  const owner = ownerOf(folder, 'postgres');
-  const data = join(folder, 'data');
-  const initialized = spawnSync(
-    join(programs!, 'initdb'),
-    ['-D', data, '-U', 'postgres', '--auth=trust', '--no-sync'],
-    { ...owner, cwd: folder, encoding: 'utf8' },
-  );
-  if (initialized.status !== 0) throw new Error(`initdb failed: ${initialized.stderr}`);
-  const flags = ['-D', data, '-p', String(port), '-h', '127.0.0.1', '-k', folder, '-F'];
-  const store = await startStore(port, join(programs!, 'postgres'), flags, {
-    ...owner,
-    cwd: folder,
-    // SIGTERM would wait for every client to disconnect.
-    endWith: 'SIGINT',
-  });
-  // PostgreSQL listens before it accepts queries.
-  const isReady = () =>
-    spawnSync(join(programs!, 'pg_isready'), ['-q', '-h', '127.0.0.1', '-p', String(port)]).status === 0;
-  await until('PostgreSQL to answer', isReady).catch(async (error: unknown) => {
-    await store.stop();
-    throw error;
-  });
-  return {
-    port,
-    stop: async () => {
-      await store.stop();
-      await rm(folder, { recursive: true, force: true });
-    },
-  };
+/** Starts a store as `--store` does, on a port from this test worker's range. */
+async function startNode(
+  definition: StoreDefinition,
+  args: readonly string[],
+): Promise<StoreProcess & { readonly folder: string }> {
+  const program = findProgram(definition.program);
+  if (program === undefined) throw new Error(`${definition.name} is not installed`);
+  const node = await StoreNode.start({ definition, program, args, connections: 0, freePort });
+  const { port, folder } = node.options;
+  return { port, folder, pid: node.pid, signal: (name) => node.signal(name), stop: () => node.stop() };
 }
 
-function findPrograms(): string | undefined {
-  const versions = '/usr/lib/postgresql';
-  const newest = existsSync(versions)
-    ? readdirSync(versions).sort((a, b) => Number(b) - Number(a))[0]
-    : undefined;
-  if (newest !== undefined) return join(versions, newest, 'bin');
-  const { status, stdout } = spawnSync('pg_config', ['--bindir'], { encoding: 'utf8' });
-  return status === 0 ? stdout.trim() : undefined;
+export const postgresMissing: string | undefined = missingUnless(
+  findProgram(builtInStores.postgres.program) !== undefined,
+  'postgresql',
+);
+
+/** Starts PostgreSQL with the user postgres, no password and no fsync. */
+export function startPostgres(): Promise<TestStore> {
+  return startNode(builtInStores.postgres, ['-F']);
 }
 
 export const mariadbMissing: string | undefined = missingProgram('mariadbd', '--version');
@@ -177,57 +150,24 @@ export const mysqlMissing: string | undefined = missingUnless(
   'MySQL',
 );
 
-interface MysqlPrograms {
-  /** The command that creates a data directory. */
-  install: readonly [string, ...string[]];
-  serve: readonly [string, ...string[]];
-  /** The flag for a small redo log, which makes initialization fast. */
-  logSize: string;
-}
-
 /** Starts MariaDB with the user root and no password. `flags` are passed to the server. */
 export function startMariadb(flags: readonly string[] = []) {
-  return startMysqlServer({
-    install: ['mariadb-install-db', '--auth-root-authentication-method=normal'],
-    serve: ['mariadbd', ...flags],
-    logSize: '--innodb-log-file-size=8M',
-  });
+  return startMysqlServer('mariadbd', ['--innodb-log-file-size=8M', ...flags]);
 }
 
 /** Starts MySQL with the user root and no password. `flags` are passed to the server. */
 export function startMysql(flags: readonly string[] = []) {
-  return startMysqlServer({
-    install: ['mysqld', '--initialize-insecure'],
-    serve: ['mysqld', '--mysqlx=OFF', ...flags],
-    logSize: '--innodb-redo-log-capacity=64M',
-  });
+  return startMysqlServer('mysqld', ['--innodb-redo-log-capacity=64M', ...flags]);
 }
 
-async function startMysqlServer(programs: MysqlPrograms): Promise<TestStore & { readonly socket: string }> {
-  const [[installer, ...installFlags], [server, ...flags]] = [programs.install, programs.serve];
-  const port = await freePort();
-  const folder = await mkdtemp(join(tmpdir(), 'rkv-mysql-'));
-  const options = { cwd: folder, ...ownerOf(folder, 'nobody') };
-  const socket = join(folder, 'mysql.sock');
-  const data = [
-    '--no-defaults',
-    `--datadir=${join(folder, 'data')}`,
-    programs.logSize,
-    '--innodb-buffer-pool-size=32M',
-  ];
-  const installed = spawnSync(installer, [...data, ...installFlags], { encoding: 'utf8', ...options });
-  if (installed.status !== 0) throw new Error(`${installer} failed: ${installed.stdout}${installed.stderr}`);
-  const place = [`--socket=${socket}`, `--port=${port}`, '--bind-address=127.0.0.1'];
-  const speed = ['--skip-log-bin', '--innodb-flush-log-at-trx-commit=0'];
-  const store = await startStore(port, server, [...data, ...place, ...speed, ...flags], options);
-  return {
-    port,
-    socket,
-    stop: async () => {
-      await store.stop();
-      await rm(folder, { recursive: true, force: true });
-    },
-  };
+/** A small redo log and buffer pool make initialization fast. */
+async function startMysqlServer(
+  program: string,
+  flags: readonly string[],
+): Promise<TestStore & { readonly socket: string }> {
+  const speed = ['--innodb-buffer-pool-size=32M', '--skip-log-bin', '--innodb-flush-log-at-trx-commit=0'];
+  const store = await startNode({ ...builtInStores.mysql, program }, [...speed, ...flags]);
+  return { ...store, socket: join(store.folder, 'mysql.sock') };
 }
 
 export const sqliteMissing: string | undefined = missingUnless(
@@ -241,40 +181,29 @@ interface EtcdOptions {
   flags?: readonly string[];
 }
 
-export async function startEtcd({ tls, flags = [] }: EtcdOptions = {}): Promise<TestStore> {
-  const [port, peerPort] = [await freePort(), await freePort()];
-  const folder = await mkdtemp(join(tmpdir(), 'rkv-etcd-'));
-  const clients = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
-  const peers = `http://127.0.0.1:${peerPort}`;
-  const data = ['--data-dir', join(folder, 'data'), '--log-level', 'error', '--unsafe-no-fsync'];
-  const urls = ['--listen-client-urls', clients, '--advertise-client-urls', clients];
-  const peerUrls = ['--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers];
-  const cluster = ['--initial-cluster', `default=${peers}`];
+export function startEtcd({ tls, flags = [] }: EtcdOptions = {}): Promise<TestStore> {
   const files = tls === undefined ? [] : ['--cert-file', tls.cert, '--key-file', tls.key];
-  const all = [...data, ...urls, ...peerUrls, ...cluster, ...files, ...flags];
-  const store = await startStore(port, 'etcd', all);
-  return {
-    port,
-    stop: async () => {
-      await store.stop();
-      await rm(folder, { recursive: true, force: true });
-    },
-  };
+  return startNode(builtInStores.etcd, ['--log-level', 'error', '--unsafe-no-fsync', ...files, ...flags]);
 }
 
+const nats = defineStore({
+  name: 'NATS',
+  program: 'nats-server',
+  driver: 'nats',
+  args: ({ host, port, folder, args }) => [
+    '--addr',
+    host,
+    '--port',
+    `${port}`,
+    '--store_dir',
+    folder,
+    ...args,
+  ],
+});
+
 /** Starts NATS with JetStream, which stores the key-value buckets. `flags` are passed to the server. */
-export async function startNats(flags: readonly string[] = []): Promise<TestStore> {
-  const port = await freePort();
-  const folder = await mkdtemp(join(tmpdir(), 'rkv-nats-'));
-  const place = ['--addr', '127.0.0.1', '--port', String(port), '--store_dir', folder];
-  const store = await startStore(port, 'nats-server', [...place, '--jetstream', ...flags]);
-  return {
-    port,
-    stop: async () => {
-      await store.stop();
-      await rm(folder, { recursive: true, force: true });
-    },
-  };
+export function startNats(flags: readonly string[] = []): Promise<TestStore> {
+  return startNode(nats, ['--jetstream', ...flags]);
 }
 
 /**
@@ -303,17 +232,4 @@ export async function startDynalite(): Promise<TestStore> {
       await closed;
     },
   };
-}
-
-/**
- * Some servers refuse to run as root. If the tests do, this gives the folder to `user` and returns that
- * user's ids.
- */
-function ownerOf(folder: string, user: string): { uid?: number; gid?: number } {
-  if (process.getuid?.() !== 0) return {};
-  const [uid, gid] = ['-u', '-g'].map((flag) =>
-    Number(spawnSync('id', [flag, user], { encoding: 'utf8' }).stdout),
-  );
-  chownSync(folder, uid!, gid!);
-  return { uid: uid!, gid: gid! };
 }
