@@ -77,20 +77,19 @@ describe('faults on the bundled cluster', () => {
     limitMs,
   );
 
-  test(
-    'let a server join and another leave, with nothing lost',
-    async () => {
-      await withFolder(async (folder) => {
-        const faults = ['--fault', '500ms join', '--fault', '1s leave node2'];
-        const verify = ['--verify', 'integrity,no-lost-writes'];
-        const { code, results } = await bench(folder, [...load, ...faults, ...verify, '--duration', '12s']);
-        expect(results.faults!.map(({ message }) => message)).toEqual([null, null]);
-        expect(results.verification!.violations).toMatchObject({ 'lost-write': 0, phantom: 0, corrupt: 0 });
-        expect(code).toBe(0);
-      });
-    },
-    limitMs,
-  );
+  // Separate runs, because a leave waits for an earlier join, which takes as long as the machine needs.
+  test.concurrent.for([
+    ['join', '3'],
+    ['leave node2', '4'],
+  ] as const)('lose nothing with "%s"', async ([fault, nodes], { expect }) => {
+    await withFolder(async (folder) => {
+      const flags = ['--nodes', nodes, '--fault', `500ms ${fault}`, '--verify', '--duration', '6s'];
+      const { code, results } = await bench(folder, [...load, ...flags]);
+      expect(results.faults!.map(({ message }) => message)).toEqual([null]);
+      expect(results.verification!.violations).toMatchObject({ 'lost-write': 0, phantom: 0, corrupt: 0 });
+      expect(code, results.conclusion?.headline).toBe(0);
+    });
+  });
 
   const noNetwork = ownNetworkMissing();
   test.skipIf(noNetwork !== undefined)(

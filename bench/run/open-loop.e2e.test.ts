@@ -209,7 +209,7 @@ describe('limits and retries', () => {
         '1s',
       ];
       const { results } = await bench(folder, ...load, ...mode);
-      expect(results.verdict.reasons.join()).toContain('7 of 8 workers had no key left');
+      expect(results.verdict.reasons.join()).toContain('7 of 8 workers ran out of keys');
     });
   });
 
