@@ -41,8 +41,8 @@ export const metricTexts: Readonly<Record<SweepMetric, MetricText>> = {
     format: timeText,
   },
   store_bytes_per_key: {
-    title: 'Memory per key',
-    heading: 'memory/key',
+    title: 'Bytes per key',
+    heading: 'bytes/key',
     file: 'memory_per_key',
     format: (bytes) => scaled(bytes, ['B', 'kB', 'MB']),
   },
@@ -158,7 +158,7 @@ export function methodText(sweep: MeasuredSweep): string[] {
   const ranking = `A store is called better only if a t-test on the logarithms of its runs says so after a Bonferroni correction for all points, pairs of stores and metrics. If the stores are equal, at most about ${percent(1 - confidence)} of sweeps name a winner anywhere. "Within noise" does not mean equal: more repeats can show smaller differences.`;
   return [
     `${design}. Each repeat visits every point and store once, in alternating order, so that drift affects all stores alike.`,
-    `Values are geometric means over the repeats (arithmetic for the miss ratio), with ${level} confidence intervals. Latencies are response times of all operations together.`,
+    `Values are geometric means over the repeats (arithmetic for the miss ratio), with ${level} confidence intervals. Latencies are response times of all operations together. Bytes per key are the store's own count: memory for in-memory stores, and disk space for the others.`,
     ...(stores.length > 1 ? [ranking] : []),
   ];
 }

@@ -122,6 +122,13 @@ describe('the answer', () => {
     );
   });
 
+  test('warns if one store misses more reads than another', () => {
+    const { cautions } = analyzeSweep(
+      example((store) => ({ values: { miss_ratio: store === 'b' ? 0.9 : 0 } })),
+    );
+    expect(cautions).toEqual([expect.stringContaining('b at workers=64 missed 90% of its reads, and a 0%')]);
+  });
+
   test('lists the settings in which the stores differ', () => {
     const facts = (threads: string) => ({ version: [threads], eviction: ['none'], threads: [threads] });
     const stores = [

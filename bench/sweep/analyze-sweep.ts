@@ -1,7 +1,7 @@
 // Derives everything that a sweep reports from its runs: estimates, rankings, the answer, cautions and the conclusion. It is pure.
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, combineOutcomes, conclude } from '../../results/checks.js';
-import { counted } from '../../results/format.js';
+import { counted, percent } from '../../results/format.js';
 import {
   type MeasuredSweep,
   plannedRuns,
@@ -116,7 +116,25 @@ function cautionsOf(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[]
   return [
     ...(runs.length < planned ? [`Incomplete: ${runs.length} of ${counted(planned, 'run')} are done.`] : []),
     ...verdicts,
+    ...unequalMisses(sweep, cells),
     ...(retriedRuns > 0 ? [`--resume discarded and repeated ${counted(retriedRuns, 'failed run')}.`] : []),
+  ];
+}
+
+/** Stores whose miss ratios differ by more than this do noticeably different work. */
+const missGapMax = 0.05;
+
+/** A miss is cheaper than a hit, so a store that has evicted its data can look faster. */
+function unequalMisses(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[] {
+  const missesOf = ({ estimates }: SweepCell): number => estimates.miss_ratio?.value ?? Number.NaN;
+  const fewest = new Map<number, SweepCell>();
+  for (const cell of cells.filter(({ estimates }) => estimates.miss_ratio !== undefined))
+    if (missesOf(cell) <= missesOf(fewest.get(cell.point) ?? cell)) fewest.set(cell.point, cell);
+  const cell = cells.find((one) => missesOf(one) - missesOf(fewest.get(one.point) ?? one) > missGapMax);
+  if (cell === undefined) return [];
+  const other = fewest.get(cell.point)!;
+  return [
+    `The stores did different work, which affects their throughput and latency: ${cellName(sweep, cell)} missed ${percent(missesOf(cell))} of its reads, and ${other.store} ${percent(missesOf(other))}.`,
   ];
 }
 

@@ -70,6 +70,12 @@ describe('planning a sweep', () => {
     });
   });
 
+  test('plans the example in the docs', async () => {
+    const stores = { store: urls.map((url) => url.replace(/:\d$/, ':{io}')) };
+    const sweep = await plan({ config: 'docs/examples/sweep.yaml', flags: stores });
+    expect([sweep.points.length, sweep.repeats]).toEqual([6, 5]);
+  });
+
   test('lets an operation count end the runs', async () => {
     const sweep = await plan({ vary: ['max-operations=10,20'] });
     expect((await sweep.prepare(0, 0)).plan.durationMs).toBe(Number.POSITIVE_INFINITY);
