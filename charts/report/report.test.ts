@@ -146,6 +146,7 @@ describe('report.html', () => {
     };
     for (const [name, value] of Object.entries(pairs))
       expect(page).toContain(`<dt>${name}</dt><dd>${value}</dd>`);
+    expect(page).toContain('<dt>CPU time per operation</dt>');
     expect(page).not.toContain('keys at the end');
     expect(page).not.toContain(nasty);
     expect(bare(fullResults())).not.toContain('id="store"');

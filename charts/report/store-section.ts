@@ -1,5 +1,5 @@
 // The report's section on the store: what it is, how it was configured, and what the load cost it.
-import { formatMetric, metricValue, parseMetric } from '../../bench/statistics/index.js';
+import { formatMetric, type Metric, metricValue, parseMetric } from '../../bench/statistics/index.js';
 import type { Results, StoreReport } from '../../results/schema.js';
 import { facts, type Html, html, nothing, section } from './html.js';
 import { count } from './sections.js';
@@ -46,8 +46,7 @@ function knownFacts(all: readonly Fact[]): Html {
 
 function metricFacts(results: Results): Fact[] {
   return Object.entries(costMetrics).flatMap(([name, title]): Fact[] => {
-    const metric = parseMetric(name);
-    if (typeof metric === 'string') return [];
+    const metric = parseMetric(name) as Metric;
     const value = metricValue(results, metric);
     return typeof value === 'number' ? [[title, formatMetric(value, metric.statistic)]] : [];
   });
