@@ -3,7 +3,7 @@
  * seeded faults, and the history of each key is then checked. Disks lose unsynced writes in a crash.
  */
 import { type Consistency, majority } from '../../coordinator/index.js';
-import { linearizableMistake, type RegisterOperation, searchLinearizable } from '../linearizable.js';
+import { linearizabilityViolation, type RegisterOperation } from '../linearizable.js';
 import { RandomStream } from './cluster/random-stream.js';
 import { SimulatedCluster } from './cluster/simulated-cluster.js';
 import { eventTag } from './cluster/simulated-machine.js';
@@ -30,8 +30,6 @@ export interface RegisterRunOptions {
 interface RegisterRunResult {
   /** One message per key that is not linearizable. */
   readonly mistakes: readonly string[];
-  /** The number of keys whose search hit its limit. */
-  readonly unknown: number;
   readonly operations: { readonly ok: number; readonly failed: number; readonly unknown: number };
   readonly cluster: SimulatedCluster;
 }
@@ -168,19 +166,9 @@ function check(operations: readonly Operation[]): Omit<RegisterRunResult, 'clust
     history.push(entry);
     histories.set(operation.key, history);
   }
-  const hasDeletes = operations.some(({ kind }) => kind === 'delete');
-  const mistakes: string[] = [];
-  let unknown = 0;
-  for (const [key, history] of histories) {
-    const mistake = hasDeletes ? searched(history) : linearizableMistake(history);
-    if (mistake === 'unknown') unknown++;
-    else if (mistake !== undefined) mistakes.push(`${key}: ${mistake}`);
-  }
-  return { mistakes, unknown, operations: counts };
-}
-
-function searched(history: readonly RegisterOperation[]): string | undefined {
-  const found = searchLinearizable(history);
-  if (found === 'unknown') return found;
-  return found ? undefined : 'no order of its operations explains their replies';
+  const mistakes = [...histories].flatMap(([key, history]) => {
+    const violation = linearizabilityViolation(history);
+    return violation === undefined ? [] : [`${key}: ${violation}`];
+  });
+  return { mistakes, operations: counts };
 }
