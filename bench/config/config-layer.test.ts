@@ -3,7 +3,7 @@ import { type BenchConfigInput, benchConfigSchema } from '../schema.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type BenchFlags, otherNameOf, settingFlags, settingOf } from './flags.js';
 
-/** What the flags set, each setting under its own name. */
+/** Returns the settings that the flags produce, keyed by name. */
 function settingsOf(flags: BenchFlags & Record<string, unknown>) {
   const { config, problems } = readFlags(flags);
   expect(problems).toEqual([]);

@@ -8,7 +8,7 @@ import {
   processorTimes,
 } from './machine-watch.js';
 
-/** Of a machine with two processors, a second after the other. */
+/** Returns a reading of a two-core machine at the given second. */
 function reading(second: number, changes: Partial<MachineReading> = {}): MachineReading {
   const sums = { totalMs: 2000, busyMs: 1600, programsMs: 1500, ownMs: 1300, stolenMs: 100, waitedMs: 500 };
   const entries = Object.entries(sums).map(([name, perSecond]) => [name, perSecond * second]);

@@ -1,4 +1,4 @@
-// Asks a store about itself, on a connection of its own. An inspector only reads, and any method may reject.
+// Queries a store's own statistics over a separate connection. An inspector only reads, and any method may reject.
 import type { StoreTotals } from '../../../results/schema.js';
 import type { DriverOptions } from '../../driver.js';
 
@@ -47,7 +47,7 @@ export function sizeText(bytes: number | undefined): string | undefined {
 
 const summed = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions', 'keys', 'dataBytes', 'rssBytes'] as const;
 
-/** Opens an inspector for each server, and sums their readings. The first server stands for all in `describe`. */
+/** Opens an inspector for each server, and sums their readings. The first server represents all in `describe`. */
 export async function inspectAll<Server>(
   servers: readonly Server[],
   open: (server: Server) => Promise<StoreInspector>,
