@@ -23,7 +23,7 @@ export function axisTicks(ticks: readonly { value: number; label: string }[]) {
   return { values, labelExpr, labelOverlap: false };
 }
 
-/** A text at a pixel position relative to the top left corner of the plot. It may be outside the plot. */
+/** A label at a pixel position relative to the top left corner of the plot. It may be outside the plot. */
 export interface PlacedText {
   text: string;
   xPx: number;
@@ -35,7 +35,7 @@ export interface PlacedText {
 }
 
 /**
- * Puts all texts in one layer, because every layer costs Vega a few milliseconds regardless of its content.
+ * Puts all labels in one layer, because every layer costs Vega a few milliseconds regardless of its content.
  */
 export function textLayer(...texts: readonly PlacedText[]): ChartLayer {
   return {

@@ -24,7 +24,7 @@ export interface StoredRuns {
   /** Lists the runs outside of sweeps, or those of one sweep. */
   list(sweepId?: string): Promise<unknown>;
   sweeps?(): Promise<unknown>;
-  /** Renders the report of a sweep as it stands. Resolves with undefined if `id` is not a sweep. */
+  /** Renders a sweep's report in its current state. Resolves with undefined if `id` is not a sweep. */
   sweepReport?(id: string): Promise<string | undefined>;
   /** Rejects with an Error whose message can be shown to the user. */
   read(id: string): Promise<unknown>;
