@@ -81,7 +81,7 @@ describe.skipIf(redisMissing !== undefined)('on Redis', () => {
   test('--verify checks both requests, and --clean-up deletes what was written', async () => {
     const results = await bench(...endpoint(), ...fourRounds, '--verify', '--key-prefix', 'v:', '--clean-up');
     expect(results.total).toMatchObject({ ok: 200, missing: 50 });
-    expect(results).toMatchObject({ cleanUp: { deleted: 50 } });
+    expect(results).toMatchObject({ cleanUp: { deleted: 50 }, verification: { writes: 50 } });
   });
 
   test('the miss ratio under random eviction is that of the Che approximation', async () => {

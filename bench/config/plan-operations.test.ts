@@ -5,6 +5,7 @@ import { isGetOrPut } from '../commands/get-or-put.js';
 import type { Driver } from '../driver.js';
 import type { BenchConfigInput } from '../schema.js';
 import { resolveBenchPlan } from './bench-plan.js';
+import { workloadHash } from './workload-hash.js';
 
 const driverWith = (...operations: string[]): Driver => ({ name: 'custom', operations });
 const cache = { operations: { get_or_put: 1 } };
@@ -24,6 +25,15 @@ test.each<[RegExp, Driver, BenchConfigInput]>([
   [/cannot check the operation "get_or_put"/, driverWith('get_or_put'), { ...cache, verify: true }],
 ])('rejects a cache workload with %s', (message, driver, config) => {
   expect(() => resolveBenchPlan(driver, config)).toThrow(message);
+});
+
+test('the workload hash depends on the TTL', () => {
+  const configs = [{}, { ttl: '1m' }, { ttl: '60s' }, { ttl: '2m' }];
+  const [none, minute, sixty, two] = configs.map((one) =>
+    workloadHash(resolveBenchPlan(redisDriver, one), {}),
+  );
+  expect(sixty).toBe(minute);
+  expect(new Set([none, minute, two]).size).toBe(3);
 });
 
 test('builds get_or_put from get and put unless the driver lists it', () => {
