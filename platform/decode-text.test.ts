@@ -32,7 +32,7 @@ describe('text', () => {
     const refuse = () => decodeText(Buffer.from('port: 1\nuser: M\xfcller\n', 'latin1'));
     expect(refuse).toThrow(TextEncodingError);
     expect(refuse).toThrow(
-      /^is not text in UTF-8: line 2 has the byte FC, .*Windows-1252.*save the file as UTF-8$/,
+      /^is not valid UTF-8: line 2 has the byte FC, .*Windows-1252.*save the file as UTF-8$/,
     );
     expect(refuse).not.toThrow(/ller/);
   });

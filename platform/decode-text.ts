@@ -5,7 +5,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 
-/** The message is meant to follow the file name: "is not text in UTF-8: ...". */
+/** The message is meant to follow the file name: "is not valid UTF-8: ...". */
 export class TextEncodingError extends Error {
   override readonly name = 'TextEncodingError';
   /** The 1-based line number, or undefined if the whole file has an unsupported encoding. */
@@ -93,7 +93,7 @@ function invalidByteError(bytes: Buffer): TextEncodingError {
     if (!isUtf8(text)) {
       const byte = text[firstInvalidByte(text)]!.toString(16).toUpperCase();
       return new TextEncodingError(
-        `is not text in UTF-8: line ${line} has the byte ${byte}, which may be from Windows-1252 or another code page; save the file as UTF-8`,
+        `is not valid UTF-8: line ${line} has the byte ${byte}, which may be from Windows-1252 or another code page; save the file as UTF-8`,
         line,
       );
     }
