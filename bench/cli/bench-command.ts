@@ -2,6 +2,7 @@
 import type { CommandModule } from 'yargs';
 import { compareCommand } from '../compare/compare-command.js';
 import { fromCommand } from '../from/from-command.js';
+import { verifyCommand } from '../history/verify-command.js';
 import { replayCommand } from '../replay/replay-command.js';
 import { traceCommand } from '../replay/trace-command.js';
 import { runCommand } from '../run/run-command.js';
@@ -28,6 +29,7 @@ export const benchCommand: CommandModule = {
       .command(runsCommand)
       .command(showCommand)
       .command(historyCommand)
+      .command(verifyCommand)
       .command(checkCommand)
       .command(listCommand)
       .command(driversCommand)
