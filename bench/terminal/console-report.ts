@@ -281,12 +281,14 @@ function storeLines(results: Results): string[] {
     const value = metricValue(results, metric);
     return typeof value === 'number' ? [`${formatMetric(value, metric.statistic)} ${what}`] : [];
   };
-  const { rssBytes, evictions } = store.totals ?? {};
+  const { rssBytes, evictions, dataBytes = 0, freshDataBytes = 0 } = store.totals ?? {};
+  // With less data, the store's fixed allocations would dominate the size per key.
+  const hasEnoughData = dataBytes - freshDataBytes > 1e6;
   const parts = [
     `${store.product} ${store.version ?? ''}`.trim(),
     ...cost('store_cpu_us_per_op', 'CPU per operation'),
     ...(rssBytes === undefined ? [] : [`memory ${formatBytes(rssBytes)}`]),
-    ...cost('store_bytes_per_key', 'per key'),
+    ...(hasEnoughData ? cost('store_bytes_per_key', 'per key') : []),
     ...(evictions ? [counted(evictions, 'eviction')] : []),
     ...(store.pinning === null ? [] : [`pinned to CPUs ${store.pinning.store}`]),
   ];
