@@ -54,9 +54,11 @@ export function violationChart(proof: Proof, { annotations }: Pick<Results, 'ann
       ...lines.map((text, i) => ({ text, xPx: 18 - leftPx, yPx: i * linePx - lanesPx - 26, sizePx: 14 })),
       ...clients.map((text) => ({ text, xPx: 18 - leftPx, yPx: yOf(text), sizePx: 12 })),
     ];
+    const { shading, marks } = faultLayers(faults, axis, area.heightPx);
     const layers = [
-      ...faultLayers(faults, axis, area.heightPx),
+      ...shading,
       ...axisLayers(axis, area.heightPx),
+      ...marks,
       ...barLayers(operations, axis, yOf),
       textLayer(...texts.map((text) => ({ ...text, color: inkColors.text }))),
     ];
@@ -77,8 +79,8 @@ function faultLayers(
   faults: readonly Annotation[],
   { xPx, widthPx }: EventAxis,
   heightPx: number,
-): ChartLayer[] {
-  if (faults.length === 0) return [];
+): Record<'shading' | 'marks', ChartLayer[]> {
+  if (faults.length === 0) return { shading: [], marks: [] };
   const color = annotationColors.fault.text;
   const bands = faults.map(({ label, fromSeconds, toSeconds }, i) => {
     const abovePx = (faults.length - i) * faultLabelPx;
@@ -98,7 +100,10 @@ function faultLayers(
     };
   });
   const boxes = (change: object) => bands.map((band) => ({ ...band, color: faultFill, ...change }));
-  return [boxLayer(...boxes({}), ...boxes({ widthPx: 1, color })), textLayer(...labels)];
+  return {
+    shading: [boxLayer(...boxes({}))],
+    marks: [boxLayer(...boxes({ widthPx: 1, color })), textLayer(...labels)],
+  };
 }
 
 function axisLayers({ times, widthPx, xPx }: EventAxis, heightPx: number): ChartLayer[] {

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import type { Annotation, Proof } from '../results/schema.js';
+import { toSvg } from './render.js';
+import { violationChart } from './violation-chart.js';
+
+const proof: Proof = {
+  kind: 'lost-write',
+  key: '<b>',
+  sentence: 'the final read returned nothing at 9.00 s, 7.0 s after v1.1 was acknowledged',
+  operations: [
+    {
+      client: 'client 1',
+      f: 'write',
+      value: 'v1.1',
+      callSeconds: 2,
+      returnSeconds: 2.0001,
+      isViolation: false,
+    },
+    {
+      client: 'client 2',
+      f: 'write',
+      value: 'v2.1',
+      callSeconds: 3,
+      returnSeconds: null,
+      isViolation: false,
+    },
+    {
+      client: 'final read',
+      f: 'read',
+      value: null,
+      callSeconds: 9,
+      returnSeconds: 9.0001,
+      isViolation: true,
+    },
+  ],
+};
+
+const fault = (label: string, fromSeconds: number): Annotation => ({
+  kind: 'fault',
+  label,
+  fromSeconds,
+  toSeconds: fromSeconds + 1,
+});
+
+test('shows the sentence, a lane per client, short operations, and only the faults in between', async () => {
+  const svg = await toSvg(
+    violationChart(proof, { annotations: [fault('kill node2', 4), fault('pause node1', 20)] }),
+  );
+  const texts = [...svg.matchAll(/>([^<]+)<\/text>/g)].map(([, text]) => text);
+  expect(texts).toEqual(
+    expect.arrayContaining([
+      'Violation: lost-write on key &lt;b&gt;',
+      'The final read returned nothing at 9.00 s, 7.0 s after v1.1 was acknowledged.',
+      ...['client 1', 'client 2', 'final read', 'v1.1', 'write (no reply)', 'nothing', 'kill node2'],
+    ]),
+  );
+  expect(texts).not.toContain('pause node1');
+});
