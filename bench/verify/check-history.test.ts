@@ -352,7 +352,7 @@ function withDeletes(operations: HistoryOperation[], below: (limit: number) => n
   });
 }
 
-/** What one store does whose reads are now and then of an earlier revision: with names, and with revisions. */
+/** What one store does whose reads are occasionally stale: with names, and with revisions. */
 function storeWithRevisions(below: (limit: number) => number): [HistoryOperation[], HistoryOperation[]] {
   const states = [{ named: namedDeleteId(99), revised: revisionId(0) }];
   const [named, revised]: [HistoryOperation[], HistoryOperation[]] = [[], []];
@@ -383,7 +383,7 @@ function storeWithRevisions(below: (limit: number) => number): [HistoryOperation
   return [named, revised];
 }
 
-/** Tries every order that respects the times; the plainest thing that is right. */
+/** A brute-force oracle: tries every order that respects real time. */
 function canBeOrdered(operations: readonly HistoryOperation[], held = sawNothing): boolean {
   if (operations.every(({ returnUs }) => returnUs === Number.POSITIVE_INFINITY)) return true;
   return operations.some((next, index) => {

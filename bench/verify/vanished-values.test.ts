@@ -1,4 +1,4 @@
-// What a key held before the run is known by its reads alone. That it is gone is a loss, not a value that nobody wrote.
+// A value from before the run is known only from reads. If it disappears, that is a lost write, not a phantom.
 import { expect, test } from 'vitest';
 import { checkHistory } from './check-history.js';
 import { earlierValueId, History, kindDelete, kindPut, kindRead, sawNothing, valueId } from './history.js';
