@@ -142,7 +142,7 @@ test('whoever names the default duration loses the default warm-up, and the help
   expect(await load('--duration', '1m')).toMatch(/max rate, 1m$/);
   const { stdout } = await runRkv(['bench', 'run', '--help-all']);
   expect(stdout.replace(/\s+/g, ' ')).toContain(
-    '(default: until the servers are steady if rkv starts them and you set no --duration, --stages, --max-operations or --fault; otherwise none)',
+    'the bundled cluster warms up until steady if --duration, --stages, --max-operations and --fault are all unset',
   );
 });
 

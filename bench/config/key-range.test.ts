@@ -20,12 +20,15 @@ const small: readonly GeneratorSpec[] = [
 ];
 
 describe('the range of a key generator', () => {
-  test.each(small.map((spec) => [spec]))('the range of %j contains every generated key, and both ends occur', (spec) => {
-    const next = integersFrom(spec);
-    const drawn = new Set(Array.from({ length: 50_000 }, next));
-    const { first, count } = keyRangeOf(spec)!;
-    expect([Math.min(...drawn), Math.max(...drawn)]).toEqual([first, first + count - 1]);
-  });
+  test.each(small.map((spec) => [spec]))(
+    'the range of %j contains every generated key, and both ends occur',
+    (spec) => {
+      const next = integersFrom(spec);
+      const drawn = new Set(Array.from({ length: 50_000 }, next));
+      const { first, count } = keyRangeOf(spec)!;
+      expect([Math.min(...drawn), Math.max(...drawn)]).toEqual([first, first + count - 1]);
+    },
+  );
 
   test('is the range of the integer generator inside a converter', () => {
     expect(keyRangeOf(['to_binstr', 'user~p', ['uniform_int', 20]])).toEqual({ first: 1, count: 20 });

@@ -62,7 +62,9 @@ test('each string or word list in setup is one command', () => {
   expect(() => planOf({ setup: 'SET {ky} 1' })).toThrow(
     /setup: \{ky\} is not a placeholder; did you mean \{key\}/,
   );
-  expect(() => planOf({ teardown: 'X' }, { takesCommands: false })).toThrow(/teardown: .*not support custom commands/);
+  expect(() => planOf({ teardown: 'X' }, { takesCommands: false })).toThrow(
+    /teardown: .*not support custom commands/,
+  );
 });
 
 describe('cleanup', () => {

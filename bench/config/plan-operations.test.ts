@@ -36,8 +36,8 @@ test('the workload hash depends on the TTL', () => {
   expect(new Set([none, minute, two]).size).toBe(3);
 });
 
-test('builds get_or_put from get and put unless the driver lists it', () => {
+test('builds get_or_put from get and put if the driver lists only those', () => {
   const drivers = [driverWith('get', 'put'), { name: 'any' }, driverWith('get', 'put', 'get_or_put')];
   const planned = drivers.map((driver) => resolveBenchPlan(driver, cache).operations[0]!);
-  expect(planned.map(isGetOrPut)).toEqual([true, true, false]);
+  expect(planned.map(isGetOrPut)).toEqual([true, false, false]);
 });

@@ -120,7 +120,8 @@ export function readOperations(
   }
   for (const one of operations) {
     const asked = one.operation ?? one.name;
-    if (isGetOrPut(one) && driver.operations?.includes(getOrPut)) one.isNative = true;
+    // A driver without a list receives every name unchanged, so its own `get_or_put` keeps working.
+    if (isGetOrPut(one) && (driver.operations?.includes(getOrPut) ?? true)) one.isNative = true;
     const isOwn = driver.operations === undefined || driver.operations.includes(asked);
     if (isOwn || one.steps !== undefined || one.command !== undefined) continue;
     const known = Object.hasOwn(synonyms, asked) ? synonyms[asked]! : undefined;

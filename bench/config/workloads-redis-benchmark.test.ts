@@ -17,17 +17,20 @@ describe('redis-benchmark as a workload', () => {
     expect(namesOf('ycsb-a')).toBeUndefined();
   });
 
-  test.each(redisTests.map(({ name }) => name))('%s becomes a plan that preloads the data it reads', (name) => {
-    const [test] = redisTestsOf(`redis-benchmark:${name}:50`)!;
-    const preload = redisTestData(test!, { operations: 10, keyPrefix: 'a{b:', isEmpty: true });
-    const plan = resolveBenchPlan(
-      redisDriver,
-      workloadConfig(test!.workload),
-      preload === undefined ? undefined : { preload },
-    );
-    expect(plan.operations.map((operation) => operation.name)).toEqual([name]);
-    expect(plan.preload !== undefined).toBe(/get|pop|lrange/.test(name));
-  });
+  test.each(redisTests.map(({ name }) => name))(
+    '%s becomes a plan that preloads the data it reads',
+    (name) => {
+      const [test] = redisTestsOf(`redis-benchmark:${name}:50`)!;
+      const preload = redisTestData(test!, { operations: 10, keyPrefix: 'a{b:', isEmpty: true });
+      const plan = resolveBenchPlan(
+        redisDriver,
+        workloadConfig(test!.workload),
+        preload === undefined ? undefined : { preload },
+      );
+      expect(plan.operations.map((operation) => operation.name)).toEqual([name]);
+      expect(plan.preload !== undefined).toBe(/get|pop|lrange/.test(name));
+    },
+  );
 
   test.each([
     ['redis-benchmark:sett', 'has no test "sett"; did you mean "set"?'],

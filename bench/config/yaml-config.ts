@@ -30,7 +30,9 @@ function yamlHint(text: string, line = 0): string | undefined {
   const lines = text.split('\n');
   const copied = lines.findIndex((one) => one.includes('\u00a0')) + 1;
   if (copied > 0) return `line ${copied} has a no-break space; replace it with a normal space`;
-  return /^ *\t/.test(lines[line - 1] ?? '') ? 'the line starts with a tab; indent it with spaces' : undefined;
+  return /^ *\t/.test(lines[line - 1] ?? '')
+    ? 'the line starts with a tab; indent it with spaces'
+    : undefined;
 }
 
 /** `driver: null` selects the null driver, whereas an empty `driver:` is an error. */

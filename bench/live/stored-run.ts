@@ -1,4 +1,5 @@
 // Reads a completed run from its folder for display on the page.
+
 import { existsSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -7,6 +8,7 @@ import { storedPageRun } from '../../charts/stored-page-run.js';
 import { type HistogramWindow, readHistograms } from '../../results/histogram-windows.js';
 import { readResults, readRun } from '../../results/read-run.js';
 import type { Results } from '../../results/schema.js';
+import { isLowerBound } from '../../results/unanswered.js';
 import { conclusionOf } from '../run/conclude-run.js';
 
 /** The page may link to these types of file. */
@@ -31,7 +33,9 @@ export function summaryOf(results: Results): RunSummary {
     headline,
     tone: toneOf(conclusion),
     opsPerSecond,
-    p99Ms: responseTimeMs?.p99 ?? null,
+    p99Ms: isLowerBound(results.total, { time: 'response', statistic: 'p99' })
+      ? null
+      : (responseTimeMs?.p99 ?? null),
     failed,
   };
 }

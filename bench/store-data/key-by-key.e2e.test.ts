@@ -109,7 +109,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
       await ask(stores[1]!, 'set b:500 0 0 6\r\ntheirs');
       const sets = await statOf(store, 'cmd_set');
       const { code, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...few));
-      expect(stderr).toMatch(/cleanUp: would delete existing keys, such as b:500; choose a --key-prefix/);
+      expect(stderr).toMatch(/cleanUp: would delete existing keys, such as b:500; choose an unused --key-prefix/);
       expect(await ask(stores[1]!, 'get b:500')).toBe('VALUE b:500 0 6\r\ntheirs\r\nEND');
       expect([code, await statOf(store, 'cmd_set'), await statOf(store, 'curr_items')]).toEqual([3, sets, 2]);
     });
@@ -154,9 +154,9 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
   });
 
   test.each<[RegExp, string[]]>([
-    [/nobody can list those of uuid_v4 before the run; use whole/, ['--key-generator', 'uuid_v4', ...puts]],
-    [/nobody knows which keys "set x\{key\} 0 0 1" writes/, ['--command', 'own=set x{key} 0 0 1']],
-    [/takes too long for 20,000,000 keys; use 10,000,000/, ['--key-generator', 'uniform_int:20M']],
+    [/the keys of uuid_v4 are not known before the run; use a bounded/, ['--key-generator', 'uuid_v4', ...puts]],
+    [/rkv cannot tell which keys "set x\{key\} 0 0 1" writes/, ['--command', 'own=set x{key} 0 0 1']],
+    [/is too slow for 20,000,000 keys; use 10,000,000/, ['--key-generator', 'uniform_int:20M']],
   ])('what cannot be looked for is refused in a sentence: %s', async (message, load) => {
     await withFolder(async (folder) => {
       const sets = await statOf(store, 'cmd_set');

@@ -95,7 +95,7 @@ export interface PageCluster {
 export interface RunSummary extends Pick<Conclusion, 'outcome' | 'headline'> {
   readonly tone: Tone;
   readonly opsPerSecond: number;
-  /** The p99 response time of all operations together, or null if none succeeded. */
+  /** The p99 response time of all operations. Null if none succeeded, or if timeouts reach into it. */
   readonly p99Ms: number | null;
   readonly failed: number;
 }
