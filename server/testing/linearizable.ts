@@ -15,10 +15,3 @@ export function linearizabilityViolation(history: readonly RegisterOperation[]):
   const { kind, value = 'nothing', call, return: returned } = found.operation;
   return `no order of its operations explains the ${kind} of ${value} from ${call} to ${returned}`;
 }
-
-export const linearizableMistake = linearizabilityViolation;
-
-export function searchLinearizable(history: readonly RegisterOperation[]): boolean | 'unknown' {
-  const { verdict } = checkRegister(history);
-  return verdict === 'unknown' ? verdict : verdict === 'valid';
-}
