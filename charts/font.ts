@@ -81,7 +81,7 @@ export function readFontWidths(bytes: Buffer): FontWidths {
   function advanceOf(codePoint: number): number {
     let units = known.get(codePoint);
     if (units === undefined) {
-      // Glyphs past the end of the table share the last advance.
+      // Glyphs past the end of the table use the last advance width.
       units = advances[Math.min(glyphOf(codePoint), advances.length - 1)]!;
       known.set(codePoint, units);
     }

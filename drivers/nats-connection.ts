@@ -37,7 +37,7 @@ export async function openNatsConnection({
     return await nats.connect({ ...options, ...(await loginOptions({ user, pass }, nats)), ...tls });
   } catch (error) {
     const { message } = error as Error;
-    // A server that requires a certificate reports it after the handshake, when the client no longer reads.
+    // A server that requires a certificate says so after the handshake, when the client has stopped reading.
     if (message !== 'timeout' || process.env.NATS_CERT || secure?.cert !== undefined) throw error;
     throw new Error(`${message}; if the server requires a certificate, set NATS_CERT and NATS_KEY`);
   }

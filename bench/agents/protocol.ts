@@ -15,9 +15,9 @@ import type { Measurement } from '../output/index.js';
 export const subjects = {
   /** A run looks for agents here, and each agent replies with its card. */
   discover: 'rkv.agents',
-  /** A run reserves an agent. */
+  /** The subject on which a run reserves an agent. */
   reserve: (agent: string) => `rkv.agent.${agent}.hire`,
-  /** A run requests the agent's clock. */
+  /** The subject on which a run requests the agent's current time. */
   clock: (agent: string) => `rkv.agent.${agent}.clock`,
   toAgent: (agent: string, run: string) => `rkv.run.${run}.${agent}.to`,
   fromAgent: (agent: string, run: string) => `rkv.run.${run}.${agent}.from`,
@@ -27,7 +27,7 @@ export const subjects = {
 export const agentCardSchema = z.object({
   /** Unique to the process. */
   id: z.string(),
-  /** Its name in reports. */
+  /** The agent's name in reports. */
   name: z.string(),
   host: z.string(),
   cpus: z.number(),

@@ -253,7 +253,7 @@ export interface ClockExchange {
 }
 
 const exchangesKept = 32;
-/** Maximum drift between two clocks by RFC 5905 (PHI): 15 µs per second. */
+/** Maximum drift between two clocks according to RFC 5905 (PHI): 15 µs per second. */
 const driftShare = 15e-6;
 
 /**

@@ -1,5 +1,6 @@
-// YCSB's hash of an integer: 64-bit FNV-1a over its eight bytes, lowest first, and the absolute value of the result.
-// It is computed without BigInt, in two halves of 32 bits: the prime is 2^40 + 435, so all products are exact.
+// YCSB's integer hash: the absolute value of 64-bit FNV-1a over the integer's eight bytes, least significant
+// first. It is computed in two 32-bit halves to avoid BigInt. The prime is 2^40 + 435, so all products are
+// exact.
 
 /** Holds the result of the last `fnvHash` call. Returning a pair would allocate for every key. */
 export const fnvHalves = { high: 0, low: 0 };

@@ -158,7 +158,7 @@ class Cycle implements OrderedChoice {
   }
 }
 
-/** Each worker follows the transitions from its last operation. */
+/** A Markov chain: each worker's next operation depends on its previous one. */
 class Chain implements OrderedChoice {
   readonly #first: OperationMix;
   readonly #rows: readonly (OperationMix | undefined)[];

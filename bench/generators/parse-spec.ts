@@ -173,7 +173,7 @@ interface Parts {
   name: string;
   /** Where the name is: 0 in a tuple, `type` in an object. */
   namedBy: number | string;
-  /** Parameters by position or by name. */
+  /** Positional or named parameters. */
   given: readonly unknown[] | Readonly<Record<string, unknown>>;
   /** The number of parameters inside the name, if the name is a tuple. */
   shift: number;

@@ -75,7 +75,7 @@ export class ScheduleMeter {
   #dropped = 0;
   #limitedUs = 0;
 
-  /** Operations that are due after `endUs` do not belong to the run. */
+  /** Operations scheduled after `endUs` are not part of the run. */
   constructor(dispatch: Dispatch, measuredUs: { from: number; to: number }, endUs: () => number) {
     this.#dispatch = dispatch;
     this.#measuredUs = measuredUs;

@@ -1,4 +1,4 @@
-// Finds the driver that a configuration names: a built-in one, or a user's module in TypeScript or JavaScript.
+// Resolves the configured driver, which is either built in or a user's TypeScript or JavaScript module.
 
 import { existsSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';

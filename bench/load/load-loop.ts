@@ -120,7 +120,7 @@ export class LoadLoop {
     }
   }
 
-  /** Whether messages and timers have waited too long for a turn of the event loop. */
+  /** Whether the event loop has been blocked for too long, delaying messages and timers. */
   get isStarving(): boolean {
     return this.nowUs - this.#tickedUs > starvedUs;
   }

@@ -128,7 +128,7 @@ export type FromLoadThread =
       keylessWorkers?: number;
     };
 
-/** The measurements of one thread in one window. Windows of a thread neither overlap nor leave a gap. */
+/** One thread's measurements for one window. A thread's windows are contiguous and never overlap. */
 export interface WindowReport {
   kind: 'window';
   /** The window's number: 1 if it ends after one report interval, 2 after two, and so on. */
@@ -185,7 +185,7 @@ export interface ScheduleReport {
   offeredMeasured: number;
   dropped: number;
   backlog: number;
-  /** Time during which a due operation waited for a worker. */
+  /** Time during which a scheduled operation was waiting for a free worker. */
   limitedUs: number;
 }
 

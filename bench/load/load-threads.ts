@@ -215,7 +215,10 @@ export const localHost: LoadHost = {
   watch: (options) => new ResourceProbe(options),
 };
 
-/** A driver object cannot be sent to another thread, so its load runs in this one, behind the same interface. */
+/**
+ * Runs the load in the current thread, behind the same interface, because a driver object cannot be sent to
+ * another thread.
+ */
 function openInThisThread(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
   const { port1: port, port2: loadPort } = new MessageChannel();
   const gone = new Promise<void>((resolve) => port.once('close', resolve));

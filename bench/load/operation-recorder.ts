@@ -38,7 +38,7 @@ const recordsPerMessage = 4096;
 /** The values of all workers share one buffer up to this size. */
 const sharedBytesMax = 64 * 1024 * 1024;
 
-/** The effect of an attempt. */
+/** The outcome of an attempt. */
 export type AttemptEnd = 'ok' | 'missing' | 'no effect' | 'unknown';
 
 interface OperationRecorderOptions {

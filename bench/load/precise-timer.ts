@@ -36,7 +36,7 @@ export interface TimerLine {
   timer: Int32Array;
 }
 
-/** The load thread's end of a line. */
+/** The load thread's end of a `TimerLine`. */
 export class PreciseTimer implements WakeTimer {
   onWake: () => void = () => {};
   readonly #line: TimerLine;

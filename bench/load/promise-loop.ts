@@ -29,7 +29,7 @@ export interface PromiseLoopOptions extends LoadLoopOptions {
   workload: Workload;
   /** Decides when each worker starts. Undefined if operations run back to back. */
   dispatch: Dispatch | undefined;
-  /** Wakes the thread for the dispatch. */
+  /** Wakes the thread when the next operation is due. */
   timer: WakeTimer | undefined;
   /** Records reads and writes in a verified run. */
   verifier?: OperationRecorder | undefined;
@@ -325,7 +325,7 @@ export class PromiseLoop {
     return miss ?? outcome;
   }
 
-  /** Handles the driver's result of an attempt. */
+  /** Handles the result that the driver returned for an attempt. */
   #ended(worker: number, returned: unknown): Following {
     const loop = this.#loop;
     loop.readClock();

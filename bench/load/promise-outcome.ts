@@ -11,8 +11,8 @@ import type { Workload } from './workload.js';
 const noStep = -1;
 
 /**
- * Reports each operation, or each of its steps, to the recorder. An operation that times out has an unknown effect;
- * it is reported at once, and not again when it ends.
+ * Reports each operation, or each of its steps, to the recorder. An operation that times out is reported
+ * immediately with an unknown outcome, and is not reported again when it completes.
  */
 export class PromiseVerifier {
   readonly #recorder: OperationRecorder;

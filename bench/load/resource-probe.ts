@@ -29,7 +29,7 @@ export interface ResourceProbeOptions {
 /** `rssBytesEarly` is measured after this long, when buffers and compiled code have settled. */
 const earlyMs = 60_000;
 
-/** Maximum interval between measurements of memory. */
+/** Maximum interval between memory samples. */
 const sampleMsMax = 500;
 
 /** Measures this process and machine: a sample per interval for measurements.csv, and totals for results.json. */

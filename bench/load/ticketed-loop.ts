@@ -46,7 +46,7 @@ interface TicketedLoopOptions extends LoadLoopOptions {
   driverOptions: DriverOptions;
   /** Decides when each worker starts. Undefined if operations run back to back. */
   dispatch: Dispatch | undefined;
-  /** Wakes the thread for the dispatch. */
+  /** Wakes the thread when the next operation is due. */
   timer: WakeTimer | undefined;
   /** Whether the load has the thread to itself, and may block it while no operation is in flight. */
   ownsThread: boolean;

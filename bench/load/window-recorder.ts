@@ -38,7 +38,7 @@ interface WindowRecorderOptions {
 
 const samplesPerMessage = 4096;
 
-/** Maximum number of kinds of failure; further kinds count as `other`. */
+/** Maximum number of distinct failure types. Any others are counted as `other`. */
 const failuresMax = 64;
 
 export class WindowRecorder {

@@ -29,7 +29,7 @@ import type { AuditPlan, LoadPlan } from './load-plan.js';
 
 /** A key slot is large enough for the digits of any integer key. */
 const keySlotBytesMin = 24;
-/** Maximum number of own puts that a worker remembers. */
+/** Maximum number of written keys that a worker remembers for reading back. */
 const ownPutsMax = 1_000_000;
 
 /** A step is either an index into `Workload.operations` or a wait. */
@@ -59,7 +59,7 @@ export class Workload {
    * nothing per operation.
    */
   readonly keyPrefixBytes: number;
-  /** Whether any operation reads own puts, so that puts must be remembered. */
+  /** Whether any operation reads back the worker's own writes, which requires tracking the written keys. */
   readonly remembersPuts: boolean;
   readonly #isOwn: Uint8Array;
   readonly #isGetOrPut: Uint8Array;

@@ -6,7 +6,7 @@ import { SplitMix64 } from './xoshiro128.js';
 
 export const limbMask = 0x1fff_ffff;
 
-/** A generator of words of 58 bits. */
+/** A generator of 58-bit words. */
 export interface Generator58 {
   /** The word that `advance` produced. */
   readonly high: number;
@@ -20,7 +20,7 @@ export interface Generator58 {
 
 const mask58 = (1n << 58n) - 1n;
 
-/** The jump polynomial, equivalent to 2^64 steps, in words of 58 bits, lowest first. */
+/** The jump polynomial, equivalent to 2^64 steps, as 58-bit words, least significant first. */
 const xorshift116Jump = [0x02f8ea6bc32c797n, 0x345d2a0f85f788cn];
 
 /**
@@ -223,7 +223,7 @@ function rotate(word: bigint, by: bigint): bigint {
 /** Words in the state of Xoroshiro928. */
 const words = 16;
 
-/** The jump polynomial, equivalent to 2^512 steps, in words of 58 bits, lowest first. */
+/** The jump polynomial, equivalent to 2^512 steps, as 58-bit words, least significant first. */
 const xoroshiro928Jump = [
   0x4085302f77130can,
   0x54e07f7f4524091n,
@@ -331,7 +331,7 @@ export function seedExro928ss([a, b, c]: readonly [bigint, bigint, bigint]): Xor
   return new Xoroshiro928(state);
 }
 
-/** Splits a number of 58 bits into its limbs, upper one first. */
+/** Splits a 58-bit number into its high and low limbs. */
 function limbsOf(word: bigint): [high: number, low: number] {
   return [Number((word >> 29n) & 0x1fff_ffffn), Number(word & 0x1fff_ffffn)];
 }

@@ -41,7 +41,7 @@ export class KeyByKey {
   readonly #context: LoadContext;
   readonly #driver: Driver;
   readonly #passes: readonly Pass[];
-  /** The passes that have deleted all their keys. */
+  /** The passes whose keys have all been deleted. */
   readonly #cleared = new Set<Pass>();
   readonly #seen = new SeenKeys();
   /** The number of keys that the run may write. */

@@ -21,7 +21,7 @@ export interface MemcachedCommand {
   /** The words with generated parts, except the value. They are checked before each request. */
   readonly drawnWords: readonly MeasuredWord[];
   readonly drawnNumbers: readonly { readonly word: RequestWord; readonly max: number }[];
-  /** What the command stores. */
+  /** The item that the command stores. */
   readonly item: { readonly key: MeasuredWord; readonly value: MeasuredWord } | undefined;
 }
 

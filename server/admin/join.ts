@@ -55,7 +55,7 @@ export interface JoinContext {
   readonly n: number;
   /** Whether this node's links are encrypted. */
   readonly linksUseTls?: boolean;
-  /** HOST:PORT of the server that made the offer. */
+  /** HOST:PORT of the server that sent the join offer. */
   readonly place: string;
   /**
    * True if the node has just started and has no data. It then adopts the cluster's ring size. If the cluster

@@ -298,7 +298,7 @@ export class AntiEntropy {
     if (reply !== undefined) pending.onReply(reply);
   }
 
-  /** `incarnation` is that of the member that sent the request. */
+  /** `incarnation` identifies the process of the member that sent the request. */
   #send(to: NodeName, kind: number, { incarnation }: { incarnation: number }, value: JsonContent): void {
     this.#options.send(to, { kind, position: 0, id: 0, incarnation, content: jsonContent(value) });
   }

@@ -255,7 +255,7 @@ export class TreeComparison {
     );
   }
 
-  /** Whether all replicas have replied with their trees. */
+  /** Whether all replicas have sent their trees. */
   get isComplete(): boolean {
     return this.differing.size === this.#options.positions.length;
   }

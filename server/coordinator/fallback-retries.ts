@@ -70,7 +70,7 @@ export class FallbackRetries {
     if (bytes.view(table.keptAt[slot]!, 0, table.keyBytes[slot]!, this.#key)) repair.note(this.#key);
   }
 
-  /** Sends the request to fallbacks in place of vnodes whose members went down. */
+  /** Resends the request to fallbacks for the vnodes whose members went down. */
   replaceLost(slot: number): void {
     const { isStrict, isUp } = this.#options;
     if (!isStrict) this.#retry(slot, isUp, false);

@@ -120,7 +120,7 @@ export class RequestTable<Client> {
     return this.capacity - this.#freeCount;
   }
 
-  /** One more than the highest slot that may be in use. */
+  /** The exclusive upper bound of the slots that may be in use. */
   get usedEnd(): number {
     return this.#usedEnd;
   }

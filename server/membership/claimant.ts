@@ -31,7 +31,7 @@ export interface MembershipView {
    * takeovers.
    */
   readonly takeoverTimeoutMs: number;
-  /** Whether this node's vnodes hold no more records that another member needs. */
+  /** Whether this node's vnodes have handed off all records that other members need. */
   readonly isDrained: () => boolean;
   /** Whether to finalize completed transitions now instead of waiting for those still in progress. */
   readonly isHandoverDue: boolean;

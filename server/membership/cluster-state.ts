@@ -61,7 +61,7 @@ export interface Transition {
 export interface Resize {
   /** The owner of each position of the new ring. */
   readonly owners: readonly NodeName[];
-  /** The ring epoch at which it was decided: completions refer to it. */
+  /** The ring epoch at which the resize was decided. Completion reports refer to this epoch. */
   readonly since: number;
 }
 

@@ -39,7 +39,7 @@ import { batchBytesMax, IncomingLink, type IncomingPort, Peer } from './peer.js'
  */
 export type ForeignState = 'other' | 'joined' | 'asked';
 
-/** The first link protocol whose hello has `heardIncarnation`. */
+/** The first link protocol version whose hello message includes `heardIncarnation`. */
 const heardIncarnationSince = 6;
 
 interface PeerLinksOptions {

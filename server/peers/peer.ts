@@ -27,7 +27,7 @@ export class Peer {
   isConnecting = false;
   /** The incoming connection, once its hello has arrived. */
   incoming: IncomingLink | undefined;
-  /** The incarnation of its process, from its hello. */
+  /** The incarnation of the peer's process, taken from its hello message. */
   incarnation = 0;
   /** A higher incarnation that it had earlier. This is kept until the next hello reports it back. */
   laterIncarnation: number | undefined;

@@ -99,7 +99,7 @@ export const flagExpires = 32;
  */
 export const flagDiskFull = 64;
 
-/** In heartbeat: the sender has received a time from the receiver. */
+/** In heartbeat: the sender has received a timestamp from the receiver. */
 export const flagHeard = 1;
 
 /** In get: the reply only needs the version, not the value. */

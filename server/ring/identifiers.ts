@@ -83,7 +83,7 @@ function partitionSpan(ringSize: number): bigint {
 // At most one entry for each of the eight ring sizes.
 const namesBySize = new Map<number, readonly string[]>();
 
-/** One more than the highest partition id. */
+/** The exclusive upper bound of partition IDs. */
 export const partitionIdEnd = 2 * ringSizeMax;
 
 /**

@@ -4,7 +4,7 @@ import type { NodeName } from './identifiers.js';
 /** A partition that is moving to another member. */
 export interface RingTransition {
   readonly nextOwner: NodeName;
-  /** The ring epoch at which it was scheduled. */
+  /** The ring epoch at which this change was scheduled. */
   readonly since: number;
 }
 
@@ -12,7 +12,7 @@ export interface RingTransition {
 export interface RingResize {
   /** The owner of each position in the new ring. */
   readonly owners: readonly NodeName[];
-  /** The ring epoch at which it was decided. */
+  /** The ring epoch at which this change was decided. */
   readonly since: number;
 }
 

@@ -62,7 +62,10 @@ export class HybridClock {
     return this.#ms;
   }
 
-  /** Writes a version above everything issued or observed into `target[offset..offset+16)`. */
+  /**
+   * Writes a new version into `target[offset..offset+16)`. It is greater than every version issued or
+   * observed so far.
+   */
   next(target: Buffer, offset: number): void {
     const nowMs = Math.min(Math.floor(this.#nowMs()), this.ceilingMs);
     if (nowMs > this.#ms) {

@@ -113,7 +113,7 @@ export interface NodeStore {
   sync(done: StoreDone): void;
   /** Whether the store rejects new values because its disk is full. It still serves reads and accepts deletes. */
   readonly isFull?: boolean;
-  /** No earlier incarnation of the node has issued a version above this time. */
+  /** An upper bound on the timestamps of all versions issued by earlier incarnations of the node. */
   readonly clockFloorMs: number;
   /** Versions up to this time were reserved before the node started. It is never below `clockFloorMs`. */
   readonly clockCeilingMs: number;

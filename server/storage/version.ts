@@ -43,7 +43,7 @@ export function formatVersion(buffer: Buffer, offset: number): string {
   return `${versionMs(buffer, offset)}.${counter}@${nodeId}#${incarnation}`;
 }
 
-/** The expiry of a record that does not expire. */
+/** The expiry value for records that never expire. */
 export const neverExpires = 0;
 
 /** The encoded size of an expiry. */

@@ -196,7 +196,7 @@ export class IncomingTransfer {
     // This is a duplicate, and more chunks may have followed the original.
     if (this.isFollowing) return;
     const { number, count, digest } = this.#durable;
-    // The sender waits for all acknowledgements before it ends.
+    // The sender waits for all acknowledgements before it ends the transfer.
     if (sent === undefined || sent.number !== number || sent.count !== count || sent.digest !== digest) {
       this.refuse(
         'bad-chunk',

@@ -110,7 +110,7 @@ export class ReplicaBackfill {
     const first = placement.position(key, 0, key.length);
     for (let copy = this.#copies; copy < this.#wanted; copy++) {
       const vnode = vnodes.at((first + copy) % placement.ringSize);
-      // Its owner may lack the record.
+      // The partition's owner may be missing this record.
       vnode.hasHints = true;
       if (vnode.merge(key, 0, key.length, record) === refused) this.#refused++;
       else this.#copied++;

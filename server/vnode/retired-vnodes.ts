@@ -14,7 +14,7 @@ export interface RetiredVnodesOptions {
   readonly from: VnodeTable;
   /** The vnodes of the current ring. */
   readonly to: VnodeTable;
-  /** The cluster's n. */
+  /** The cluster's replication factor, n. */
   readonly copies: number;
   /**
    * Returns the Latin-1 keys at a position whose records other members may lack, or undefined if they may
@@ -146,7 +146,7 @@ export class RetiredVnodes {
 
   #store(position: number, key: Buffer, record: RecordView): boolean {
     const vnode = this.#options.to.at(this.#mapping.positionOf(position, key, 0, key.length));
-    // Its owner may lack the record.
+    // The partition's owner may be missing this record.
     vnode.hasHints = true;
     return vnode.merge(key, 0, key.length, record) !== refused;
   }

@@ -20,7 +20,7 @@ interface Failure {
 type StatementOutcome = 'ok' | 'missing' | Failure;
 
 export interface OpenStatements {
-  /** Runs the command of that name with a key and a value. */
+  /** Runs the named command with a key and a value. */
   run(name: string, key?: string | number, value?: string | Buffer): Promise<StatementOutcome>;
   /** Simulates a timeout of the operation in flight. */
   expire(): void;

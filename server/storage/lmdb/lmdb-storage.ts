@@ -259,7 +259,7 @@ export class LmdbStorage implements Storage {
       );
     this.#recent = new MemoryStorage({ hashSeed: this.#store.hashSeed });
     this.#isMoved = this.#moving.isEmpty();
-    // The table will change.
+    // Invalidate the cached lookup, because the table is about to change.
     this.#lastKeyBytes = 0;
   }
 

@@ -196,7 +196,7 @@ export class RecordTable {
       code === mapFullCode ||
       code === noSpaceCode ||
       (cause instanceof Error && isDiskFull(cause)) ||
-      // LMDB reports an I/O error when a full disk has cut a write short.
+      // LMDB reports a short write on a full disk as an I/O error.
       (code === ioErrorCode && freeBytesOf(this.#path) < roomBytesMin);
     // LMDB's C code has just printed this error without a line break. End that line, or it corrupts the next log entry.
     if (text.includes('Attempting to write page')) process.stderr.write('\n');

@@ -73,7 +73,7 @@ if (given.json) console.log(JSON.stringify(report.json(elapsedMs, cpuMs), undefi
 else for (const line of report.lines(elapsedMs, cpuMs)) console.log(line);
 if (report.failedSeeds.length > 0) process.exitCode = exit.broken;
 else process.exitCode = isInterrupted ? exit.interrupted : exit.ok;
-// A timer of a user's engine would keep the process alive.
+// Exit explicitly, because a timer in a custom storage engine would keep the process alive.
 process.stdout.write('', () => process.exit());
 
 /** Runs many seeds. Ctrl-C stops after the current seed and reports the results so far. */

@@ -21,7 +21,7 @@ export interface RegisterRunOptions {
   readonly durationMs?: number;
   /** With deletes, the check is a bounded search, so keep such runs short. */
   readonly deleteShare?: number;
-  /** Six nodes, of which three are members at first: others join, and one leaves, while the load runs. */
+  /** Uses six nodes, three of which are initial members. During the load, others join and one leaves. */
   readonly changesMembers?: boolean;
   /** The kinds of faults to inject. Defaults to all that preserve disks. */
   readonly kinds?: ReadonlySet<string>;
@@ -98,7 +98,10 @@ function formThree(cluster: SimulatedCluster): void {
   cluster.runUntil('three owners', () => owners() === 3 && cluster.node(1).isReady);
 }
 
-/** Two join, then one leaves and another joins, then one of those leaves again. */
+/**
+ * Schedules membership changes: two nodes join, then one leaves and another joins, then one of the new nodes
+ * leaves.
+ */
 function scheduleChanges(cluster: SimulatedCluster, durationMs: number): void {
   const changes = [[join(3), join(4)], [leave(2), join(5)], [leave(3)]];
   const phaseMs = durationMs / (changes.length + 1);

@@ -284,7 +284,7 @@ function detailsText(details: Readonly<Record<string, unknown>>): string {
     .join(' ');
 }
 
-/** Commands that are operations, by name. */
+/** Maps command names to operation kinds. */
 const kinds: Readonly<Record<string, OperationKind>> = {
   SET: 'put',
   'RKV.PUT': 'put',
@@ -303,8 +303,8 @@ interface RecordedCommand {
 }
 
 /**
- * Sends one command as a client, over a connection of its own, to a running node. A put, get or delete is recorded as
- * an operation, so that checkers see it like those of the load.
+ * Sends one command to a running node over a separate client connection. A put, get or delete is recorded as
+ * an operation, so that checkers treat it like the rest of the workload.
  */
 function sendRecorded(checked: CheckedCluster, command: RecordedCommand): void {
   const { cluster, observation } = checked;

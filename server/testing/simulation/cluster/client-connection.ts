@@ -146,7 +146,7 @@ export class OperatorRequest {
   returnMs = Number.POSITIVE_INFINITY;
   /** Undefined until the reply arrives, or if the connection closed without one. */
   reply: OperatorReply | undefined;
-  /** More than one reply came. */
+  /** Whether more than one reply was received. */
   hasSecondReply = false;
 
   /** The node must be running. */
@@ -187,7 +187,7 @@ function operatorReplyOf(text: string): OperatorReply {
     const { ok, code, text: message, ...data } = JSON.parse(text) as Record<string, unknown>;
     return { ok: ok === true, code: code === undefined ? undefined : `${code}`, text: `${message}`, data };
   } catch {
-    // An error reply, as for a command that was refused before it reached the admin service.
+    // An error reply, for example to a command that was rejected before it reached the admin service.
     return { ok: false, code: 'error', text, data: {} };
   }
 }

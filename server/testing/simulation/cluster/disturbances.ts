@@ -5,7 +5,7 @@
  */
 import type { SimulatedCluster } from './simulated-cluster.js';
 
-/** The condition holds now. */
+/** Marks a condition that still holds. */
 export const still = Number.POSITIVE_INFINITY;
 
 export interface LastDisturbed {
@@ -15,7 +15,7 @@ export interface LastDisturbed {
   readonly removal: number;
   /** Members use different rings because partitions are changing owners. */
   readonly move: number;
-  /** A member cannot be reached, or is slow, or fallbacks hold records that their primaries may lack. */
+  /** A member is unreachable or slow, or fallbacks hold records that their primaries may be missing. */
   readonly absence: number;
   /** When a member last became unreachable or came back. */
   readonly lastAbsence: number;
@@ -71,7 +71,10 @@ export class Disturbances implements LastDisturbed {
   }
 }
 
-/** Includes members that are down: they come back with the ring that they knew. */
+/**
+ * Whether all members use the same ring. This includes members that are down, because they restart with their
+ * last known ring.
+ */
 function goByOneRing({ truth, machines }: SimulatedCluster): boolean {
   const { owners } = truth.state.decision;
   return machines.every(

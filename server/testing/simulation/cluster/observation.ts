@@ -1,6 +1,7 @@
 /**
- * Records every write that any node stores, with its version, which no client can see. The checkers use it to decide
- * which of two writes is newer, and which nodes held it. The nodes do not notice.
+ * Records every write that any node stores, along with its version, which clients cannot see. Checkers use
+ * this to determine which of two writes is newer and which nodes held it. Recording does not affect the
+ * nodes.
  */
 import { createHash } from 'node:crypto';
 import { emptyRecordView, type RecordView, type Storage, StorageError } from '../../../storage/index.js';
@@ -8,7 +9,7 @@ import { emptyRecordView, type RecordView, type Storage, StorageError } from '..
 /** A version as 32 hexadecimal digits, which sort in version order. */
 export type VersionText = string;
 
-/** A record that a node has put into one of its storages. */
+/** A record that a node wrote to one of its partitions. */
 export interface StoredRecord {
   readonly node: number;
   readonly partition: number;
@@ -18,11 +19,11 @@ export interface StoredRecord {
   readonly value: string | undefined;
   /** The version that the storage held before. */
   readonly before: VersionText | undefined;
-  /** Whether the record that was there had the same content; set only if the versions are equal. */
+  /** Whether the existing record had the same content. Set only if the versions are equal. */
   readonly isSame: boolean;
 }
 
-/** A record that a node has removed from one of its storages. */
+/** A record that a node removed from one of its partitions. */
 export interface RemovedRecord {
   readonly node: number;
   readonly partition: number;
@@ -32,7 +33,7 @@ export interface RemovedRecord {
   readonly isTombstone: boolean;
 }
 
-/** One write, as the cluster knows it. */
+/** A write as observed inside the cluster. */
 interface SeenWrite {
   readonly version: VersionText;
   readonly value: string | undefined;
@@ -126,7 +127,7 @@ export class Observation {
 
 const coordinatorIds = new Map<string, string>();
 
-/** The id that versions carry for a node of this name. */
+/** Returns the ID that identifies the named node in versions. */
 export function coordinatorId(name: string): string {
   let id = coordinatorIds.get(name);
   if (id === undefined) {

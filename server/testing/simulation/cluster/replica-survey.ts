@@ -18,7 +18,7 @@ interface ReplicaSurveyOptions {
   readonly nodes: number;
   /** The ring that determines primaries. */
   ring(): Ring;
-  /** Whether the node is in the cluster; storages of others are ignored. */
+  /** Whether the node is a cluster member. Data on other nodes is ignored. */
   isIn(node: number): boolean;
   /** Returns the node number of a ring member. */
   nodeOf(ring: Ring, member: number): number;
@@ -47,7 +47,7 @@ export class ReplicaSurvey {
     this.#storages[node] = new Map();
   }
 
-  /** What a running node holds, by partition. */
+  /** Returns a running node's storage for each partition. */
   storagesOf(node: number): ReadonlyMap<number, Storage> {
     return this.#storages[node]!;
   }
@@ -78,7 +78,7 @@ export class ReplicaSurvey {
     return [...this.copies(key), ...onDisks].filter(({ node }) => isIn(node));
   }
 
-  /** Where running nodes keep tombstones. */
+  /** Lists the locations of tombstones on running nodes. */
   tombstones(): { node: number; partition: number; count: number }[] {
     return this.#storages.flatMap((storages, node) =>
       [...storages]
@@ -87,7 +87,7 @@ export class ReplicaSurvey {
     );
   }
 
-  /** Where nodes hold records of partitions that they do not own. */
+  /** Lists the locations where nodes hold records for partitions that they do not own. */
   strays(): { node: number; partition: number; count: number }[] {
     const ring = this.#options.ring();
     return this.#storages.flatMap((storages, node) =>

@@ -1,6 +1,6 @@
 /**
- * Simulated time: a binary heap of events, ordered by time and then by when they were added. Time between events costs
- * nothing.
+ * Simulates time with a binary heap of events, ordered by time and then by insertion order. The clock jumps
+ * straight from one event to the next.
  */
 import { hashText } from './random-stream.js';
 
@@ -116,8 +116,8 @@ export class Scheduler {
 }
 
 /**
- * The hash of all events of a run, in order. Two runs of one seed must have the same; a difference means that something
- * depends on more than the seed.
+ * A hash of all events of a run, in order. Two runs with the same seed must produce the same hash. A mismatch
+ * means that something is nondeterministic.
  */
 class TraceHash {
   #low = 0x811c9dc5 | 0;

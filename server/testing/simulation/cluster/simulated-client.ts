@@ -16,7 +16,7 @@ export class SimulatedClient {
    */
   readonly replies: string[] = [];
   isClosed = false;
-  /** While false, what is written to the client stays unread. */
+  /** While false, data sent to the client stays unread. */
   isReading = true;
   readonly #options: SimulatedClientOptions;
   readonly #session: ClientSession;

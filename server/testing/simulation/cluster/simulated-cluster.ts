@@ -45,11 +45,11 @@ export interface SimulatedClusterOptions {
   readonly clusterIds?: Readonly<Record<number, string>>;
   /** The access rules of every node. By default everything is allowed. */
   readonly access?: Access;
-  /** How long the next sync of a node's disk takes; without it, nodes keep everything in memory. */
+  /** Returns the duration of a node's next disk sync. If omitted, nodes keep everything in memory. */
   readonly syncMs?: (node: number) => number;
   /** Creates the storages of in-memory nodes. Defaults to rkv's own engine. */
   readonly createMemory?: ((partition: number, node: string) => Storage) | undefined;
-  /** Commands that users have defined for the vnodes. */
+  /** User-defined vnode commands. */
   readonly vnodeCommands?: VnodeCommands;
   /** Wraps each storage that a node creates, to observe its writes. */
   readonly wrapStorage?: (storage: Storage, node: number, partition: number) => Storage;
@@ -132,9 +132,7 @@ export class SimulatedCluster {
     return this.truth.ring;
   }
 
-  /**
-   * Whether a record is damaged at every member that had it, so that it cannot be restored.
-   */
+  /** Whether every copy of some record is corrupt, so that it cannot be restored. */
   get hasLostRecord(): boolean {
     return this.disks.some((disk) => disk.damagedKeys.some((key) => this.survey.copies(key).length === 0));
   }
@@ -294,7 +292,7 @@ export class SimulatedCluster {
     return request;
   }
 
-  /** A node requests to join the cluster of another; the states of both show the result. */
+  /** Makes a node request to join the target's cluster. The result appears in the state of both nodes. */
   join(number: number, target: number): void {
     const { host, clientPort } = this.machines[target]!.address;
     const machine = this.machines[number]!;

@@ -21,7 +21,7 @@ export const eventTag = {
 const wallStartMs = 1_700_000_000_000;
 const firstPort = 7001;
 
-/** The number of the machine that serves clients at a port. */
+/** Returns the number of the machine with the given client port. */
 export function machineAt(clientPort: number): number {
   return clientPort - firstPort;
 }
@@ -34,7 +34,7 @@ export class SimulatedMachine {
   flushIsDue = false;
   /** Extra delay on all incoming and outgoing messages, to simulate a busy machine. */
   slowMs = 0;
-  /** Added to every sync of its disk. */
+  /** Extra latency added to every disk sync. */
   slowSyncMs = 0;
   /** The offset of the wall clock, and the rate at which the offset grows. */
   clockOffsetMs = 0;

@@ -39,7 +39,7 @@ export const networkTimesDefault: NetworkTimes = {
   duplicateShare: 0,
 };
 
-/** One connection, from the node that opened it to the one that listens. */
+/** A connection from the initiating node to the listening node. */
 interface Connection {
   readonly from: number;
   readonly to: number;
@@ -125,7 +125,7 @@ export class SimulatedNetwork {
       if (connection.from === from && connection.to === to) connection.isCorrupting = true;
   }
 
-  /** The checksum by which nodes detect damaged frames. */
+  /** The checksum that nodes use to detect corrupt frames. */
   checksum(bytes: Buffer): number {
     return crc32(bytes);
   }

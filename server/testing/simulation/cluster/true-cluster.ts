@@ -20,7 +20,7 @@ import type { SimulatedMachine } from './simulated-machine.js';
 interface TrueClusterOptions {
   readonly machines: readonly SimulatedMachine[];
   readonly names: readonly NodeName[];
-  /** The cluster as it is formed at the start. */
+  /** The initial cluster state. */
   readonly formed: ClusterState;
   /** The state of a node that starts without a ring file. */
   firstState(number: number): ClusterState;
@@ -77,7 +77,7 @@ export class TrueCluster {
     return saved && { ...saved, state: decodeState(encodeState(saved.state)) };
   }
 
-  /** The cluster as a node knows it, or will when it is started. */
+  /** Returns a node's view of the cluster, or the view that it will have when it starts. */
   stateOf(number: number): ClusterState {
     const { machines, firstState } = this.#options;
     return machines[number]!.node?.clusterState ?? this.#saved[number]?.state ?? firstState(number);

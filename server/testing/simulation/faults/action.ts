@@ -91,7 +91,7 @@ export interface Action {
   readonly amount: number;
 }
 
-/** An action and its time since the run began. */
+/** An action with its time offset from the start of the run. */
 export interface TimedAction extends Action {
   readonly atMs: number;
 }
@@ -268,7 +268,7 @@ export function applyAction(cluster: SimulatedCluster, { verb, nodes, amount }: 
   return verbs[verb]!.apply(cluster, nodes, amount);
 }
 
-/** `crash node2 node3`, `slow node1 20ms`. */
+/** Formats an action, for example as `crash node2 node3` or `slow node1 20ms`. */
 export function formatAction({ verb, nodes, amount }: Action): string {
   const { unit } = verbs[verb]!;
   const names = nodes.map((node) => `node${node + 1}`);
@@ -310,5 +310,5 @@ function cutAll(cluster: SimulatedCluster, one: readonly number[], other: readon
   return one.length > 0 && other.length > 0;
 }
 
-/** An action with the kind of fault that it is part of. */
+/** An action tagged with the kind of fault it belongs to. */
 export type Fault = TimedAction & { readonly fault?: string };

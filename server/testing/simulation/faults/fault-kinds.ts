@@ -8,7 +8,7 @@ import type { Action, TimedAction } from './action.js';
 const different = (random: RandomStream, nodes: number, count: number) =>
   random.shuffled(Array.from({ length: nodes }, (_, node) => node)).slice(0, count);
 
-/** A node joins, and later another member gets the command to let it replace a member. */
+/** A fault in which a node joins, and a later admin command makes it replace an existing member. */
 function replacing(name: string, verb: string, weight: number): SimulatedFaultKind {
   return {
     name,

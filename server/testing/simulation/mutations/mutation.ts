@@ -13,7 +13,7 @@ import type { RunSettings } from '../runs/settings.js';
 
 interface Mutation {
   readonly name: string;
-  /** What the product does wrong, as a sentence. */
+  /** A sentence that describes the injected bug. */
   readonly bug: string;
   /** The first violated invariant must be one of these, and is usually the first in the list. */
   readonly breaks: readonly string[];
@@ -21,9 +21,9 @@ interface Mutation {
   apply(): () => void;
 }
 
-/** A mutation that random runs find. */
+/** A mutation that randomized runs detect. */
 export interface SeedMutation extends Mutation {
-  /** The bug is found within this number of seeds, counted from 1. */
+  /** The bug must be detected with a seed from 1 to this number. */
   readonly seeds: number;
   /** Overrides the settings that the bug needs, and keeps the other generated ones. */
   readonly settings: (drawn: RunSettings) => RunSettings;
@@ -65,8 +65,8 @@ export function replaceGetter<T extends object, K extends keyof T & string>(
 }
 
 /**
- * Replaces an export of a module for all modules that import it. Returns the function that restores it. This works
- * only under the test runner, which keeps exports in an ordinary object; those of Node itself cannot be changed.
+ * Replaces a module's export for all importers, and returns a function that restores it. This works only
+ * under the test runner, which keeps exports in an ordinary object. Native ES module exports are read-only.
  */
 export function replaceExport<M extends object, K extends keyof M & string>(
   module: M,
@@ -89,7 +89,7 @@ export function restoreAll(...restores: readonly (() => void)[]): () => void {
   };
 }
 
-/** Requests go to a fallback though the primary is up. */
+/** Requests go to a fallback even though the primary is up. */
 export const skipAvailablePrimary = () =>
   replaceMethod(
     PreferenceLists.prototype,
@@ -119,7 +119,7 @@ export const countRefusals = () =>
       },
   );
 
-/** A disk reports a sync as done before it is. */
+/** A disk acknowledges a sync before it has completed. */
 export const acknowledgeBeforeSync = () =>
   replaceMethod(
     SimulatedDisk.prototype,
@@ -131,7 +131,7 @@ export const acknowledgeBeforeSync = () =>
       },
   );
 
-/** A get returns the first record that arrives: no later one counts as newer. */
+/** A get returns the first record that arrives, even if a later reply has a newer one. */
 export const returnFirstReply = () =>
   replaceMethod(
     RequestTable.prototype,

@@ -29,7 +29,10 @@ import {
 } from './mutation.js';
 import { scenarioMembershipMutations } from './scenario-membership-mutations.js';
 
-/** A member misses writes, which only anti-entropy finds: strict requests leave no hints at fallbacks. */
+/**
+ * A member misses writes. Only anti-entropy can detect this, because strict requests leave no hints on
+ * fallbacks.
+ */
 const missed = `
       cluster nodes=3 ring=8 storage=disk consistency=strict
       at 0s split node3
@@ -157,7 +160,7 @@ const scenarioAfterJoinMutations: readonly ScenarioMutation[] = [
       at 16s end => every invariant holds`,
     apply: () => replaceGetter(RangeRead.prototype, 'failure', undefined),
   },
-  // Node 3 receives the writes so late that its own reply, the first one, has the old value.
+  // Node 3 receives the writes so late that its own reply, which arrives first, has the old value.
   {
     name: 'first-reply-wins-after-a-join',
     bug: 'A get returns the first record that arrives, not the newest.',
@@ -179,7 +182,7 @@ const scenarioAfterJoinMutations: readonly ScenarioMutation[] = [
   },
 ];
 
-/** Bugs in reads of all keys. */
+/** Bugs in coverage queries, which read all keys. */
 const scenarioCoverageMutations: readonly ScenarioMutation[] = [
   {
     name: 'key-listed-by-each-replica',
@@ -261,7 +264,7 @@ const scenarioRequestMutations: readonly ScenarioMutation[] = [
   },
 ];
 
-/** Bugs in a change of the ring's size. */
+/** Bugs in ring resizing. */
 const scenarioResizeMutations: readonly ScenarioMutation[] = [
   {
     name: 'resized-ring-served-too-early',

@@ -1,6 +1,6 @@
 /**
- * Mutations of atomic requests that random runs find. They change what a request sends and receives, since its state
- * is private.
+ * Mutations of atomic requests that randomized runs detect. A request's state is private, so they alter the
+ * messages that it sends and receives.
  */
 import * as atomicRead from '../../../coordinator/atomic-read.js';
 import type { AtomicParts, AtomicStart } from '../../../coordinator/atomic-request.js';
@@ -25,7 +25,7 @@ const contended = (drawn: RunSettings): RunSettings => ({
   kinds: new Set(['isolate', 'one-way', 'halves', 'break', 'pause', 'clock-jump', 'drift']),
 });
 
-/** The parts of a request with some of its messages replaced. */
+/** Returns a request's parts with some of its messages replaced. */
 const messagesOf = (parts: AtomicParts, replaced: Partial<ReplicaMessages>): AtomicParts => ({
   ...parts,
   messages: {

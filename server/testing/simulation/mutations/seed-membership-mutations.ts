@@ -1,4 +1,4 @@
-/** Mutations of preference lists, membership and ownership handoff that random runs find. */
+/** Mutations of preference lists, membership and ownership handoff that randomized runs detect. */
 import { OwnershipSource } from '../../../handoff/ownership-handoff.js';
 import { TransferManager } from '../../../transfer/transfer-manager.js';
 import { TrueCluster } from '../cluster/true-cluster.js';

@@ -36,7 +36,7 @@ const load = (settings: RunSettings, keys: number): RunSettings => ({
   syncTailShare: 0,
   traits: { ...settings.traits, keys, thinkMs: 20, putShare: 0.5, deleteShare: 0.1 },
 });
-/** One message in a hundred takes a hundred times as long. */
+/** Adds tail latency: 1% of messages take 100 times as long. */
 const tails = (settings: RunSettings): RunSettings => ({
   ...settings,
   network: { ...settings.network, tailShare: 0.01, tailFactor: 100 },
@@ -427,7 +427,7 @@ export const seedMutations: readonly SeedMutation[] = [
   ...seedMembershipMutations,
 ];
 
-/** Many writes to many keys, and the given faults. */
+/** Returns settings for a write-heavy run over many keys, with the given faults. */
 function busy(drawn: RunSettings, faults: readonly string[]): RunSettings {
   return {
     ...drawn,

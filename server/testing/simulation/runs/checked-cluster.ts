@@ -36,7 +36,7 @@ interface CheckedClusterOptions {
   readonly settings: ClusterSettings;
   /** Receives node log events and checker findings. */
   readonly onLine?: (line: LogLine) => void;
-  /** A node has stored a record. */
+  /** Called when a node stores a record. */
   readonly onStored?: (record: StoredRecord) => void;
 }
 
@@ -52,7 +52,7 @@ export class CheckedCluster {
   readonly observation: Observation;
   readonly violations: Violation[] = [];
   readonly probes = new ProbeCounts();
-  /** Faults that took place, by kind. */
+  /** The number of injected faults of each kind. */
   readonly faults = new Map<string, number>();
   readonly operations = { ok: 0, failed: 0, unknown: 0, acknowledgedWrites: 0 };
   readonly circumstances: Circumstances = {
@@ -76,9 +76,9 @@ export class CheckedCluster {
     returned: [],
   };
   readonly #probing: Probing;
-  /** The true state at the last change. */
+  /** The authoritative cluster state as of the last change. */
   #lastState: ClusterState | undefined;
-  /** Members that were removed by force, with the nodes that do not know it yet. */
+  /** Maps each force-removed member to the nodes that have not yet learned of the removal. */
   readonly #givenUp = new Map<NodeName, Set<number>>();
   #isMade = false;
   readonly #diskRandom: RandomStream;
@@ -86,7 +86,7 @@ export class CheckedCluster {
   constructor(options: CheckedClusterOptions) {
     this.#options = options;
     const { settings } = options;
-    // Fallbacks stand in for members that are slow, too.
+    // Fallbacks also replace slow members.
     this.circumstances.hadAbsence = settings.network.tailShare > 0 || settings.syncTailShare > 0;
     this.#diskRandom = new RandomStream(settings.seed, 'disk');
     this.observation = new Observation({
@@ -145,7 +145,7 @@ export class CheckedCluster {
       this.#run(Math.min(sampleMs, untilMs - this.cluster.nowMs));
   }
 
-  /** Applies a fault at its time. */
+  /** Schedules a fault for its specified time. */
   schedule(fault: Fault): void {
     const { scheduler } = this.cluster;
     scheduler.after(fault.atMs - scheduler.nowMs, eventTag.nemesis, () => this.applyFault(fault));
@@ -254,7 +254,7 @@ export class CheckedCluster {
         return !this.isBroken;
       },
     });
-    // Gets wait for late replies after their own, to find replicas that differ.
+    // After responding, a get keeps waiting for late replies to detect divergent replicas.
     const restMs = cluster.nowMs + this.#options.settings.requestTimeoutMs + sampleMs;
     while (this.#isAnyoneWaiting() && cluster.nowMs < restMs && !this.isBroken) this.#run(10);
     if (finalReads.size < keys.length)
@@ -299,7 +299,7 @@ export class CheckedCluster {
     return this.cluster.machines.some(({ node }) => (node?.requestsWaiting ?? 0) > 0);
   }
 
-  /** A node has learned of a change of members or owners. */
+  /** Handles a node learning of a membership or ownership change. */
   #clusterChanged(node: number): void {
     const { cluster, circumstances } = this;
     const { state } = cluster.truth;
@@ -366,7 +366,7 @@ export class CheckedCluster {
       disturbances: this.#disturbances,
       quorum,
       consistency,
-      // Plain requests, those with a quorum or a consistency of their own, and repairs.
+      // Covers plain requests, requests that override the quorum or consistency, and repairs.
       requestsMax: 2 * requestsMax + requestLimitsDefault.repair.runningMax,
       requestTimeoutMs,
       slackMs: 200 + 2 * wayMs,

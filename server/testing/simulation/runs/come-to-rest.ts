@@ -1,6 +1,6 @@
 /**
- * The second phase of a round: all faults have ended, and the cluster must make progress. Members agree, clients get
- * all their replies, fallbacks hand over their hints, and replicas become equal.
+ * The second phase of a round, in which all faults have ended and the cluster must make progress: members
+ * agree, clients receive all their replies, fallbacks hand off their hints, and replicas converge.
  */
 
 import { coreDigest, ringEpoch, stagedChanges, stagedJoins } from '../../../membership/index.js';
@@ -9,14 +9,14 @@ import type { Session } from '../workload/session.js';
 import type { CheckedCluster } from './checked-cluster.js';
 import type { RunSettings } from './settings.js';
 
-/** Simulated time within which fallbacks must have handed over their hints. */
+/** The simulated time limit for fallbacks to hand off their hints. */
 const drainLimitMs = 120_000;
 /**
  * The drain limit grows by this multiple of the fullest fallback's transfer time, since repairs share the
  * rate limit.
  */
 const rateShares = 2;
-/** Simulated time within which replicas must be equal again, with no tombstone left. */
+/** The simulated time limit for replicas to converge and delete all tombstones. */
 const quietLimitMs = 240_000;
 /** The quiet limit grows by this much per partition, because a node compares one partition every 5 s. */
 const healLimitMs = 6000;
@@ -72,7 +72,7 @@ function handingOverMs({ survey, machines }: SimulatedCluster, bytesPerSecond = 
   return (Math.max(...bytes) / bytesPerSecond) * 1000;
 }
 
-/** Members that may still lack data, and so refuse some reads. */
+/** Returns the members that may still be missing data and therefore reject some reads. */
 function refilling({ truth, machines }: SimulatedCluster): number[] {
   return truth.members().filter((member) => {
     const counters = machines[member]!.node?.counters() ?? [];
@@ -129,7 +129,8 @@ export function isDissolved(cluster: SimulatedCluster): boolean {
 function excuseOf(cluster: SimulatedCluster): string | undefined {
   const { truth, hasLostRecord } = cluster;
   if (hasLostRecord) return 'a record that no member can read cannot be handed off';
-  // `rkv server --join` takes the size of the cluster's ring; operators here send a command to the running node.
+  // `rkv server --join` adopts the cluster's ring size, but simulated operators send the join to a running
+  // node, which keeps its own.
   const isOfAnotherSize = (number: number) =>
     !truth.isIn(number) && truth.stateOf(number).ringSize !== truth.state.ringSize;
   if (truth.members().some(isOfAnotherSize))

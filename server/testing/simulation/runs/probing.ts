@@ -1,4 +1,4 @@
-/** Finds the situations that a run has reached, and reads all keys at its end. */
+/** Detects which situations a run has covered, and reads all keys at the end of the run. */
 import { type NodeName, partitionName } from '../../../ring/index.js';
 import { ClientConnection } from '../cluster/client-connection.js';
 import type { Observation } from '../cluster/observation.js';
@@ -150,8 +150,8 @@ export class Probing {
 }
 
 /**
- * Situations that the simulation must reach to prove anything. Each is counted, and a run names those that it never
- * reached.
+ * Situations that the simulation must cover to be meaningful. Each is counted, and a run reports any that
+ * never occurred.
  */
 export const probes = {
   'crash-while-requests-wait': 'A node crashed while requests of its clients waited.',

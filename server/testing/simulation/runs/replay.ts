@@ -164,7 +164,7 @@ export interface FailureExplanation {
   readonly again: string;
   /** The number of actions in the original failing run. */
   readonly actions: number;
-  /** The shrunk run; undefined if it was not requested. */
+  /** The minimized run, or undefined if shrinking was not requested. */
   readonly shrunk: { readonly actions: number; readonly story: string } | undefined;
 }
 

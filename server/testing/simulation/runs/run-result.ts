@@ -1,4 +1,4 @@
-/** The result of a run, with the invariants that it broke. */
+/** The result of a run, including any invariant violations. */
 import type { Fault } from '../faults/action.js';
 import type { ProbeCounts } from './probing.js';
 import type { RunSettings } from './settings.js';
@@ -29,7 +29,7 @@ export interface RunResult {
     readonly unknown: number;
     readonly acknowledgedWrites: number;
   };
-  /** Faults that took place, by kind. */
+  /** The number of injected faults of each kind. */
   readonly faults: ReadonlyMap<string, number>;
   readonly probes: ProbeCounts;
 }

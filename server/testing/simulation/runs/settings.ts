@@ -47,7 +47,7 @@ export interface RunSettings extends ClusterSettings {
 
 interface RunRequest {
   readonly seed: number;
-  /** Simulated time with faults, in all rounds together. */
+  /** Total simulated time during which faults are injected, across all rounds. */
   readonly durationMs: number;
   /** The initial number of members. */
   readonly nodes?: number;
@@ -123,7 +123,7 @@ export function drawSettings({ seed, durationMs, nodes }: RunRequest): RunSettin
   };
 }
 
-/** Atomic requests are decided by majorities. */
+/** Atomic requests always use majority quorums. */
 function quorums(consistency: Consistency, drawn: Quorum): Quorum {
   const { n } = drawn;
   return consistency === 'atomic' ? { n, r: majority(n), w: majority(n) } : drawn;

@@ -16,7 +16,9 @@ interface SimulatedRunOptions {
   readonly settings: RunSettings;
   /** Replaces the generated actions while a run is being shrunk. */
   readonly actions?: readonly Fault[];
-  /** Ends the run at this simulated time, unless it is in the phase without faults by then: that is never cut short. */
+  /**
+   * Ends the run at this simulated time. A fault-free phase that has already begun always runs to completion.
+   */
   readonly untilMs?: number;
   readonly onLine?: (line: LogLine) => void;
 }

@@ -1,6 +1,6 @@
 /**
- * One operation of a client, from its call to its return, with its result. Without a reply the result is unknown: the
- * operation may have taken effect, and may still.
+ * A client operation from invocation to completion, with its result. If there is no reply, the result is
+ * unknown: the operation may have taken effect, or may take effect later.
  */
 import type { RegisterOperation } from '../../linearizable.js';
 
@@ -20,13 +20,13 @@ export interface Operation {
   readonly session: number;
   readonly kind: OperationKind;
   readonly key: string;
-  /** The value of a put, which is unique. */
+  /** The unique value written by a put. */
   readonly value: string | undefined;
   readonly mode: ConsistencyMode;
   /** The node that got the request. */
   readonly node: number;
   readonly callMs: number;
-  /** Order among all events of the run; see Observation.tick. */
+  /** The position of the call among all events of the run. See `Observation.tick`. */
   readonly calledAt: number;
   returnMs: number;
   returnedAt: number;

@@ -27,9 +27,9 @@ export interface SessionTraits {
   readonly putShare: number;
   readonly deleteShare: number;
   readonly modes: readonly ConsistencyMode[];
-  /** Bytes added to some values, to have records of several sizes. */
+  /** Maximum padding added to some values to vary the record size. */
   readonly paddingBytesMax: number;
-  /** A client without a reply for this long closes the connection. */
+  /** A client closes its connection after waiting this long for a reply. */
   readonly giveUpMs: number;
   /** The nodes that the client may use. Defaults to all. */
   readonly nodes?: readonly number[];
@@ -43,7 +43,7 @@ interface SessionOptions {
   readonly traits: SessionTraits;
   onCall(operation: Operation): void;
   onReturn(operation: Operation): void;
-  /** A reply came without a request. */
+  /** Called when a reply arrives with no matching request. */
   onStrayReply(session: number, reply: string): void;
 }
 
@@ -168,7 +168,7 @@ export class Session {
     if (this.#waiting.length === 0) this.#think();
   }
 
-  /** A get without a reply has failed; a write may still take effect. */
+  /** Handles a lost reply. A get counts as failed, but a write may still take effect. */
   #lost(connection: ClientConnection, why: string): void {
     if (connection !== this.#connection) return;
     this.#connection = undefined;
