@@ -98,8 +98,17 @@ export function isLead({ gaps }: Ranking, storeCount: number): boolean {
   return gaps.length === storeCount - 1 && gaps.every(({ finding }) => finding === 'behind');
 }
 
-export const leadMark = '★';
-export const tableLegend = `${leadMark} significantly better than every other store at this point. ± is the larger side of the confidence interval.`;
+const leadMark = '★';
+
+/** Explains the marks that the sweep's table can contain. */
+export function tableLegend({ stores, cells }: Sweep): string {
+  const hasDoubts = cells.some(({ estimates }) => Object.values(estimates).some((one) => one.unreliable));
+  return [
+    '± is the larger side of the confidence interval.',
+    ...(stores.length > 1 ? [`${leadMark} significantly better than every other store at this point.`] : []),
+    ...(hasDoubts ? ['? too few samples, or only a lower bound.'] : []),
+  ].join(' ');
+}
 
 /** Returns the header and one row per cell. The first columns, up to and including the store, name the cell. */
 export function sweepTable(sweep: Sweep): string[][] {
@@ -112,7 +121,7 @@ export function sweepTable(sweep: Sweep): string[][] {
     const estimate = estimates[metric];
     if (estimate === undefined) return '–';
     const mark = leaders.get(`${point} ${metric}`) === store ? `${leadMark} ` : '';
-    return `${mark}${metricTexts[metric].format(estimate.value)}`;
+    return `${mark}${metricTexts[metric].format(estimate.value)}${estimate.unreliable ? '?' : ''}`;
   };
   const withMargin = (texts: string[], margin: string): string[] => texts.toSpliced(1, 0, margin);
   const headings = withMargin(

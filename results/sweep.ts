@@ -47,7 +47,13 @@ const runSchema = z.object({
 export type SweepRun = z.infer<typeof runSchema>;
 
 /** The mean over the repeats, with its confidence interval. One repeat has no interval. */
-const estimateSchema = z.object({ value: z.number(), low: z.number().nullable(), high: z.number().nullable() });
+const estimateSchema = z.object({
+  value: z.number(),
+  low: z.number().nullable(),
+  high: z.number().nullable(),
+  /** Some run had too few samples or only a lower bound. Such an estimate has no interval. */
+  unreliable: z.literal(true).optional(),
+});
 export type Estimate = z.infer<typeof estimateSchema>;
 
 const cellSchema = z.object({

@@ -113,13 +113,12 @@ describe('the answer', () => {
     expect(sweep.answer[0]).toContain('b leads at workers=16,');
     expect(sweep.answer[0]).toContain(sentence);
     expect(sweep.conclusion.exitCode).toBe(exitCode);
+    expect(sweepTable(sweep).at(-2)![2]!.endsWith('?')).toBe(change.unreliable?.length === 1);
     expect(sweepTable(sweep).at(-2)!.at(-1)).toBe(change.verdict ?? 'VALID');
   });
 
   test('names no winner from one repeat', () => {
-    expect(analyzeSweep(example(undefined, 1)).answer[0]).toMatch(
-      /^Throughput: the stores cannot all be ranked/,
-    );
+    expect(analyzeSweep(example(undefined, 1)).answer[0]).toMatch(/^Throughput: there is no full ranking/);
   });
 
   test('warns if one store misses more reads than another', () => {

@@ -138,7 +138,7 @@ function unequalMisses(sweep: MeasuredSweep, cells: readonly SweepCell[]): strin
   ];
 }
 
-/** These facts say which store it is, so nobody expects them to be equal. */
+/** These facts identify the store, so they are expected to differ. */
 const identityFacts = ['version', 'driver'];
 
 /** Lists each setting in which the stores differ, such as `threads: 1 (redis, valkey); 4 (memcached)`. */

@@ -29,7 +29,7 @@ export const defaultDuration = '10s';
 const repeatsMax = 100;
 /** sweep.json is rewritten after every run, which stays cheap up to this size. */
 const runsMax = 10_000;
-/** The same mistake usually shows at many points, and a few examples are enough. */
+/** The same error usually occurs at many points, and a few examples are enough. */
 const problemsMax = 10;
 
 export interface SweepRequest {

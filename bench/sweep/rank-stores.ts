@@ -52,7 +52,10 @@ export function estimateCells(sweep: MeasuredSweep): SweepCell[] {
     const { point, store, verdict, reason } = runs.reduce((a, b) => (severity(b) > severity(a) ? b : a));
     const estimates = sweepMetricNames.flatMap((metric) => {
       const values = runs.filter(isUsable).flatMap((run) => run.values[metric] ?? []);
-      return values.length === 0 ? [] : [[metric, estimate(values, metric, sweep.confidence)] as const];
+      if (values.length === 0) return [];
+      const isUnreliable = runs.some((run) => isUsable(run) && run.unreliable.includes(metric));
+      const doubt = isUnreliable && { low: null, high: null, unreliable: true as const };
+      return [[metric, { ...estimate(values, metric, sweep.confidence), ...doubt }] as const];
     });
     return {
       ...{ point, store, runs: runs.length, verdict },

@@ -69,12 +69,10 @@ function rankingSentences(sweep: RankedSweep, metric: SweepMetric): string[] {
     ...(bound.length === 0
       ? []
       : [`The load generator was a limit${at(bound)}, which may hide the best store.`]),
-    ...(lacking.length === 0
-      ? []
-      : [`The stores cannot all be ranked${at(lacking)}: ${lackOf(sweep, lacking)}.`]),
+    ...(lacking.length === 0 ? [] : [`There is no full ranking${at(lacking)}: ${lackOf(sweep, lacking)}.`]),
   ];
   return sentences.map((text, i) =>
-    i === 0 ? text.replace(/^The (?=difference|load|stores)/, 'the ') : text,
+    i === 0 ? text.replace(/^T(?=he difference|he load|here is)/, 't') : text,
   );
 }
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { analyzeSweep } from './analyze-sweep.js';
-import { syntheticSweep } from './testing/synthetic-sweep.js';
 import { toSvg } from '../../charts/render.js';
 import { sweepCharts } from '../../charts/sweep/sweep-chart.js';
 import { sweepLayout } from '../../charts/sweep/sweep-layout.js';
 import { sweepPage } from '../../charts/sweep/sweep-page.js';
 import { metricScale, parameterScale } from '../../charts/sweep/sweep-scales.js';
+import { analyzeSweep } from './analyze-sweep.js';
+import { syntheticSweep } from './testing/synthetic-sweep.js';
 
 const sweepOf = (...[shape]: Parameters<typeof syntheticSweep>) => analyzeSweep(syntheticSweep(shape));
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);

@@ -13,10 +13,10 @@ const differencesHeading = 'The stores differ in settings that can affect the re
 
 /** The answer comes last, where the eye rests when the command ends. */
 export function sweepText(sweep: Sweep): string {
-  const { cells, parameters, differences, answer, cautions, conclusion, stores } = sweep;
+  const { cells, parameters, differences, answer, cautions, conclusion } = sweep;
   const rows = sweepTable(sweep).map((row) => row.map((cell) => plainText(cell, 40)));
   const left = [...parameters.keys(), parameters.length, rows[0]!.length - 1];
-  const table = [...textTable(rows, left), ...(stores.length > 1 ? [tableLegend] : [])];
+  const table = [...textTable(rows, left), tableLegend(sweep)];
   const requested = notableChecks(conclusion).filter(({ required }) => required);
   const plain = (lines: readonly string[]): string[] => lines.map((line) => plainText(line));
   return [
@@ -32,7 +32,7 @@ export function sweepText(sweep: Sweep): string {
 }
 
 export function sweepMarkdown(sweep: Sweep): string {
-  const { cells, answer, cautions, differences, conclusion, environment, stores } = sweep;
+  const { cells, answer, cautions, differences, conclusion, environment } = sweep;
   const table = (rows: string[][]): string[] => markdownTable(rows.map((row) => row.map(cellText)));
   const bullets = (lines: readonly string[]): string[] => lines.map((line) => `- ${markdownText(line)}`);
   const hasHeadline = conclusion.outcome !== 'passed' || conclusion.headline.startsWith('PASSED');
@@ -41,7 +41,7 @@ export function sweepMarkdown(sweep: Sweep): string {
     hasHeadline ? [`**${markdownText(conclusion.headline)}**`] : [],
     bullets([...answer, ...cautions]),
     cells.length > rowsMax ? [tooLong] : table(sweepTable(sweep)),
-    cells.length > rowsMax || stores.length === 1 ? [] : [tableLegend],
+    cells.length > rowsMax ? [] : [tableLegend(sweep)],
     differences.length === 0 ? [] : [differencesHeading, '', ...bullets(differences)],
     ['<details><summary>Method and versions</summary>'],
     bullets([

@@ -26,6 +26,7 @@ body.report.sweep { display: block; max-width: 980px; }
 .sweep pre { white-space: pre-wrap; overflow-wrap: anywhere; }
 .sweep #stores td { white-space: normal; text-align: left; }
 .sweep #stores th { text-align: left; }
+.sweep #results :is(td, th) { text-align: right; }
 `;
 
 export function sweepPage({ sweep, figures, otherFiles, style }: SweepPageContent): string {
@@ -95,7 +96,7 @@ function checksTable({ conclusion }: Sweep): Html {
 }
 
 function resultsTable(sweep: Sweep): Html {
-  const content = html`${tableOf(sweepTable(sweep))}${sweep.stores.length > 1 ? html`<p>${tableLegend}</p>` : nothing}`;
+  const content = html`${tableOf(sweepTable(sweep))}<p>${tableLegend(sweep)}</p>`;
   const rows = sweep.cells.length;
   return rows <= openRowsMax
     ? content

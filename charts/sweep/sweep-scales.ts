@@ -90,7 +90,7 @@ export function parameterScale(values: readonly string[]): Scale & { isNumeric: 
 
 const ticksMax = 12;
 
-/** Of many numbers, only the round ones get a label, provided that there are enough of them. */
+/** If there are many values, only the round ones are labeled, provided that there are enough of them. */
 function roundFilter(sorted: readonly number[]): (value: number) => boolean {
   const round = countAxis(sorted.at(-1)!, ticksMax / 2).ticks.map(({ value }) => value);
   const isEnough = sorted.length > ticksMax && sorted.filter((value) => round.includes(value)).length >= 3;
