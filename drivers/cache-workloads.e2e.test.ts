@@ -138,7 +138,7 @@ test('--verify finds a corrupt value that get_or_put reads from a custom driver'
         if (key === 7) map.get(key)?.fill(0, 90);
         return map.has(key) ? { kind: 'ok', value: operation === 'get' ? map.get(key) : undefined } : { kind: 'missing' };
       };
-      export default { name: 'map', forgetsAtClose: true, open: () => ({ run }) };`,
+      export default { name: 'map', operations: ['get', 'put'], forgetsAtClose: true, open: () => ({ run }) };`,
     );
     const flags = ['--driver', driver, '--operations', 'get_or_put=1', ...fourRounds, '--verify'];
     const { code, stdout } = await runRkv([
