@@ -45,7 +45,7 @@ describe('latencyAxis', () => {
 });
 
 describe('formatLatency', () => {
-  it('takes the unit that keeps the number short', () => {
+  it('picks the unit that keeps the number short', () => {
     expect([0.5, 1, 850, 1_500, 20_000, 2_000_000, 1_500_000_000].map(formatLatency)).toEqual([
       '< 1 µs',
       '1 µs',

@@ -7,7 +7,7 @@ describe('chartRequest', () => {
     expect(chartRequest([], {})).toEqual({ kind: 'runs', directories: ['results/current'] });
   });
 
-  it('is every chart of each folder', () => {
+  it('defaults to every chart of each folder', () => {
     expect(chartRequest(['a', './summary'], {})).toEqual({ kind: 'runs', directories: ['a', './summary'] });
   });
 

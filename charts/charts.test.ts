@@ -107,7 +107,7 @@ describe('latencyChart', () => {
     expect(Math.min(...ys)).toBeLessThan(20);
   });
 
-  it('keeps names that are awkward in XML and JSON', async () => {
+  it('preserves names that need escaping in XML and JSON', async () => {
     for (const operation of [
       'a<b>&"c',
       "it's\\n",
@@ -176,7 +176,7 @@ describe('violations', () => {
   const results = { ...sampleResults(), verification };
   const marksIn = (svg: string) => countOf(svg, 'aria-roledescription="point"');
 
-  it('are marked on every chart over time, and all of them counted', async () => {
+  it('are marked on every time-series chart and are all counted', async () => {
     const twelve = operationTable('get', 1).rows;
     const subject = { operation: 'get', rows: twelve, results, violations: sampleViolations };
     const run = { ...sampleRun(), results, violations: [...sampleViolations] };
@@ -216,7 +216,7 @@ describe('percentileChart', () => {
     expect(points.every(({ oneIn }) => oneIn <= 1_000)).toBe(true);
   });
 
-  it('draws service times beside response times where there are some', async () => {
+  it('draws service times next to response times when available', async () => {
     const percentiles = sampleSpectrum('get', 'response', { fromUs: 100, samples: 1_000 });
     const service = sampleSpectrum('get', 'service', { fromUs: 90, samples: 1_000 });
     const alone = textsOf(await toSvg(percentileChart({ operation: 'get', percentiles, results: null })));
@@ -238,7 +238,7 @@ describe('the chart header', () => {
       expect(line).toContain(part);
   });
 
-  it('shows in red a verdict that is not VALID, with its reasons', async () => {
+  it('shows any verdict other than VALID in red, with its reasons', async () => {
     const results = sampleResults({
       verdict: { kind: 'GENERATOR-BOUND', reasons: ['the load thread was busy'] },
     });

@@ -18,7 +18,7 @@ describe('describeRun', () => {
     expect(describeRun(results)?.line).toContain('open loop');
   });
 
-  it('warns of every verdict but VALID', () => {
+  it('warns about every verdict except VALID', () => {
     expect(describeRun(sampleResults())?.warning).toBeNull();
     const invalid = sampleResults({ verdict: { kind: 'INVALID', reasons: ['one', 'two'] } });
     expect(describeRun(invalid)?.warning).toEqual({ verdict: 'INVALID', reasons: 'one; two' });

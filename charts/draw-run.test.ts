@@ -124,7 +124,7 @@ describe('drawRun', () => {
     expect(await readFile(join(directory, 'report.html'), 'utf8')).toContain('heatmap of get_own_puts');
   });
 
-  it('draws the same bytes on a machine without fonts', async () => {
+  it('produces identical bytes on a machine without fonts', async () => {
     await drawSummary(directory, join(directory, 'here.png'));
     const elsewhere = join(directory, 'elsewhere.png');
     const script = `import { drawSummary } from './charts/draw-run.ts'; await drawSummary(${JSON.stringify(directory)}, ${JSON.stringify(elsewhere)});`;
@@ -141,7 +141,7 @@ describe('drawRun', () => {
     expect(hashOf(await readFile(elsewhere))).toBe(hashOf(await readFile(join(directory, 'here.png'))));
   });
 
-  it('draws folders of basho_bench, which have no results.json', async () => {
+  it('draws basho_bench folders, which have no results.json', async () => {
     skipPixels();
     await rm(join(directory, 'results.json'));
     await drawRun(directory);

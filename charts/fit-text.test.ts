@@ -32,7 +32,7 @@ describe('wrapText', () => {
 });
 
 describe('printable', () => {
-  it('replaces what XML forbids', () => {
+  it('replaces characters that XML forbids', () => {
     expect(printable('a\u0000b\nc\ud800d')).toBe('a\ufffdb\ufffdc\ufffdd');
     expect(printable('größe 日本 \u{1f600}')).toBe('größe 日本 \u{1f600}');
   });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { spreadLabels } from './end-labels.js';
 
 describe('spreadLabels', () => {
-  it('keeps labels apart, inside, and in the order of their lines', () => {
+  it('keeps labels separated, within bounds, and in the order of their lines', () => {
     fc.assert(
       fc.property(fc.array(fc.double({ min: -50, max: 450, noNaN: true }), { maxLength: 8 }), (wanted) => {
         const placed = spreadLabels(wanted, 16, 400);

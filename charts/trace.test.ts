@@ -26,7 +26,7 @@ describe('thin', () => {
     );
   });
 
-  it('keeps a gap of one window in a day of windows', () => {
+  it('preserves a one-window gap in a day-long run', () => {
     const samples = samplesOf(Array.from({ length: 86_400 }, (_, i) => (i === 40_000 ? null : 5)));
     expect(thin(samples, 700).some(({ value }) => value === null)).toBe(true);
   });

@@ -4,7 +4,7 @@ import { redisCli, startRedisCluster } from '../bench/testing/redis-cluster.js';
 import { runRkv, withFolder } from '../bench/testing/run-rkv.js';
 import { redisMissing, startRedis } from '../bench/testing/stores.js';
 
-describe.skipIf(redisMissing !== undefined)('a number of connections', () => {
+describe.skipIf(redisMissing !== undefined)('the configured number of connections', () => {
   /** Returns, for each server, the number of connections that received a command from the load. */
   function usedConnections(ports: readonly number[]): Promise<number[]> {
     const note = "visit=EVAL 'return 1' 1 {key} ; CLIENT SETNAME load";

@@ -25,7 +25,7 @@ test('a missing table is created and announced once', async () => {
   ]);
 });
 
-test('a table with a key of another name and type is used as it is', async () => {
+test('an existing table with a different key name and type is used as is', async () => {
   const client = new DynamoDBClient({ region: 'local', endpoint: `http://127.0.0.1:${store.port}` });
   const create = (TableName: string, keys: string[]) =>
     client.send(

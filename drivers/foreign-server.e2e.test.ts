@@ -82,7 +82,7 @@ test('redis reports a server that speaks another protocol', async () => {
 test.each([
   ['MySQL', mysqlDriver],
   ['PostgreSQL', postgresDriver],
-] as const)('the driver for %s names a server that is another one', async (product, driver) => {
+] as const)('the driver for %s reports a server of the wrong type', async (product, driver) => {
   for (const answer of ['HTTP/1.1 400 Bad Request\r\n\r\n', 'SSH-2.0-OpenSSH_9.2\r\n', ''])
     await withServer(
       (socket) => socket.end(answer),

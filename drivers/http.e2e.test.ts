@@ -285,7 +285,7 @@ test('custom requests arrive as written, and replies count by their status', asy
     );
     expect(stderr).toBe('');
     const { operations, errors, total } = JSON.parse(stdout) as Results;
-    // Each worker takes the four in turn, and one of the two may do a few more than the other.
+    // Each worker cycles through the four operations, and one worker may complete a few more than the other.
     const { order, none, busy, head } = operations as Record<string, Results['total']>;
     for (const one of [order!, none!, busy!, head!])
       expect(Math.abs(one.ok + one.failed - 100)).toBeLessThanOrEqual(1);

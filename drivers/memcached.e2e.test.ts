@@ -132,7 +132,7 @@ describe.skipIf(saslMissing !== undefined)(saslTitle, () => {
     await expect(opening).rejects.toThrow(/does not offer the SASL mechanism PLAIN.* add it to mech_list/);
   });
 
-  test('is measured by its URL, and reads find what was put', async () => {
+  test('can be benchmarked by URL, and reads return what was written', async () => {
     await withFolder(async (folder) => {
       const load = ['--connections', 'shared', '--key-generator', 'uniform_int:50', '--verify'];
       const { total, verification } = await runLoad(url(), folder, 20, ...load);
@@ -261,7 +261,7 @@ describe.skipIf(missing !== undefined)('a server', () => {
     expect(await ask(store.port, 'get login')).toBe('END');
   });
 
-  test('says how many items it holds', async () => {
+  test('reports its item count', async () => {
     await ask(store.port, 'set one 0 0 1\r\n1');
     const [, items] = /STAT curr_items (\d+)/.exec(await ask(store.port, 'stats')) ?? [];
     const maintenance = await memcachedDriver.openMaintenance!({

@@ -154,7 +154,7 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     expect([await run('text', 2), await run('text', 3)]).toEqual(['ok', 'missing']);
   });
 
-  test('keeps a value that needs several packets', async () => {
+  test('stores a value that spans several packets', async () => {
     const { run, close } = await openDriver(mysqlDriver, endpoints());
     // The first size makes the request fill a packet exactly.
     for (const size of [2 ** 24 - 23, 2 ** 24 + 7]) {
@@ -166,7 +166,7 @@ function testsOn({ name, missing, start, checkFailed, statusIn }: (typeof server
     await close();
   });
 
-  test('runs statements whose parameters arrive as their columns need them', async () => {
+  test('runs statements with parameters converted to their column types', async () => {
     const { run: create } = await open({
       users:
         'CREATE TABLE test_users (id INT PRIMARY KEY, name VARCHAR(40), data BLOB, tags JSON, KEY (name))',

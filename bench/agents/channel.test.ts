@@ -58,7 +58,7 @@ test('every message arrives once and in order, even if frames are lost or duplic
   );
 });
 
-test('a message that is larger than a frame arrives whole', () => {
+test('a message larger than a frame arrives intact', () => {
   const { a, received, settle } = pair(['arrives', 'lost']);
   const large = Buffer.alloc(2 * partBytesMax + 3, 'abc');
   a.post(large);

@@ -26,7 +26,7 @@ describe('a command', () => {
     ['WITH a AS (DELETE FROM t RETURNING *) SELECT * FROM a', undefined],
     ['UPDATE t SET a = 1 RETURNING a', undefined],
     ['SELECT 1; DROP TABLE t', undefined],
-  ])('knows whether %j only reads', (text, isQuery) => {
+  ])('detects whether %j is read-only', (text, isQuery) => {
     expect(parseCommand(text, 'sql').isQuery).toBe(isQuery);
   });
 
@@ -196,7 +196,7 @@ describe('a command', () => {
     );
   });
 
-  test('keeps any words that have no braces', () => {
+  test('leaves words without braces unchanged', () => {
     // fast-check's built-in unit for this takes seconds to construct.
     const character = fc
       .integer({ min: 0, max: 0x10ffff })

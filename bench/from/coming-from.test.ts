@@ -13,7 +13,7 @@ async function written(line: string): Promise<string> {
   return configurationText((await (await findTool(tool)).translate(words)).config);
 }
 
-test('the example is what the command prints', async () => {
+test('the example matches the command’s output', async () => {
   const [, line = ''] = /^rkv bench from (.*)$/m.exec(page) ?? [];
   const [, yaml = ''] = /```yaml\n([\s\S]*?)```/.exec(page) ?? [];
   expect(await written(line)).toBe(yaml);

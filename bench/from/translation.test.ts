@@ -334,7 +334,7 @@ test.each([
     'me',
     's3cret',
   ],
-])('%s logs in as the tool does', async (line, user, password) => {
+])('%s authenticates like the original tool', async (line, user, password) => {
   const { config, secrets = {} } = await translated(line);
   expect(JSON.stringify(config)).not.toContain('cret');
   expect([config.user, Object.values(secrets)[0]]).toEqual([user, password]);

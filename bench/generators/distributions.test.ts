@@ -1,5 +1,5 @@
-// How often keys are drawn, held against the published curves. Seeds are fixed; bounds are those that a right
-// generator passes 999 times in 1000.
+// Compares key frequencies with the published distributions. Seeds are fixed, and a correct generator meets
+// each bound with a probability of 99.9%.
 import { describe, expect, test } from 'vitest';
 import { chiSquare, chiSquareMax, integersFrom } from '../testing/generator-context.js';
 import { scrambledZeta } from './key-distributions.js';
@@ -42,12 +42,12 @@ describe('pareto_int', () => {
     expect(Math.abs(shareBelow(['pareto_int', 100_000], 5874) - 0.5)).toBeLessThan(0.004);
   });
 
-  test('truncated gives the last key what lies beyond', () => {
+  test('the truncated variant maps out-of-range draws to the last key', () => {
     const counts = frequencies(['truncated_pareto_int', 1000], 1001);
     expect(Math.abs(counts[1000]! / draws - 0.0274)).toBeLessThan(0.0012);
   });
 
-  test('resampled gives no key more than the one before it', () => {
+  test('the resampled variant never draws a key more often than the previous key', () => {
     const counts = frequencies(['resampled_pareto_int', 1000], 1001);
     const tail = counts.slice(901);
     expect(Math.max(...tail)).toBeLessThan(60);
@@ -59,7 +59,7 @@ describe('zipfian_int', () => {
   test.each([
     [100, 0.99],
     [1000, 0.5],
-  ])('draws key k of %d as the method of Gray et al. does, for theta %d', (count, theta) => {
+  ])('matches the method of Gray et al. for %d keys and theta %d', (count, theta) => {
     expectShares(frequencies(['zipfian_int', count, theta], count), grayShares(count, theta));
   });
 
@@ -77,7 +77,7 @@ describe('zipfian_int', () => {
     }
   });
 
-  test('sums Zipf’s law as if term by term', () => {
+  test('computes a Zipf sum that matches term-by-term summation', () => {
     for (const [count, theta] of [
       [1, 0.99],
       [999, 0.99],
@@ -90,26 +90,26 @@ describe('zipfian_int', () => {
     }
   });
 
-  test('sums ten thousand million terms to YCSB’s published constant', () => {
+  test('matches YCSB’s published constant for ten billion terms', () => {
     expect(Math.abs(zeta(10_000_000_000, 0.99) / scrambledZeta - 1)).toBeLessThan(1e-9);
   });
 });
 
 describe('scrambled_zipfian_int', () => {
-  test('scatters the hottest keys: the first is where the hash of rank 0 lies', () => {
+  test('scatters the hot keys, placing the hottest at the hash of rank 0', () => {
     const counts = frequencies(['scrambled_zipfian_int', 1000], 1000);
     const hottest = counts.indexOf(Math.max(...counts));
     // 6284781860667377211, YCSB's hash of 0, modulo 1000.
     expect(hottest).toBe(211);
-    // Its own share and, of all other ranks, a thousandth on average.
+    // Expect the key's own share plus, on average, 0.1% of the share of all other ranks.
     const own = 1 / scrambledZeta;
     expect(counts[hottest]! / draws).toBeCloseTo(own + (1 - own) / 1000, 2);
   });
 });
 
-describe('keys that were inserted meanwhile', () => {
+describe('keys inserted during the run', () => {
   const world = { workerId: 2, workers: 3, inserted: { count: 5 } };
-  /** Worker 2 of 3 inserts these behind 100 loaded keys. */
+  /** The keys that worker 2 of 3 inserts after 100 preloaded keys. */
   const own = [101, 104, 107, 110, 113];
 
   function drawn(spec: unknown): Map<number, number> {
@@ -122,14 +122,14 @@ describe('keys that were inserted meanwhile', () => {
     return counts;
   }
 
-  test('are drawn by scrambled_zipfian_int if it is told to expect them, and no others', () => {
+  test('are drawn by scrambled_zipfian_int when expected, unlike keys that were never inserted', () => {
     const counts = drawn(['scrambled_zipfian_int', 100, 30]);
     const keys = [...counts.keys()].sort((a, b) => a - b);
     expect(keys).toEqual([...Array(100).keys(), ...own]);
     expect([...drawn(['scrambled_zipfian_int', 100]).keys()].every((key) => key < 100)).toBe(true);
   });
 
-  test('are those that latest_exponential_int draws most, as YCSB does', () => {
+  test('are the most frequent keys of latest_exponential_int, as in YCSB', () => {
     const counts = drawn(['latest_exponential_int', 100]);
     const fromNewest = [...own.toReversed(), ...[...Array(100).keys()].toReversed()];
     expect([...counts.keys()].every((key) => fromNewest.includes(key))).toBe(true);
@@ -143,7 +143,7 @@ describe('keys that were inserted meanwhile', () => {
 });
 
 describe('hotspot_int', () => {
-  test('draws evenly inside the hot set and outside of it', () => {
+  test('draws uniformly both inside and outside the hot set', () => {
     const shares = Array.from({ length: 50 }, (_, key) => (key < 10 ? 0.8 / 10 : 0.2 / 40));
     expectShares(frequencies(['hotspot_int', 50], 50), shares);
     const other = Array.from({ length: 50 }, (_, key) => (key < 5 ? 0.5 / 5 : 0.5 / 45));
@@ -185,7 +185,7 @@ describe('normal_int', () => {
   });
 });
 
-/** The share of each rank under Gray's method: the stretch of draws from 0 to 1 that it maps there. */
+/** Returns each rank's probability under Gray's method: the length of the part of [0, 1] that maps to it. */
 function grayShares(count: number, theta: number): number[] {
   const sumOfAll = zeta(count, theta);
   const second = 1 + 0.5 ** theta;

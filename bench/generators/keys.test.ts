@@ -13,7 +13,7 @@ import { fnvHalves, fnvHash, fnvHashModulo, moduloMax } from './fnv-hash.js';
 import { exhausted, GeneratorError } from './generator.js';
 
 describe('uniform_int', () => {
-  test('draws 1 to N, both ends included, evenly', () => {
+  test('draws uniformly from 1 to N inclusive', () => {
     const next = integersFrom(['uniform_int', 100]);
     const counts = new Array<number>(100).fill(0);
     for (let i = 0; i < 100_000; i++) counts[next() - 1]! += 1;
@@ -21,24 +21,24 @@ describe('uniform_int', () => {
     expect(chiSquare(counts).value).toBeLessThan(chiSquareMax(100));
   });
 
-  test('draws what Erlang’s rand:uniform draws', () => {
+  test('produces the same sequence as Erlang’s rand:uniform', () => {
     const next = integersFrom(['uniform_int', 100_000]);
     const random = testRandom();
     for (let i = 0; i < 100; i++) expect(next()).toBe(random.uniform(100_000));
   });
 
-  test('with a start draws that many integers from there', () => {
+  test('offsets the range when a start is given', () => {
     const next = integersFrom(['uniform_int', 0, 3]);
     expect([...new Set(Array.from({ length: 100 }, next))].sort()).toEqual([0, 1, 2]);
   });
 
-  test('says how many keys there can be', () => {
+  test('reports the size of the key space', () => {
     expect(keysOf(['uniform_int', 7, 100])).toMatchObject({ kind: 'integer', keySpace: 100 });
   });
 });
 
 describe('sequences', () => {
-  test('sequential_int counts from zero for every worker and ends', () => {
+  test('sequential_int counts from zero in each worker and stops at the end', () => {
     const next = integersFrom(['sequential_int', 3], { workerId: 2, workers: 4 });
     expect([next(), next(), next(), next(), next()]).toEqual([0, 1, 2, exhausted, exhausted]);
   });
@@ -55,7 +55,7 @@ describe('sequences', () => {
     ]);
   });
 
-  test('cyclic_int begins again, in the share of its worker or in all keys', () => {
+  test('cyclic_int wraps around, within the worker’s partition or over all keys', () => {
     const drawn = (spec: unknown, count: number) =>
       Array.from({ length: count }, integersFrom(spec, { workerId: 2, workers: 2 }));
     expect(drawn(['cyclic_int', 10, 5], 5)).toEqual([12, 13, 14, 12, 13]);
@@ -64,7 +64,7 @@ describe('sequences', () => {
     expect(next()).toBe(exhausted);
   });
 
-  test('partitioned_sequential_int draws each key once, whatever the numbers', () => {
+  test('partitioned_sequential_int draws each key once for any key and worker count', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), fc.integer({ min: 1, max: 9 }), (count, workers) => {
         const drawn = Array.from({ length: workers }, (_, i) =>
@@ -75,7 +75,7 @@ describe('sequences', () => {
     );
   });
 
-  test('go on where they left off, and say how far they are', () => {
+  test('resume where they left off and report their progress', () => {
     let reached = 0;
     const next = integersFrom(['partitioned_sequential_int', 100, 10], {
       progress: { resumeAt: 7, reached: (value) => (reached = value) },
@@ -89,7 +89,7 @@ describe('sequences', () => {
     expect(integersFrom(['sequential_int', 10], { progress })()).toBe(0);
   });
 
-  test('insert_sequence gives no key to two workers', () => {
+  test('insert_sequence never gives two workers the same key', () => {
     const keys = [1, 2, 3].map((workerId) => {
       const next = integersFrom(['insert_sequence', 100], { workerId, workers: 3 });
       return [next(), next()];
@@ -99,7 +99,7 @@ describe('sequences', () => {
 });
 
 describe('latest_int', () => {
-  test('reads loaded keys and those that the same worker has inserted, the newest most', () => {
+  test('reads preloaded keys and the worker’s own inserts, favoring the newest', () => {
     const inserted = { count: 0 };
     const world = { workerId: 2, workers: 3, inserted };
     const insert = integersFrom(['insert_sequence', 50], world);
@@ -154,13 +154,13 @@ describe('converters', () => {
     expect(keyBytesFrom(spec)()?.toString('hex')).toBe(expected);
   });
 
-  test('of integers keep the integer, so that it can be remembered', () => {
+  test('preserve the source integer so that it can be tracked', () => {
     const keys = keysOf(['base64', ['int_to_bin_bigendian', ['uniform_int', 9, 1]]]);
     expect(keys).toMatchObject({ kind: 'integer', keySpace: 1 });
     expect(keys.kind === 'integer' && keys.next(testRandom())).toBe(9);
   });
 
-  test('write base64 as everybody does', () => {
+  test('produce standard base64', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const text = Buffer.from(bytes);
@@ -171,7 +171,7 @@ describe('converters', () => {
     );
   });
 
-  test('stop when what they convert stops', () => {
+  test('stop when their source generator stops', () => {
     const next = keyBytesFrom(['base64', ['sequential_int', 1]]);
     expect(next()?.toString()).toBe('MA==');
     expect(next()).toBeUndefined();
@@ -179,7 +179,7 @@ describe('converters', () => {
 });
 
 describe('uuid_v4', () => {
-  test('has the version and the variant, is drawn from the seed, and repeats nothing', () => {
+  test('sets the version and variant bits, derives from the seed, and never repeats', () => {
     const next = keyBytesFrom('uuid_v4_s');
     const again = keyBytesFrom('uuid_v4_s');
     const seen = new Set<string>();
@@ -197,7 +197,7 @@ describe('uuid_v4', () => {
 describe('file_line_bin', () => {
   const files = { 'a.txt': 'one\ntwo\nthree' };
 
-  test('hands every line to one worker, the last one whole though it has no end', () => {
+  test('assigns each line to one worker, including a last line without a newline', () => {
     const [first, second] = [1, 2].map((workerId) =>
       keyBytesFrom(['file_line_bin', 'a.txt', 'stop'], { files, workerId, workers: 2 }),
     );
@@ -210,7 +210,7 @@ describe('file_line_bin', () => {
     ]);
   });
 
-  test('begins again at the end, where the next worker would be', () => {
+  test('wraps around at the end of the file, to the next worker’s position', () => {
     const next = keyBytesFrom(['file_line_bin', 'a.txt'], { files });
     expect([next(), next(), next(), next()].map(String)).toEqual(['one', 'two', 'three', 'one']);
   });
@@ -220,12 +220,12 @@ describe('file_line_bin', () => {
     ['empty lines at its end', Buffer.from('user:1\nuser:2\n\n\n')],
     ['a byte-order mark', Buffer.from('\ufeffuser:1\nuser:2')],
     ['UTF-16', Buffer.from('\ufeffuser:1\r\nuser:2\r\n', 'utf16le')],
-  ])('has the same keys from a file with %s', (_, content) => {
+  ])('reads the same keys from a file with %s', (_, content) => {
     const next = keyBytesFrom(['file_line_bin', 'a'], { files: { a: content } });
     expect([next(), next(), next()].map(String)).toEqual(['user:1', 'user:2', 'user:1']);
   });
 
-  test('refuses a file without lines', () => {
+  test('rejects an empty file', () => {
     expect(() => keysOf(['file_line_bin', 'a'], { files: { a: '' } })).toThrow(/has no lines/);
   });
 });
@@ -245,16 +245,16 @@ describe('function', () => {
     expect(calls).toEqual([[2, 'x', 3]]);
   });
 
-  test('ends its worker with undefined', () => {
+  test('stops its worker by returning undefined', () => {
     expect(keyBytesFrom('function:f:make', { functions: { make: () => () => undefined } })()).toBeUndefined();
   });
 
-  test.each([[1.5], [-1], [{}], ['x'.repeat(2000)]])('refuses %j as a key', (key) => {
+  test.each([[1.5], [-1], [{}], ['x'.repeat(2000)]])('rejects %j as a key', (key) => {
     const next = keyBytesFrom('function:f:make', { functions: { make: () => () => key } });
     expect(next).toThrow(/a key must be a non-negative integer/);
   });
 
-  test('refuses what gives no function', () => {
+  test('rejects a factory that does not return a function', () => {
     expect(() => keysOf('function:f:make', { functions: { make: () => 7 } })).toThrow(GeneratorError);
   });
 });
@@ -270,7 +270,7 @@ describe('YCSB’s hash', () => {
     return signed < 0n ? -signed : signed;
   }
 
-  test('is FNV-1a and the absolute value, digit for digit in keys', () => {
+  test('is the absolute value of FNV-1a, with exact digits in keys', () => {
     const some = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 2 ** 48 }));
     fc.assert(
       fc.property(some, fc.integer({ min: 1, max: moduloMax }), (value, count) => {
@@ -284,7 +284,7 @@ describe('YCSB’s hash', () => {
     );
   });
 
-  test('names the first record as every YCSB run does', () => {
+  test('gives the first record the same key as YCSB', () => {
     expect(keyBytesFrom('ycsb_key(uniform_int:0:1)')()?.toString()).toBe('user6284781860667377211');
   });
 });

@@ -6,7 +6,7 @@ import { OperationMix } from './operation-mix.js';
 const seed = [1, 4, 3] as const;
 
 describe('OperationMix', () => {
-  test('chooses as the tutorial’s tool does: a uniform place in the expanded list', () => {
+  test('picks a uniformly random index into the expanded list, like the tutorial’s tool', () => {
     const mix = new OperationMix([3, 10, 2]);
     const expanded = [0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2];
     const random = createRandom('exsss', seed);
@@ -14,7 +14,7 @@ describe('OperationMix', () => {
     for (let i = 0; i < 1000; i++) expect(mix.next(random)).toBe(expanded[places.uniform(15) - 1]);
   });
 
-  test('chooses so without a list, too, when the weights are very large', () => {
+  test('picks the same way without building the list when weights are very large', () => {
     const mix = new OperationMix([2 ** 40, 0, 3 * 2 ** 40]);
     const random = createRandom('exsss', seed);
     const places = createRandom('exsss', seed);

@@ -19,18 +19,18 @@ function drawn(order: OperationOrder, count: number, worker = 0): number[] {
   return Array.from({ length: count }, () => ordered.next(worker, random));
 }
 
-describe('operations in turn', () => {
-  test('a sequence has each as often in a row as its weight says, for every worker', () => {
+describe('ordered operations', () => {
+  test('a sequence repeats each operation according to its weight, in every worker', () => {
     expect(drawn('sequence', 8)).toEqual([0, 0, 0, 0, 1, 1, 0, 0]);
     expect(drawn('sequence', 8, 1)).toEqual([0, 0, 0, 0, 1, 1, 0, 0]);
   });
 
-  test('an even order has the exact shares in every round, apart from each other', () => {
+  test('an even order interleaves operations with exact shares in every round', () => {
     expect(drawn('even', 7)).toEqual([0, 1, 0, 0, 1, 0, 0]);
     expect(drawn('even', 4, 1)).toEqual([1, 0, 0, 1]);
   });
 
-  test('needs whole weights', () => {
+  test('requires integer weights', () => {
     const half = { operations: [{ name: 'get', weight: 0.5 }], workerIds: [1] };
     expect(() => orderedChoice({ ...half, order: 'even' })).toThrow(GeneratorError);
     expect(() => orderedChoice({ ...half, order: 'sequence' })).toThrow('need whole weights');
@@ -39,12 +39,12 @@ describe('operations in turn', () => {
 });
 
 describe('transitions', () => {
-  // A visit begins with put or get; after idle it is over.
+  // A visit begins with put or get and ends with idle.
   const transitions = { put: { put: 1, get: 3 }, get: { put: 0.5, idle: 0.5 } };
   const draws = 300_000;
   const sequence = drawn({ transitions }, draws);
 
-  test('follow each other as often as the matrix says', () => {
+  test('occur with the probabilities in the matrix', () => {
     const expected = [
       [1 / 4, 3 / 4, 0],
       [1 / 2, 0, 1 / 2],
@@ -56,7 +56,7 @@ describe('transitions', () => {
       const total = row.reduce((sum, count) => sum + count, 0);
       row.forEach((count, to) => {
         const share = expected[from]![to]!;
-        // Five standard deviations of a binomial count; a share of zero has none.
+        // Allow five standard deviations of a binomial count, which is zero if the probability is zero.
         const bound = 5 * Math.sqrt((share * (1 - share)) / total);
         expect(Math.abs(count / total - share), `${from} to ${to}`).toBeLessThanOrEqual(bound);
       });
@@ -71,7 +71,7 @@ describe('transitions', () => {
     });
   });
 
-  test('are kept for each worker by itself, and are the same for the same seed', () => {
+  test('are tracked per worker and are deterministic for a given seed', () => {
     const ordered = choice({ transitions: { put: { get: 1 }, get: { idle: 1 }, idle: { put: 1 } } });
     const random = createRandom('exsss', [1, 4, 3]);
     const first = ordered.next(0, random);
@@ -81,7 +81,7 @@ describe('transitions', () => {
     expect(drawn({ transitions }, 100)).toEqual(sequence.slice(0, 100));
   });
 
-  test('refuse a row in which nothing can follow', () => {
+  test('reject a row with no possible next operation', () => {
     expect(() => choice({ transitions: { put: { get: 0 } } })).toThrow(GeneratorError);
   });
 });

@@ -5,14 +5,14 @@ import { OwnPuts } from './own-puts.js';
 
 const seed = [1, 4, 3] as const;
 
-/** Pearson's chi-square of how often 0..n-1 were drawn, against equal shares. */
+/** Returns Pearson's chi-square statistic for the counts against a uniform distribution. */
 function chiSquare(counts: readonly number[]): number {
   const expected = counts.reduce((sum, count) => sum + count, 0) / counts.length;
   return counts.reduce((sum, count) => sum + (count - expected) ** 2 / expected, 0);
 }
 
 describe('OwnPuts', () => {
-  test('holds what a Set would hold, up to its maximum, and picks only that', () => {
+  test('behaves like a Set up to its capacity, and picks only stored keys', () => {
     const key = fc.oneof(
       fc.integer({ min: 0, max: 50 }),
       fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER }),
@@ -32,19 +32,19 @@ describe('OwnPuts', () => {
     );
   });
 
-  test('holds every key once, also when keys come and go beyond its maximum', () => {
+  test('holds no duplicates, even when keys are added and removed beyond its capacity', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(120), { minLength: 500, maxLength: 1000 }), (keys) => {
         const own = new OwnPuts(20);
         for (const key of keys) own.add(key * 64);
         const random = createRandom('exsss', seed);
-        // Some key held twice would leave fewer than twenty to be picked.
+        // A duplicate would leave fewer than 20 distinct keys to pick from.
         expect(new Set(Array.from({ length: 1000 }, () => own.pick(random))).size).toBe(20);
       }),
     );
   });
 
-  test('stays an even sample of what was put beyond its maximum', () => {
+  test('keeps a uniform sample of the written keys once it is full', () => {
     const own = new OwnPuts(1000);
     for (let key = 0; key < 10_000; key++) own.add(key);
     const random = createRandom('exsss', seed);
@@ -52,18 +52,18 @@ describe('OwnPuts', () => {
     expect(held.size).toBe(1000);
     const tenths = new Array<number>(10).fill(0);
     for (const key of held) tenths[Math.floor(key / 1000)]! += 1;
-    // 9 degrees of freedom: above 28 happens once in a thousand; what is drawn is fixed.
+    // With 9 degrees of freedom, the statistic exceeds 28 with p = 0.001. The draws are deterministic.
     expect(chiSquare(tenths)).toBeLessThan(28);
   });
 
-  test('picks each distinct key equally often, however often it was put', () => {
+  test('picks each distinct key equally often, regardless of how often it was written', () => {
     const own = new OwnPuts(1000);
     for (let i = 0; i < 1000; i++) own.add(7);
     for (let key = 0; key < 50; key++) own.add(key);
     const random = createRandom('exsss', seed);
     const counts = new Array<number>(50).fill(0);
     for (let i = 0; i < 50_000; i++) counts[own.pick(random)!]! += 1;
-    // 49 degrees of freedom: above 86 happens once in a thousand; the seed is fixed.
+    // With 49 degrees of freedom, the statistic exceeds 86 with p = 0.001. The seed is fixed.
     expect(chiSquare(counts)).toBeLessThan(86);
   });
 

@@ -37,7 +37,7 @@ describe('a generator may be written', () => {
     expect(parseSpec('key', input)).toEqual({ spec, problems: [] });
   });
 
-  test('as its own description, which leads back to it', () => {
+  test('as its own description, which parses back to the same generator', () => {
     for (const { example } of keyGeneratorDefinitions) {
       if (describeSpec(example).includes('./')) continue;
       expect(parseSpec('key', describeSpec(example)).spec).toEqual(example);
@@ -45,7 +45,7 @@ describe('a generator may be written', () => {
   });
 });
 
-describe('a wrong specification', () => {
+describe('an invalid specification', () => {
   test.each([
     [['uniform_int'], /uniform_int takes a whole number of at least 1 \(max\); or/, ''],
     [['uniform_int', 0], /at least 1, not 0/, '1'],
@@ -82,7 +82,7 @@ describe('a wrong specification', () => {
     expect(parseSpec('value', input).problems[0]!.message).toMatch(message);
   });
 
-  test('is told all at once', () => {
+  test('has all of its errors reported at once', () => {
     const { problems } = parseSpec('key', ['concat_binary', ['uniform_int', 0], ['base46', 'uuid_v4']]);
     expect(problems.map(({ path }) => path)).toEqual(['1.1', '2.0']);
   });
@@ -100,7 +100,7 @@ describe('every generator', () => {
     ...valueGeneratorDefinitions.map((definition) => ['value', definition] as const),
   ];
 
-  test.each(all)('as %s, %o, is made of its own example', (role, { example }) => {
+  test.each(all)('as %s, %o, can be built from its own example', (role, { example }) => {
     expect(parseSpec(role, example).problems).toEqual([]);
     const content = Buffer.from('10 1\n20 1\n');
     const context = testContext({

@@ -14,7 +14,7 @@ function contexts(): GeneratorContext[] {
   );
 }
 
-/** The workers draw in turns, each from its own stream. */
+/** Makes the workers draw in turn, each from its own random stream. */
 function drawInTurns<Generator, Drawn>(
   generators: readonly Generator[],
   draw: (generator: Generator, random: Random) => Drawn,
@@ -29,29 +29,35 @@ function stateless(definitions: readonly AnyDefinition[]): readonly AnyDefinitio
   return definitions.filter(({ isStateless }) => isStateless);
 }
 
-test.each(stateless(keyGeneratorDefinitions))('sharing $name changes no key', ({ example }) => {
-  const shared = createKeyGenerators(example, contexts()) as IntegerKeys[];
-  const own = contexts().map((context) => createKeyGenerator(example, context) as IntegerKeys);
-  expect(new Set(shared).size).toBe(1);
-  const [fromShared, fromOwn] = [shared, own].map((all) =>
-    drawInTurns(all, (keys, random) => keys.next(random)),
-  );
-  expect(fromShared).toEqual(fromOwn);
-});
+test.each(stateless(keyGeneratorDefinitions))(
+  'sharing $name between workers does not change the keys',
+  ({ example }) => {
+    const shared = createKeyGenerators(example, contexts()) as IntegerKeys[];
+    const own = contexts().map((context) => createKeyGenerator(example, context) as IntegerKeys);
+    expect(new Set(shared).size).toBe(1);
+    const [fromShared, fromOwn] = [shared, own].map((all) =>
+      drawInTurns(all, (keys, random) => keys.next(random)),
+    );
+    expect(fromShared).toEqual(fromOwn);
+  },
+);
 
-test.each(stateless(valueGeneratorDefinitions))('sharing $name changes no value', ({ example }) => {
-  const shared = createValueGenerators(example, contexts());
-  const own = contexts().flatMap((context) => createValueGenerators(example, [context]));
-  expect(new Set(shared).size).toBe(1);
-  // A value is sent after other workers have drawn theirs, so its bytes are compared only at the end.
-  const [fromShared, fromOwn] = [shared, own].map((all) =>
-    drawInTurns(all, (values, random) => {
-      values.draw(random);
-      return values.pool.subarray(values.start, values.end);
-    }).map((value) => crc32(value)),
-  );
-  expect(fromShared).toEqual(fromOwn);
-});
+test.each(stateless(valueGeneratorDefinitions))(
+  'sharing $name between workers does not change the values',
+  ({ example }) => {
+    const shared = createValueGenerators(example, contexts());
+    const own = contexts().flatMap((context) => createValueGenerators(example, [context]));
+    expect(new Set(shared).size).toBe(1);
+    // A value is sent after other workers have drawn theirs, so its bytes are compared only at the end.
+    const [fromShared, fromOwn] = [shared, own].map((all) =>
+      drawInTurns(all, (values, random) => {
+        values.draw(random);
+        return values.pool.subarray(values.start, values.end);
+      }).map((value) => crc32(value)),
+    );
+    expect(fromShared).toEqual(fromOwn);
+  },
+);
 
 test.each(['sequential_int:10', 'latest_int:10', 'int_to_str(sequential_int:10)'])(
   'each worker has its own %s',

@@ -13,7 +13,7 @@ import { GeneratorError } from './generator.js';
 import { RandomPools } from './pools.js';
 
 describe('fixed_bin', () => {
-  test('gives slices of exactly the size asked for, the same for the same seed', () => {
+  test('returns slices of exactly the requested size, deterministically for a given seed', () => {
     const [one, other, another] = [{}, {}, { seed: [1, 4, 4] as const }].map((world) =>
       valuesFrom(['fixed_bin', 100], world),
     );
@@ -25,7 +25,7 @@ describe('fixed_bin', () => {
     }
   });
 
-  test('has a pool larger than the largest value, never a value of another size', () => {
+  test('uses a pool larger than the largest value, so values always have the requested size', () => {
     const values = valuesOf(['fixed_bin', 3_000_000]);
     const random = testRandom();
     for (let i = 0; i < 20; i++) {
@@ -35,7 +35,7 @@ describe('fixed_bin', () => {
     }
   });
 
-  test('with a byte repeats it', () => {
+  test('repeats the byte if one is given', () => {
     expect(valuesFrom(['fixed_bin', 5, 65])().toString()).toBe('AAAAA');
   });
 
@@ -54,7 +54,7 @@ describe('json', () => {
     ['constant', '25'],
   ];
 
-  test('gives documents that parse, with the values in their places and of their sizes', () => {
+  test('produces valid documents whose values have the right positions and sizes', () => {
     const values = valuesFrom(['json', template, ...parts]);
     const documents = Array.from({ length: 500 }, () => JSON.parse(values().toString()));
     for (const { id, name, tags, share } of documents) {
@@ -82,7 +82,7 @@ describe('json', () => {
 });
 
 describe('sizes', () => {
-  test('of uniform_bin are min+1 to max, each equally often', () => {
+  test('of uniform_bin are uniform from min+1 to max', () => {
     const counts = sizeCounts(['uniform_bin', 10, 20]);
     expect([...counts.keys()].sort()).toEqual(
       ['11', '12', '13', '14', '15', '16', '17', '18', '19', '20'].map(Number),
@@ -90,13 +90,13 @@ describe('sizes', () => {
     expect(chiSquare([...counts.values()]).value).toBeLessThan(chiSquareMax(10));
   });
 
-  test('of range_bin are min to max, each equally often', () => {
+  test('of range_bin are uniform from min to max', () => {
     const counts = sizeCounts(['range_bin', 0, 4]);
     expect([...counts.keys()].sort()).toEqual([0, 1, 2, 3, 4]);
     expect(chiSquare([...counts.values()]).value).toBeLessThan(chiSquareMax(5));
   });
 
-  test('of exponential_bin are min and an exponential number: mean min + mean - 1/2', () => {
+  test('of exponential_bin are min plus an exponential variate, averaging min + mean - 1/2', () => {
     const sizes = drawSizes(['exponential_bin', 100, 400]);
     expect(Math.min(...sizes)).toBeGreaterThanOrEqual(100);
     const mean = sizes.reduce((sum, size) => sum + size, 0) / sizes.length;
@@ -106,7 +106,7 @@ describe('sizes', () => {
     expect(Math.abs(beyondMean - Math.exp(-1))).toBeLessThan(0.008);
   });
 
-  test('of normal_bin lie around the mean and never out of range', () => {
+  test('of normal_bin cluster around the mean and stay in range', () => {
     const sizes = drawSizes(['normal_bin', 1000, 300, 1500]);
     expect(Math.max(...sizes)).toBeLessThanOrEqual(1500);
     expect(sizes.filter((size) => size > 700 && size < 1300).length / sizes.length).toBeCloseTo(
@@ -115,7 +115,7 @@ describe('sizes', () => {
     );
   });
 
-  test('of semi_compressible are, as often as asked for, those of values that many times as large', () => {
+  test('of semi_compressible are scaled by the multiplier with the given probability', () => {
     const sizes = drawSizes(['semi_compressible', 1000, 1, 100, 0.25]);
     const large = sizes.filter((size) => size >= 100_000).length / sizes.length;
     expect(Math.abs(large - 0.25)).toBeLessThan(0.007);
@@ -125,7 +125,7 @@ describe('sizes', () => {
   test.each([
     [['histogram_bin', 10, 1, 200, 3, 7, 0], {}],
     [['histogram_bin', 'sizes.csv'], { 'sizes.csv': 'size,count\n10, 1\n200;3 # most\n\n7 0\n' }],
-  ])('of %j are as frequent as their weights', (spec, files) => {
+  ])('of %j occur in proportion to their weights', (spec, files) => {
     const counts = sizeCounts(spec, { files });
     expect([...counts.keys()].sort()).toEqual([10, 200]);
     expectShares([counts.get(10)!, counts.get(200)!], [0.25, 0.75]);
@@ -145,7 +145,7 @@ describe('sizes', () => {
     expectShares([counts.get(10)!, counts.get(200)!], [0.25, 0.75]);
   });
 
-  test('of YCSB’s histograms are counted in blocks', () => {
+  test('in YCSB histograms are measured in blocks', () => {
     const files = { h: 'BlockSize\t10\n0\t1\n2\t1\n' };
     expect([...sizeCounts(['histogram_bin', 'h'], { files }).keys()].sort()).toEqual([10, 30]);
   });
@@ -159,23 +159,23 @@ describe('sizes', () => {
     ['5 -1', /a weight must be a number of at least 0/],
     ['1.5 1', /a size must be a whole number/],
     ['5 0', /all weights are zero/],
-  ])('are not read from the file %j', (content, message) => {
+  ])('in the invalid file %j are rejected', (content, message) => {
     expect(() => valuesOf('histogram_bin:h', { files: { h: content } })).toThrow(message);
   });
 });
 
 describe('bytes', () => {
-  test('of fixed_char are printable, each about equally often', () => {
+  test('of fixed_char are printable and roughly uniform', () => {
     const next = valuesFrom(['fixed_char', 1000]);
     const counts = new Array<number>(256).fill(0);
     for (let i = 0; i < 1000; i++) for (const byte of next()) counts[byte]! += 1;
     expect(counts.findIndex((count) => count > 0)).toBe(32);
     expect(counts.findLastIndex((count) => count > 0)).toBe(126);
-    // 256 does not divide by 95: 66 characters stand for three bytes and 29 for two.
+    // 256 is not divisible by 95, so 66 characters map from three byte values each and 29 from two.
     expect(Math.max(...counts.slice(32, 127)) / Math.min(...counts.slice(32, 127))).toBeLessThan(1.7);
   });
 
-  test('of every kind can be cut from a source of any size', () => {
+  test('of every kind can be sliced from a source of any size', () => {
     const kind = fc.constantFrom(
       ['compressible', 0.5, ['fixed_bin', 1000]],
       ['compressible', 0.123, ['fixed_bin', 7]],
@@ -193,14 +193,14 @@ describe('bytes', () => {
     );
   });
 
-  test.each([0, 0.25, 0.5, 1])('of compressible come down to the ratio %d', (ratio) => {
+  test.each([0, 0.25, 0.5, 1])('of compressible compress to the ratio %d', (ratio) => {
     const next = valuesFrom(['compressible', ratio, ['fixed_bin', 20_000]]);
     for (let i = 0; i < 5; i++) {
       expect(Math.abs(deflateSync(next()).length / 20_000 - ratio)).toBeLessThan(0.04);
     }
   });
 
-  test('of semi_compressible come down to a good half', () => {
+  test('of semi_compressible compress to just over half their size', () => {
     const value = valuesFrom(['semi_compressible', 200_000, 1, 1, 0])();
     expect(Math.abs(deflateSync(value).length / value.length - 0.52)).toBeLessThan(0.04);
   });
@@ -229,12 +229,12 @@ describe('other values', () => {
     expect([1, 2, 3].map(() => next().toString())).toEqual(['b', 'a', 'c']);
   });
 
-  test('a function that gives no bytes is named', () => {
+  test('a function that does not return bytes is named in the error', () => {
     const next = valuesFrom('function:f:make', { functions: { make: () => () => 7 } });
     expect(next).toThrow(/the function make of f returned 7/);
   });
 
-  test('keys that end leave the last one', () => {
+  test('an exhausted key generator repeats its last key', () => {
     const next = valuesFrom(['keygen', ['sequential_int', 2]]);
     expect([1, 2, 3].map(() => next().toString())).toEqual(['0', '1', '1']);
   });

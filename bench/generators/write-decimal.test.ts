@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { writeDecimal } from './key-encoding.js';
 
 describe('writeDecimal', () => {
-  test('writes what String would', () => {
+  test('produces the same digits as String()', () => {
     fc.assert(
       fc.property(fc.oneof(fc.nat(), fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER })), (value) => {
         const buffer = Buffer.alloc(24, 'x');

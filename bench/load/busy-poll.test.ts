@@ -36,7 +36,7 @@ describe('BusyPoll', () => {
     expect(turnedUs).toBeCloseTo(40_000, -4);
   });
 
-  test('gives up on a slow store, so that it costs next to nothing', () => {
+  test('stops polling a slow store, so the overhead is negligible', () => {
     const { turns } = simulate(10_000, 1000);
     expect(turns).toBeLessThan(4000);
     expect(turns).toBeGreaterThan(10);

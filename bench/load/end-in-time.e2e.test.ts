@@ -41,7 +41,7 @@ test('a run ends on time and keeps its results, even if the driver blocks', asyn
   });
 });
 
-test('a run ends, and names the line, when a driver throws outside of an operation', async () => {
+test('a run ends and reports the source line when a driver throws outside an operation', async () => {
   await withFolder(async (folder) => {
     const driver = join(folder, 'driver.mjs');
     await writeFile(

@@ -32,7 +32,7 @@ describe('with a key prefix', () => {
     [['to_binstr', 'user~6..0b', ['uniform_int', 1000]]],
     [['ycsb_key', ['scrambled_zipfian_int', 1000]]],
     [['concat_binary', ['constant', 'a'], ['int_to_str', ['uniform_int', 9]]]],
-  ] as const)('the keys of %j are the same ones behind it', (keyGenerator) => {
+  ] as const)('%j generates the same keys after the prefix', (keyGenerator) => {
     const without = drawnKeys({ keyGenerator });
     expect(drawnKeys({ keyGenerator, keyPrefix })).toEqual(without.map((key) => keyPrefix + key));
   });
@@ -51,7 +51,7 @@ describe('with a key prefix', () => {
     expect([...put].every((key) => key.startsWith(keyPrefix))).toBe(true);
   });
 
-  test('a driver without the fast path gets keys as bytes, however many it draws', () => {
+  test('a driver without the fast path gets every key it draws as bytes', () => {
     const workload = workloadOf({ keyPrefix });
     workload.draw(0);
     const keys = [workload.key(0), workload.drawKey(0), workload.drawKey(0)];
@@ -77,7 +77,7 @@ function wordsOf(command: string | string[], prefix: string | undefined): string
 }
 
 describe('in a command', () => {
-  test('the prefix begins the name of each key', () => {
+  test('each key starts with the prefix', () => {
     const [, key = ''] = wordsOf('GET {key}', undefined);
     const command = 'MSET user:{key}:{key} 1 {key}:n:{key} {worker} {worker}:{key} {int:5:5}';
     const names = [`user:${key}:${key}`, `${key}:n:${key}`, `1:${key}`].map((name) => `p:${name}`);
@@ -88,7 +88,7 @@ describe('in a command', () => {
     ['{"id":"{key}"}', /^\{"id":"p:\d+"\}$/],
     ['SELECT value FROM kv WHERE key = {key}', /key = p:\d+$/],
     ['/kv/{key}?r=1', /^\/kv\/p:\d+\?r=1$/],
-  ])('the prefix belongs to the key alone in %s', (text, expected) => {
+  ])('the prefix applies only to the key in %s', (text, expected) => {
     expect(wordsOf(['SEND', text], 'p:')[1]).toMatch(expected);
   });
 

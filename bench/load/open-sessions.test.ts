@@ -35,7 +35,7 @@ function storeOf(refused?: number) {
   return { seen, driver };
 }
 
-test('opens a session for each worker, a few at a time, in the order of the workers', async () => {
+test('opens one session per worker, a few at a time, in worker order', async () => {
   const { seen, driver } = storeOf();
   const sessions = await openSessions(driver, { plan, options, workload: new Workload(plan) });
   const draw = (): never => expect.unreachable();
@@ -53,7 +53,7 @@ test('closes the open sessions and opens no more when one is refused', async () 
   expect(seen.asked).toBeLessThan(workerIds.length);
 });
 
-test('load threads begin with different endpoints, so that few workers use all of them', () => {
+test('load threads start at different endpoints, so that even a few workers cover all of them', () => {
   const firsts = [0, 1, 2, 3].map((thread) => startingAt(thread, ['a', 'b', 'c']).join(''));
   expect(firsts).toEqual(['abc', 'bca', 'cab', 'abc']);
   expect(startingAt(1, [])).toEqual([]);

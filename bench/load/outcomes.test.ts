@@ -14,7 +14,7 @@ const planOf = (...layers: BenchConfigInput[]) => resolveBenchPlan(driver, ...la
 const rulesOf = ({ operations, outcomes }: BenchPlan) =>
   new Workload({ ...basePlan, operations, outcomes }).operations.map((one) => one.outcomes);
 
-test('the rules of an operation override those of the run, and leave the hash of the workload', () => {
+test('an operation’s rules override the run’s rules without changing the workload hash', () => {
   const operations: BenchConfigInput['operations'] = [
     { name: 'a', outcomes: { 409: 'missing' } },
     { name: 'b' },
@@ -48,11 +48,11 @@ test.each<[BenchConfigInput, RegExp]>([
   [{ outcomes: { 200: 'failed' } }, /http_200 is a success/],
   [{ outcomes: { missing: 'ok' }, verify: true }, /remove --outcome, or --verify/],
   [{ commands: { get: 'HGETALL {key}' }, record: true }, /cannot record custom commands/],
-])('%j is refused', (config, message) => {
+])('%j is rejected', (config, message) => {
   expect(() => planOf(config)).toThrow(message);
 });
 
-/** The store answers `taken` and `gone` with errors of these names, and `get` with nothing. */
+/** The store returns errors named `taken` and `gone` for those operations, and no value for `get`. */
 const load: Partial<LoadPlan> = {
   operations: [
     { name: 'taken', weight: 1, outcomes: { taken: 'ok' } },
@@ -82,7 +82,7 @@ function expectCounted(windows: WindowReport[]): void {
   });
 }
 
-test('plain drivers have their replies counted by the rules', async () => {
+test('the rules also apply to replies from plain drivers', async () => {
   const run = (name: string): Outcome =>
     name === 'get' ? { kind: 'missing' } : { kind: 'failed', code: name };
   expectCounted((await runPromises(load, () => ({ run }))).windows);

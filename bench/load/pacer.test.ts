@@ -130,7 +130,7 @@ function serve(threads: VirtualThreads, dueUs: readonly number[]): void {
 const delaysUs = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 20 });
 
 describe('the pacer', () => {
-  test('starts every operation, none early, and none later than two threads take to wake', () => {
+  test('starts every operation, never early and at most two thread wake-ups late', () => {
     fc.assert(
       fc.property(
         delaysUs,
@@ -158,7 +158,7 @@ describe('the pacer', () => {
     );
   });
 
-  test('forgets no operation when the next one changes at any time', () => {
+  test('never misses an operation, whenever the next due time changes', () => {
     const changes = fc.array(fc.record({ atUs: fc.nat(5000), dueInUs: fc.nat(1500) }), { maxLength: 40 });
     fc.assert(
       fc.property(delaysUs, changes, (delays, given) => {
@@ -195,7 +195,7 @@ describe('the pacer', () => {
     expect(Math.max(...threads.served.map((one) => one.atUs - one.dueUs))).toBeLessThan(200);
   });
 
-  test('wakes each thread once for an operation', () => {
+  test('wakes each thread once per operation', () => {
     const threads = new VirtualThreads([40]);
     const dueUs = Array.from({ length: 1000 }, (_, i) => 2500 * (i + 1));
     serve(threads, dueUs);
@@ -243,7 +243,7 @@ describe('the pacer', () => {
     expect(threads.timerWakes).toBe(1);
   });
 
-  test('sets the timer when a reply leaves others in flight', () => {
+  test('sets the timer when other operations are still in flight after a reply', () => {
     const threads = new VirtualThreads([40], 0, () => false);
     const set = vi.spyOn(threads.timer, 'set');
     threads.pacer.arm(2300, Infinity);
@@ -253,7 +253,7 @@ describe('the pacer', () => {
     expect(set).toHaveBeenCalledOnce();
   });
 
-  test('sleeps less the later the machine wakes the thread', () => {
+  test('shortens its sleep as the wake-up latency grows', () => {
     const threads = new VirtualThreads([180], 0, () => true);
     const dueUs = Array.from({ length: 1000 }, (_, i) => 2500 * (i + 1));
     serve(threads, dueUs);
@@ -280,7 +280,7 @@ describe('the pacer', () => {
     expect(silentMs).toBeLessThan(4);
   });
 
-  test('knows how late the machine wakes the timer', () => {
+  test('measures the timer’s wake-up latency', () => {
     const threads = new VirtualThreads([700]);
     serve(
       threads,
@@ -291,7 +291,7 @@ describe('the pacer', () => {
     expect(threads.timer.lateP99Ms).toBeLessThan(0.8);
   });
 
-  test('waits for longer than the timer can count', () => {
+  test('supports waits beyond the timer’s maximum', () => {
     const threads = new VirtualThreads([40]);
     serve(threads, [5e9]);
     threads.runUntil(6e9);
@@ -300,7 +300,7 @@ describe('the pacer', () => {
   });
 });
 
-test('the timer counts on the clock of the machine', () => {
+test('the timer uses the machine’s clock', () => {
   const clock = new LoadClock();
   clock.startAt({ atUs: monotonicUs() - 1000, atEpochMs: 0 });
   const cells = new Int32Array(6);

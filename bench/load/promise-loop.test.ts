@@ -18,7 +18,7 @@ const alwaysDue: LoadPlan['mode'] = {
 };
 
 describe('the promise loop', () => {
-  test('runs workers one operation at a time until the duration is over, in windows without gap or overlap', async () => {
+  test('runs one operation at a time per worker for the whole duration, in contiguous windows', async () => {
     const inFlight = [0, 0, 0];
     const { end, windows } = await runPromises({}, (worker) => ({
       run: async (operation, drawKey, drawValue) => {
@@ -57,7 +57,7 @@ describe('the promise loop', () => {
     expect(sum(windows, 'ok')).toBe(0);
   });
 
-  test('names the line of the driver that has thrown', async () => {
+  test('reports the source line where the driver threw', async () => {
     const run = (): never => {
       throw new Error('no such table');
     };
@@ -136,7 +136,7 @@ describe('the promise loop', () => {
     expect([end, sum(windows, 'failed')]).toEqual(['shutdown-on-error', 10]);
   });
 
-  test('ends at the first failure when told to', async () => {
+  test('ends at the first failure when configured to', async () => {
     const changes = { durationMs: 60_000, shutdownOnError: true };
     const failed = await runPromises(changes, () => ({ run: async () => ({ kind: 'failed', code: 'no' }) }));
     expect(failed.end).toBe('shutdown-on-error');
@@ -158,13 +158,13 @@ describe('the promise loop', () => {
     expect(windows.at(-1)!.toMs).toBeLessThan(10_000);
   });
 
-  test('ends when the driver aborts the run, uncounted and with its reason', async () => {
+  test('ends with the driver’s reason when it aborts the run, without counting a failure', async () => {
     let calls = 0;
     const { end, reason, windows } = await runPromises({ durationMs: 60_000 }, () => ({
       run: async () => (++calls === 7 ? { kind: 'abort', reason: 'disk full' } : { kind: 'ok' }),
     }));
     expect([end, reason, sum(windows, 'failed')]).toEqual(['aborted', 'disk full', 0]);
-    // The other two workers may have been in the middle of one.
+    // The other two workers may have had an operation in flight.
     expect(sum(windows, 'ok')).toBeGreaterThanOrEqual(6);
     expect(sum(windows, 'ok')).toBeLessThanOrEqual(8);
   });
@@ -195,7 +195,7 @@ describe('the promise loop', () => {
     expect(await drawn()).toEqual(first);
   });
 
-  test('ends when the keys of all workers are used up; encoded keys are bytes', async () => {
+  test('ends when all workers run out of keys, and passes encoded keys as bytes', async () => {
     const keys: string[] = [];
     const plan: Partial<LoadPlan> = {
       durationMs: 60_000,
@@ -223,7 +223,7 @@ describe('the promise loop', () => {
     expect(histogram.minUs).toBeGreaterThan(15_000);
   });
 
-  test('gives a worker its own puts back', async () => {
+  test('lets a worker read back the keys that it wrote', async () => {
     await runPromises({}, (worker, workload) => {
       const { ownPuts } = workerOptions(
         { endpoints: [], connections: 'shared', timeoutMs: 1, concurrentWorkers: 3, settings: {} },

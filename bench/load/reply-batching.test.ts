@@ -9,12 +9,12 @@ function unbatchedAfter(batching: ReplyBatching, size: number): number {
   return reads;
 }
 
-test('requests wait for a batch only while the store has more than eight operations', () => {
+test('requests are batched only while more than eight operations are in flight', () => {
   const batching = new ReplyBatching();
   expect([batching.waits(8), batching.waits(9)]).toEqual([false, true]);
 });
 
-test('batches pause while replies come one by one, and are tried again', () => {
+test('batching pauses while replies arrive one at a time, and is retried later', () => {
   const batching = new ReplyBatching();
   expect([20, 1, 1, 2].map((size) => unbatchedAfter(batching, size))).toEqual([0, 512, 512, 0]);
 });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { withFolder } from '../testing/run-rkv.js';
 import { SequenceProgress } from './sequence-progress.js';
 
-test('a sequence’s progress is kept per worker and read again', async () => {
+test('a sequence’s progress is saved per worker and restored', async () => {
   await withFolder(async (folder) => {
     const state = join(folder, 'state');
     const first = new SequenceProgress(state, [3, 5]);

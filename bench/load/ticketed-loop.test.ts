@@ -12,7 +12,7 @@ describe('the ticketed loop', () => {
     { name: 'get_own_puts', weight: 1 },
   ];
 
-  test('keeps one operation per worker in flight and ends when the last has come back', async () => {
+  test('keeps one operation in flight per worker and ends when the last one completes', async () => {
     const { end, windows } = await runTickets({ operations: mix }, (context, tickets) => {
       expect(new Set(tickets).size).toBe(tickets.length);
       completeAll(context, tickets);
@@ -22,7 +22,7 @@ describe('the ticketed loop', () => {
     for (const operation of [0, 1, 2]) expect(sum(windows, 'ok', operation)).toBeGreaterThan(0);
   });
 
-  test('hands keys over as the digits of the integer that was drawn', async () => {
+  test('passes integer keys as decimal digits', async () => {
     await runTickets({}, (context, tickets) => {
       const { keys, values, keyIntegers } = context;
       for (const ticket of tickets) {
@@ -34,7 +34,7 @@ describe('the ticketed loop', () => {
     });
   });
 
-  test('reads as own puts only what the same worker has put successfully', async () => {
+  test('reads back only keys that the same worker wrote successfully', async () => {
     const put = [new Set<number>(), new Set<number>(), new Set<number>()];
     let flip = false;
     const keyGenerator = ['uniform_int', 1_000_000] as const;
@@ -59,7 +59,7 @@ describe('the ticketed loop', () => {
     expect(sum(windows, 'failed', 2)).toBe(0);
   });
 
-  test('counts a missing value as success of a get and as failure of reading an own put', async () => {
+  test('counts a missing value as a success for a get, but as a failure when reading back a write', async () => {
     const { windows } = await runTickets({ operations: mix }, (context, tickets) => {
       context.arrived();
       for (const ticket of tickets) {
@@ -72,7 +72,7 @@ describe('the ticketed loop', () => {
     expect(sum(windows, 'ok', 2) + sum(windows, 'failed', 2)).toBe(0);
   });
 
-  test('ends when the keys of all workers are used up, each drawn once', async () => {
+  test('draws each key once and ends when all workers run out of keys', async () => {
     const keys: string[] = [];
     const plan: Partial<LoadPlan> = {
       durationMs: 60_000,
@@ -136,7 +136,7 @@ describe('the ticketed loop', () => {
     expect(sum(windows, 'ok')).toBe(0);
   });
 
-  test('writes empty windows while nothing answers', async () => {
+  test('writes empty windows while no replies arrive', async () => {
     const { windows } = await runTickets(
       { timeoutMs: 150, durationMs: 120, reportIntervalMs: 40 },
       () => {},
@@ -160,7 +160,10 @@ describe('replies on several connections', () => {
     for (const ticket of tickets) completeAll(context, [ticket]);
   };
 
-  /** The batches after the first one, when the first `early` replies arrive in one turn and the others after the next batch. */
+  /**
+   * Returns the batches that follow the first one. The first `early` replies arrive in one event loop turn,
+   * and the rest arrive after the next batch.
+   */
   async function batchesAfter(plan: Parameters<typeof runTickets>[0], early: number): Promise<number[][]> {
     const batches: number[][] = [];
     const late: number[] = [];

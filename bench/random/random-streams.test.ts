@@ -49,7 +49,7 @@ describe('random numbers', () => {
     expect(counts.reduce((sum, count) => sum + (count - 1000) ** 2 / 1000, 0)).toBeLessThan(149);
   });
 
-  test('are the remainder of any word by any limit, also when the limit divides the word', () => {
+  test('equal the word modulo the limit, even when the limit divides the word', () => {
     const limits = fc.oneof(
       fc.integer({ min: 1, max: 2 ** 22 }),
       fc.integer({ min: 2 ** 22 - 3, max: 2 ** 22 + 3 }),

@@ -156,7 +156,7 @@ describe('arrivals', () => {
     }
   });
 
-  test('depend on the seed alone', () => {
+  test('depend only on the seed', () => {
     const source = sourceOf({ arrival: 'poisson' });
     expect(firstUs(source, 100)).toEqual(firstUs(source, 100));
     expect(firstUs({ ...source, randomSeed: [1, 4, 4] }, 100)).not.toEqual(firstUs(source, 100));

@@ -1,4 +1,5 @@
-// `--clean-up` in stores that cannot list their keys: memcached, an HTTP service, and DynamoDB, for which dynalite stands in.
+// Tests `--clean-up` on stores that cannot list their keys: memcached, an HTTP service and DynamoDB (emulated
+// by dynalite).
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
@@ -31,13 +32,13 @@ const memcachedMissing = missingProgram('memcached', '-V');
 
 async function startMemcached(): Promise<TestStore> {
   const port = await freePort();
-  // It refuses to be root's.
+  // memcached refuses to run as root.
   const user = process.getuid?.() === 0 ? ['-u', 'nobody'] : [];
   const place = ['-p', String(port), '-l', '127.0.0.1', '-U', '0'];
   return startStore(port, 'memcached', [...place, ...user], { endWith: 'SIGKILL' });
 }
 
-/** What the server replies to one command. */
+/** Sends one command and returns the server's reply. */
 async function ask({ port }: TestStore, command: string): Promise<string> {
   const socket = connect(port, '127.0.0.1');
   socket.write(`${command}\r\n`);
@@ -50,7 +51,7 @@ async function statOf(store: TestStore, name: string): Promise<number> {
   return Number(new RegExp(`STAT ${name} (\\d+)`).exec(await ask(store, 'stats'))?.[1]);
 }
 
-describe.skipIf(memcachedMissing !== undefined)('on memcached servers that others use', () => {
+describe.skipIf(memcachedMissing !== undefined)('on shared memcached servers', () => {
   let stores: TestStore[];
   let store: TestStore;
   const ports = () => stores.map(({ port }) => port);
@@ -78,7 +79,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
     }
   }
 
-  test('a run deletes its own keys alone, on whichever server they are, and counts them', async () => {
+  test('a run deletes and counts only its own keys, on every server', async () => {
     await withFolder(async (folder) => {
       const load = ['--preload', '--key-generator', 'uniform_int:2000', '--threads', '2'];
       const { code, stdout, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...load));
@@ -94,7 +95,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
     });
   });
 
-  test('only keys that were there count as deleted', async () => {
+  test('only keys that existed count as deleted', async () => {
     await withFolder(async (folder) => {
       const load = [...few, ...puts, '--max-operations', '1'];
       await runRkv(flags(folder, 'memcached', [store.port], ...clean, ...load));
@@ -104,12 +105,14 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
     });
   });
 
-  test('a key of others refuses the run before anything is written, and stays as it was', async () => {
+  test('a pre-existing key stops the run before any write and is left unchanged', async () => {
     await withFolder(async (folder) => {
       await ask(stores[1]!, 'set b:500 0 0 6\r\ntheirs');
       const sets = await statOf(store, 'cmd_set');
       const { code, stderr } = await runRkv(flags(folder, 'memcached', ports(), ...clean, ...few));
-      expect(stderr).toMatch(/cleanUp: would delete existing keys, such as b:500; choose an unused --key-prefix/);
+      expect(stderr).toMatch(
+        /cleanUp: would delete existing keys, such as b:500; choose an unused --key-prefix/,
+      );
       expect(await ask(stores[1]!, 'get b:500')).toBe('VALUE b:500 0 6\r\ntheirs\r\nEND');
       expect([code, await statOf(store, 'cmd_set'), await statOf(store, 'curr_items')]).toEqual([3, sets, 2]);
     });
@@ -129,7 +132,7 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
     });
   });
 
-  test('a server that dies during the run has its keys named, and others are cleaned up', async () => {
+  test('if a server dies during the run, its keys are reported and the other servers are cleaned up', async () => {
     await withFolder(async (folder) => {
       const deletes = async (): Promise<number> =>
         (await statOf(store, 'delete_hits')) + (await statOf(store, 'delete_misses'));
@@ -154,10 +157,13 @@ describe.skipIf(memcachedMissing !== undefined)('on memcached servers that other
   });
 
   test.each<[RegExp, string[]]>([
-    [/the keys of uuid_v4 are not known before the run; use a bounded/, ['--key-generator', 'uuid_v4', ...puts]],
+    [
+      /the keys of uuid_v4 are not known before the run; use a bounded/,
+      ['--key-generator', 'uuid_v4', ...puts],
+    ],
     [/rkv cannot tell which keys "set x\{key\} 0 0 1" writes/, ['--command', 'own=set x{key} 0 0 1']],
     [/is too slow for 20,000,000 keys; use 10,000,000/, ['--key-generator', 'uniform_int:20M']],
-  ])('what cannot be looked for is refused in a sentence: %s', async (message, load) => {
+  ])('keys that cannot be checked are rejected with a one-sentence error: %s', async (message, load) => {
     await withFolder(async (folder) => {
       const sets = await statOf(store, 'cmd_set');
       const { code, stderr } = await runRkv(flags(folder, 'memcached', [store.port], ...clean, ...load));
@@ -171,7 +177,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
   const values = new Map<string, Buffer>();
   let writes = 0;
   let deletes = 0;
-  /** Keys that it does not delete. */
+  /** Matches the keys that the service refuses to delete. */
   let kept: RegExp;
   let delayMs: number;
   let server: Server;
@@ -206,7 +212,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
     [writes, deletes, kept, delayMs] = [0, 0, /^$/, 0];
   });
 
-  /** A module as users write it. */
+  /** Creates a driver module like one that a user would write. */
   async function driverIn(folder: string): Promise<string> {
     const http = pathToFileURL(join(dirname(rkv), '..', 'dist', 'drivers', 'http.js'));
     const module = `import { httpDriver } from '${http}';
@@ -216,7 +222,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
     return file;
   }
 
-  test('a run leaves the keys of others, and none of its own', async () => {
+  test('a run deletes all of its own keys and no others', async () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
       const { code, stdout } = await runRkv(flags(folder, mine, [port], ...clean, ...few, '--preload'));
@@ -226,7 +232,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
     });
   });
 
-  test('a key of others, or a service that does not let them be deleted, refuses it before', async () => {
+  test('a pre-existing key or a service that rejects deletes stops the run before it starts', async () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
       kept = /./;
@@ -241,7 +247,7 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
     });
   });
 
-  test('a key that cannot be deleted is said, and all others are gone', async () => {
+  test('a key that cannot be deleted is reported, and all others are deleted', async () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
       kept = /^b:7$/;
@@ -252,12 +258,12 @@ describe('on an HTTP service, with a driver that cannot list keys', () => {
       const problem = expect.stringContaining('403');
       expect((await resultsIn(folder)).cleanUp).toEqual({ keyPrefix: 'b:', deleted: 499, problem });
       expect([code, [...values.keys()]]).toEqual([2, ['theirs', 'b:theirs', 'b:7']]);
-      // Pauses grow, so the store is not asked for all keys again and again.
+      // Retries back off, so the store does not receive repeated deletes for every key.
       expect(deletes).toBeLessThanOrEqual(6);
     });
   });
 
-  test('a long look says what it does, and Ctrl-C ends it', async () => {
+  test('a long key check reports its progress and can be interrupted with Ctrl-C', async () => {
     await withFolder(async (folder) => {
       const mine = await driverIn(folder);
       delayMs = 50;
@@ -277,7 +283,7 @@ describe('on DynamoDB', () => {
   });
   afterAll(() => store?.stop());
 
-  test('a run leaves the items of others, and is refused where it would write to them', async () => {
+  test('a run leaves pre-existing items alone, and is rejected if it would overwrite them', async () => {
     const { run, close } = await openDriver(dynamodbDriver, [{ host: '127.0.0.1', port: store.port }], {
       consistent: true,
     });

@@ -29,7 +29,7 @@ function reportOf(records: readonly Record[], unseenReads = 0) {
   };
 }
 
-test('a read that found a value names its key, whatever the value', () => {
+test('a read that finds any value reports its key', () => {
   for (const [kind, value] of [
     [kindRead, earlierValueId(0, 77)],
     [kindRead, 5],
@@ -50,13 +50,13 @@ test('a read that found a value names its key, whatever the value', () => {
   }
 });
 
-test('a driver that hands over no values still says that there is one', () => {
+test('a driver that does not return values still reports that a value exists', () => {
   const seen = new SeenKeys();
   seen.add(reportOf([], 1));
   expect(seen).toMatchObject({ hasFound: true, first: undefined });
 });
 
-test('the keys that count as deleted are those that were there, however workers and messages mix', () => {
+test('only keys that existed count as deleted, however workers and messages interleave', () => {
   const key = fc.record({ worker: fc.nat(3), found: fc.boolean(), replies: fc.boolean() });
   fc.assert(
     fc.property(fc.array(key, { maxLength: 40 }), fc.nat(10), (keys, size) => {

@@ -8,7 +8,7 @@ import { freePort, redisMissing, startRedis, type TestRedis } from '../testing/s
 
 const prefix = 'be*n[c]h:';
 
-describe.skipIf(redisMissing !== undefined)('on a Redis server that others use', () => {
+describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
   let redis: TestRedis;
   const cli = (...words: string[]): string =>
     spawnSync('redis-cli', ['-p', String(redis.port), ...words], { encoding: 'utf8' }).stdout.trim();
@@ -33,7 +33,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     cli('MSET', 'theirs', '1', 'bench:theirs', '2', 'be', '3');
   });
 
-  test('a run says first what it writes, and deletes its own keys alone', async () => {
+  test('a run announces what it will write and deletes only its own keys', async () => {
     await withFolder(async (folder) => {
       const clean = [
         '--key-prefix',
@@ -57,14 +57,14 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('a server that is named twice has its keys counted once', async () => {
+  test('a server that is listed twice has its keys counted once', async () => {
     await withFolder(async (folder) => {
       const { stderr } = await runRkv(flags(folder, '--endpoint', `127.0.0.1:${redis.port}`));
       expect(stderr).toContain(`of 127.0.0.1:${redis.port}, db 0, which holds 3 keys.\n`);
     });
   });
 
-  test('keys of others under the prefix refuse the clean-up before anything is written', async () => {
+  test('pre-existing keys under the prefix cause clean-up to be rejected before any write', async () => {
     await withFolder(async (folder) => {
       const { code, stderr } = await runRkv(
         flags(folder, '--key-prefix', 'bench:', '--clean-up', '--setup', 'SET setup 1', '--preload'),
@@ -85,7 +85,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('so it does while the records are loaded, which is said without a report', async () => {
+  test('Ctrl-C during the preload also deletes the keys, and says so without a report', async () => {
     await withFolder(async (folder) => {
       const records = ['--preload', '--key-generator', 'uniform_int:5000000'];
       const run = startRkv(flags(folder, '--key-prefix', 'b:', '--clean-up', ...records));
@@ -97,7 +97,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('a store that is gone after the run has its keys named', async () => {
+  test('leftover keys are reported if the store is unreachable after the run', async () => {
     await withFolder(async (folder) => {
       const own = await startRedis();
       const endpoint = ['--driver', 'redis', '--endpoint', `127.0.0.1:${own.port}`, '--no-charts'];
@@ -119,7 +119,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('setup and teardown run once, around records that a command puts', async () => {
+  test('setup and teardown run once, before and after a command writes the records', async () => {
     await withFolder(async (folder) => {
       const config = {
         setup: ['FLUSHDB', ['SET', 'setup', 'two words']],
@@ -140,7 +140,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('a verified run and its replay have the same keys behind their own prefixes', async () => {
+  test('a verified run and its replay use the same keys under different prefixes', async () => {
     await withFolder(async (folder) => {
       const load = ['--operations', 'put=1,get=1', '--key-generator', 'uuid_v4_s', '--max-operations', '200'];
       const recorded = await runRkv(flags(folder, ...load, '--record', '--verify', '--key-prefix', 'a:'));
@@ -161,7 +161,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('a store that cannot be used is named in one sentence', async () => {
+  test('an unusable store produces a one-sentence error', async () => {
     await withFolder(async (folder) => {
       const clean = ['--key-prefix', 'b:', '--clean-up'];
       const unreachable = await runRkv([
@@ -182,7 +182,7 @@ describe.skipIf(redisMissing !== undefined)('on a Redis server that others use',
     });
   });
 
-  test('a wrong setup is named, and nothing is measured', async () => {
+  test('an invalid setup is reported, and nothing is measured', async () => {
     await withFolder(async (folder) => {
       const { code, stderr } = await runRkv(flags(folder, '--setup', 'SETT a 1'));
       expect(stderr).toMatch(

@@ -1,4 +1,4 @@
-// What is said before the first write where the store cannot be asked what it holds.
+// Tests the notice printed before the first write when the store's contents cannot be queried.
 import { expect, test } from 'vitest';
 import type { Driver } from '../driver.js';
 import { runBench } from '../embedding.js';
@@ -6,7 +6,7 @@ import { withFolder } from '../testing/run-rkv.js';
 
 const refuse = () => Promise.reject(new Error('the store refuses the login'));
 
-/** The notes of a run of one put, and its error. */
+/** Runs a single put and returns the run's notes and error. */
 function notesOf(open: NonNullable<Driver['open']>, endpoints = ['127.0.0.1:1']): Promise<string> {
   return withFolder(async (testDir) => {
     const driver: Driver = { name: 'x', defaultEndpoint: '127.0.0.1:1', openMaintenance: refuse, open };
@@ -19,15 +19,15 @@ function notesOf(open: NonNullable<Driver['open']>, endpoints = ['127.0.0.1:1'])
   });
 }
 
-test('a store that refuses the load has its refusal said, and no writes', async () => {
+test('if a store rejects the load, the error is reported and no writes are announced', async () => {
   expect(await notesOf(refuse)).toBe('the store refuses the login');
 });
 
-test('one that takes the load has its writes said all the same', async () => {
+test('if a store accepts the load, the writes are still announced', async () => {
   expect(await notesOf(() => ({ run: () => ({ kind: 'ok' }) }))).toMatch(/^This run writes keys 1 to 100000/);
 });
 
-test('an address that is given several times is named once', async () => {
+test('a repeated address is listed once', async () => {
   const notes = await notesOf(() => ({ run: () => ({ kind: 'ok' }) }), Array(5).fill('127.0.0.1:1'));
   expect(notes).toMatch(/^This run writes keys 1 to 100000 of 127.0.0.1:1\.$/m);
 });

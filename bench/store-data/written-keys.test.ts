@@ -61,7 +61,7 @@ test.each<[string | undefined, BenchConfigInput]>([
       },
     },
   ],
-  // {key} is not always the key, and not always the only one.
+  // {key} is not always the command's key, and a command may have several keys.
   ...[
     'ZADD board:{int:1:10} {now} {key}',
     'SET a{key} 1 ; DEL sessions',
@@ -99,7 +99,7 @@ describe('the list of the keys that a run may write', () => {
   const range = (first: number, count: number) => ['partitioned_sequential_int', first, count];
   const endless = Number.POSITIVE_INFINITY;
 
-  test('has those of the operations that write, and of the records, each once', () => {
+  test('includes each key of write operations and preloaded records once', () => {
     const config: BenchConfigInput = {
       operations: [
         { name: 'put' },
@@ -127,7 +127,7 @@ describe('the list of the keys that a run may write', () => {
     [/which keys "INCR x\{key\}" writes/, { commands: { own: 'INCR x{key}' } }],
     [/which keys "SET \{key\} 1" writes/, { operations: puts, preload: { command: 'SET {key} 1' } }],
     [/which keys the operation "incr" writes/, { operations: { incr: 1 } }, { operations: ['incr'] }],
-  ])('is refused where %s', (message, config, more) => {
+  ])('is rejected when %s', (message, config, more) => {
     expect(listOf(config, more)).toMatch(message);
   });
 });

@@ -120,7 +120,7 @@ describe('a MONITOR capture', () => {
     '1339518089.1234',
   ].join('\n');
 
-  test('becomes gets, puts and deletes of single keys; the rest is counted', () => {
+  test('is converted to single-key gets, puts and deletes, and other commands are counted', () => {
     expect(isRedisMonitor(capture)).toBe(true);
     const { trace, skipped } = parseRedisMonitor(capture);
     const found = entriesOf(trace).map(({ atUs, ...rest }) => ({ ...rest, atUs: Math.round(atUs!) }));

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compactSvg } from './compact-svg.js';
 
-/** Where a path of `M`, `L` and `l` goes. */
+/** Returns the points of a path made of `M`, `L` and `l` commands. */
 function pointsOf(path: string): [number, number][] {
   const points: [number, number][] = [];
   for (const [, command, pairs] of path.matchAll(/([MLl])([^MLlZ]*)/g))
@@ -14,7 +14,7 @@ function pointsOf(path: string): [number, number][] {
   return points;
 }
 
-test('a line goes through the same places, to a tenth of a pixel', () => {
+test('a line passes through the same points, to within 0.1 pixels', () => {
   const place = fc.integer({ min: -50_000, max: 200_000 }).map((hundredths) => hundredths / 100);
   const points = fc.array(fc.tuple(place, place), { minLength: 30, maxLength: 60 });
   fc.assert(
@@ -23,7 +23,7 @@ test('a line goes through the same places, to a tenth of a pixel', () => {
       const [, compact = ''] = / d="([^"]*)"/.exec(compactSvg(`<path d="${path}" fill="none"/>`)) ?? [];
       const found = pointsOf(compact);
       expect(compact.length).toBeLessThan(path.length);
-      // Points that fall onto the one before them are left out.
+      // Consecutive duplicate points are omitted.
       let at = 0;
       for (const [x, y] of places) {
         const isNear = ([otherX, otherY] = [0, 0]) =>
@@ -36,7 +36,7 @@ test('a line goes through the same places, to a tenth of a pixel', () => {
   );
 });
 
-test('the cells of a heat map are put together by colour, and other shapes are left alone', () => {
+test('heat map cells are merged by color, and other shapes are unchanged', () => {
   const cell = (index: number) =>
     `<path d="M${index}.04,${index % 7}h3.45v9.39h-3.45Z" fill="#${index % 3}00"/>`;
   const cells = Array.from({ length: 150 }, (_, index) => cell(index)).join('');

@@ -237,10 +237,10 @@ describe.skipIf(!hasBrowser)('in a browser (needs Chromium)', () => {
     });
   });
 
-  it('fits on a phone, and on A4 with its last column', async () => {
+  it('fits on a phone, and on A4 without cutting off the last column', async () => {
     await withReport({ viewport: { width: 390, height: 800 } }, async (page) => {
       expect(await page.evaluate(overflow)).toBe(0);
-      // 210 mm less the margins.
+      // The A4 width of 210 mm, minus the margins.
       await page.setViewportSize({ width: 718, height: 1000 });
       await page.emulateMedia({ media: 'print' });
       const hidden = `Math.max(...[...document.querySelectorAll('.wide')].map((one) => one.scrollWidth - one.clientWidth))`;

@@ -78,7 +78,7 @@ const anyReply = fc.oneof(
 );
 
 describe('the binary reply parser', () => {
-  test('sees the same replies and values however the stream is cut into chunks', () => {
+  test('parses the same replies and values however the stream is split into chunks', () => {
     fc.assert(
       fc.property(fc.array(anyReply, { maxLength: 12 }), fc.array(fc.nat(2000)), (replies, cuts) => {
         const stream = Buffer.concat(replies.map((one) => one.bytes));

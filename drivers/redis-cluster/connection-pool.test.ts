@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConnectionPool, idleConnections } from './connection-pool.js';
 
-test('no two workers have the same connection, and each gets the one that was announced', () => {
+test('workers never share a connection, and each gets the one announced for it', () => {
   const workers = 5;
   const request = fc.record({ ticket: fc.nat(workers - 1), node: fc.nat(2) });
   fc.assert(
@@ -22,7 +22,7 @@ test('no two workers have the same connection, and each gets the one that was an
   );
 });
 
-test('a worker keeps its connection on the same node, and the next one gets what was returned last', () => {
+test('a worker keeps its connection on the same node, and the next worker gets the most recently released one', () => {
   const [a, b] = [idleConnections(3), idleConnections(3)];
   const pool = new ConnectionPool(3);
   expect([pool.borrow(a, 0), pool.borrow(a, 1), pool.borrow(a, 0)]).toEqual([0, 1, 0]);

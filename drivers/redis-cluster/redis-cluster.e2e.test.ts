@@ -72,7 +72,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
 
   driverConformance('redis', redisDriver, { endpoints });
 
-  test('a setup reaches every master, and a script also the replicas that are read from', async () => {
+  test('setup commands reach every master, and scripts also reach the replicas that serve reads', async () => {
     await withFolder(async (folder) => {
       const { port } = cluster.masters[0]!;
       // These keys hash to the first, second and last third of the slots.
@@ -139,7 +139,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     );
   });
 
-  test('replicas serve the reads on request, and are not verified', async () => {
+  test('replicas serve reads when requested, and are not verified', async () => {
     await withFolder(async (folder) => {
       const config = join(folder, 'replicas.json');
       await writeFile(config, JSON.stringify({ driver: 'redis', driverOptions: { readFrom: 'replicas' } }));
@@ -196,7 +196,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     });
   });
 
-  test('only what was in flight fails when a master dies', async () => {
+  test('only in-flight operations fail when a master dies', async () => {
     await withFolder(async (folder) => {
       const load = ['--operations', 'get=1,put=1', '--key-generator', 'uniform_int:2000', '--rate', '1000'];
       // Redis may lose writes that had not reached the replica, but it never corrupts values.

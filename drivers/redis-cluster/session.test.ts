@@ -92,20 +92,20 @@ async function runOnce(port: number, operation: TicketedOperation, timeoutMs = 5
 
 const get: TicketedOperation = { name: 'get', kind: 'get' };
 
-test('ASK sends this operation alone to the other node, after ASKING', async () => {
+test('ASK redirects only this operation to the other node, preceded by ASKING', async () => {
   const target = await startNode(([name]) => (name === 'ASKING' ? '+OK\r\n' : '$1\r\nv\r\n'));
   const source = await startNode(() => `-ASK 7629 127.0.0.1:${target.port}\r\n`);
   expect(await runOnce(source.port, get)).toBe('ok');
   expect(target.received).toEqual(['ASKING', 'GET k']);
 });
 
-test('MOVED without an address means the host that was asked', async () => {
+test('MOVED without an address refers to the same host', async () => {
   const target = await startNode(() => '$-1\r\n');
   const source = await startNode(() => `-MOVED 7629 :${target.port}\r\n`);
   expect(await runOnce(source.port, get)).toBe('missing');
 });
 
-test('TRYAGAIN is tried again', async () => {
+test('TRYAGAIN causes a retry', async () => {
   let refused = 0;
   const node = await startNode(() => (++refused < 4 ? '-TRYAGAIN Multiple keys\r\n' : '$1\r\nv\r\n'));
   expect(await runOnce(node.port, get)).toBe('ok');
@@ -179,7 +179,7 @@ test('a single-master cluster is used at the given address if the announced one 
   expect(await runOnce(node.port, get)).toBe('ok');
 });
 
-test('MOVED from a server that does not show its map is a failure', async () => {
+test('MOVED from a server that does not provide its slot map is a failure', async () => {
   const replies: Record<string, string> = {
     GET: '-MOVED 7629 127.0.0.1:1\r\n',
     CLUSTER: "-NOPERM this user has no permissions to run the 'cluster|slots' command\r\n",

@@ -6,7 +6,7 @@ import { shardsOf } from './slot-map.js';
 const asked = { host: 'cache.example', port: 7000 };
 
 describe('the slot map', () => {
-  test('has each master once, with its replicas and all of its ranges', () => {
+  test('lists each master once, with its replicas and all of its ranges', () => {
     const [a, b, c] = [
       ['10.0.0.1', 7001, 'a', []],
       ['10.0.0.2', 7002, 'b', []],
@@ -30,7 +30,7 @@ describe('the slot map', () => {
     ]);
   });
 
-  test.each([null, '', '?'])('gives a node that announces %j the address that was asked', (host) => {
+  test.each([null, '', '?'])('uses the queried address for a node that announces %j', (host) => {
     const [shard] = shardsOf([[0, 16_383, [host, 7004, 'a']]], asked)!;
     expect(shard!.master).toEqual({ host: 'cache.example', port: 7004 });
   });

@@ -62,7 +62,7 @@ describe('CommandWriter', () => {
     }
   });
 
-  test('leaves bytes alone that the socket still holds', () => {
+  test('does not overwrite bytes that the socket still holds', () => {
     const writer = new CommandWriter();
     writer.keyCommand(get, slots(Buffer.from('a')), 0);
     const taken = writer.take()!;

@@ -47,7 +47,7 @@ const reply = fc.oneof(
 );
 
 describe('ReplyReader', () => {
-  test('sees the same replies however the stream is cut into chunks', () => {
+  test('parses the same replies however the stream is split into chunks', () => {
     fc.assert(
       fc.property(fc.array(reply, { maxLength: 20 }), fc.array(fc.nat(2000)), (replies, cuts) => {
         const stream = replies.map(({ bytes }) => bytes).join('');
@@ -62,7 +62,7 @@ describe('ReplyReader', () => {
     );
   });
 
-  test('tells 0 from other integers, which have up to 64 bits', () => {
+  test('distinguishes 0 from other integers of up to 64 bits', () => {
     const seen: number[] = [];
     const bytes = Buffer.from(':0\r\n:10\r\n:-9223372036854775808\r\n*1\r\n:0\r\n');
     new ReplyReader((one) => seen.push(one)).push(bytes, bytes.length);

@@ -21,7 +21,7 @@ const { value } = fc.letrec<{ value: ReplyValue }>((tie) => ({
   ),
 }));
 
-test('reads back any values, however their bytes are cut', () => {
+test('round-trips any value, however its bytes are split', () => {
   fc.assert(
     fc.property(
       fc.array(value, { maxLength: 5 }),

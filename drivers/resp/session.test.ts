@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { TicketedContext } from '../../bench/driver.js';
 import { openRespSession } from './session.js';
 
-test('an operation without a command fails by its name, and is never sent as a GET', async () => {
+test('an operation without a command fails with an error that names it, and is never sent as a GET', async () => {
   const received: string[] = [];
   const server = createServer((socket) => {
     socket.on('error', () => {});

@@ -39,7 +39,7 @@ const frames = fc.array(
   { maxLength: 12 },
 );
 
-test('frames are the same however the stream is cut into chunks', () => {
+test('frames are the same however the stream is split into chunks', () => {
   fc.assert(
     fc.property(frames, fc.array(fc.nat({ max: 500 })), fc.boolean(), (sent, cuts, skips) => {
       const stream = Buffer.concat(sent);

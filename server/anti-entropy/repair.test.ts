@@ -44,7 +44,7 @@ describe('a refill', () => {
       if (replica.name === b) expect(replica.versionOf(at, key)).toBe(9);
   });
 
-  it('copies no key that does not belong on the partition', () => {
+  it('does not copy keys that belong to other partitions', () => {
     const { net } = cluster([a, b, c, d]);
     put(net, 200);
     lose(net, b);

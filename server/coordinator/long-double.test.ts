@@ -6,7 +6,7 @@ const sum = (a: string, b: string) => addFloats(readFloat(a)!, readFloat(b)!);
 
 describe('the sum of two long doubles', () => {
   it('matches Redis output', () => {
-    // Each of these was taken from Redis 7.0.15 on x86-64.
+    // The expected values come from Redis 7.0.15 on x86-64.
     const sums = [
       ['0.1', '0.2', '0.3'],
       ['10.5', '0.1', '10.6'],

@@ -153,7 +153,7 @@ describe('all keys of a cluster', () => {
     expect(ask(cluster, client, 'KEYS', '*')).toMatch(/^UNAVAILABLE only 0 of the 1 required primaries/);
   });
 
-  it('end with an error at the deadline when a member is silent', () => {
+  it('end with an error at the deadline when a member does not respond', () => {
     const cluster = clusterWith(names, { quorum: { n: 3, r: 2, w: 1 } });
     const client = cluster.client(0);
     cluster.freeze(2);

@@ -125,7 +125,7 @@ describe('kubernetes.yaml', () => {
     expect(template.spec.terminationGracePeriodSeconds * 1000).toBeGreaterThan(2 * drainTimeoutMs);
   });
 
-  it('selects its pods everywhere', () => {
+  it('uses selectors that all match its pods', () => {
     const selectors = [
       selector.matchLabels,
       disruptionBudget.spec.selector.matchLabels,
@@ -173,7 +173,7 @@ describe('kubernetes.yaml', () => {
     expect(replicas).toBe(3);
   });
 
-  it('runs as the user of the image', () => {
+  it('runs as the image’s user', () => {
     const { runAsUser, runAsGroup } = template.spec.securityContext;
     expect(dockerfile).toContain(`\nUSER ${runAsUser}:${runAsGroup}\n`);
   });

@@ -100,7 +100,7 @@ describe('a client that requests a lot of data and disconnects', () => {
 });
 
 describe('a client that requests 64 MiB of values and reads them', () => {
-  it('gets them', async () => {
+  it('receives all of them', async () => {
     const server = await started({});
     const other = await connected(server);
     const value = Buffer.alloc((8 << 20) - 1000, 'v');

@@ -10,7 +10,7 @@ const dist = resolve(root, process.env.RKV_DIST ?? 'dist');
 const server = (await import(pathToFileURL(join(dist, 'server', 'index.js')).href)) as typeof ServerModule;
 
 describe('the listed Redis tests', () => {
-  it('are the 170 that need no other commands', () => {
+  it('are the 170 tests that use only supported commands', () => {
     expect(new Set(passingTests).size).toBe(170);
   });
 });

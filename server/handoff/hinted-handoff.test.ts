@@ -113,7 +113,7 @@ describe('hinted handoff', () => {
     expect(net.node(c).versionOf(partition, 'k')).toBe(1);
   });
 
-  it('deletes nothing on the acknowledgement of another chunk', () => {
+  it('deletes nothing when a different chunk is acknowledged', () => {
     for (const wrongAt of [0, 4, 8]) {
       const { net, fallback } = pair();
       fallback.write(partition, 'k', 1);
@@ -199,7 +199,7 @@ describe('hinted handoff', () => {
     expect(net.nodes.every(({ handoff }) => handoff.isDrained)).toBe(true);
   });
 
-  it('has no more unacknowledged bytes than the window and one chunk', () => {
+  it('limits unacknowledged bytes to the window plus one chunk', () => {
     const { net, fallback } = pair({ limits: { chunkBytes: 1000, windowBytes: 5000 }, syncMs: () => 50 });
     for (let i = 100; i < 600; i++) fallback.write(partition, `k${i}`, 1, 'v'.repeat(100));
     let unacknowledged = 0;

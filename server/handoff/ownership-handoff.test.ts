@@ -168,7 +168,7 @@ describe('ownership handoff', () => {
     expect([owner.count(partition), next.count(partition)]).toEqual([21, 21]);
   });
 
-  it('deletes nothing of a partition that comes back', () => {
+  it('deletes nothing from a partition that returns to the node', () => {
     const { net, owner, next } = going();
     for (let i = 0; i < 10; i++) owner.write(partition, `k${i}`, 1);
     net.run(300);

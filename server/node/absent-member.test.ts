@@ -123,7 +123,7 @@ describe('a value on a live primary', () => {
       const cluster = formed({ seed, syncMs: () => 1 });
       all(cluster, cluster.client(0), set(''));
       cluster.run(100);
-      // Where the ring wraps, the first member is primary twice.
+      // Where the ring wraps around, the first member appears twice as a primary.
       cluster.crash(0);
       cluster.wipe(1);
       cluster.run(100);

@@ -25,7 +25,7 @@ function formed(nodes: number): SimulatedCluster {
 const tooFew = (voters: string) =>
   `UNAVAILABLE only 1 of the 2 required ${voters} can be reached; nothing was done. Retry when more members are up.`;
 
-it('strict and atomic requests count members, and only primaries', () => {
+it('strict and atomic requests count distinct members, and only primaries', () => {
   const one = formed(1);
   const alone = one.client(0);
   expect(replies(one, alone, 'RKV.PUT v N 3 W 2 CONSISTENCY strict')).toEqual(
@@ -52,7 +52,7 @@ it('strict and atomic requests count members, and only primaries', () => {
     ).toBe(true);
 });
 
-it('node confirms are distinct nodes', () => {
+it('node confirms count distinct nodes', () => {
   const one = formed(1);
   const client = one.client(0);
   expect(replies(one, client, 'RKV.PUT v N 3 W 3 NODES 2')).toEqual(new Set([tooFew('nodes')]));

@@ -118,7 +118,7 @@ class Load {
   }
 }
 
-/** Sends one command and runs until it is answered. */
+/** Sends one command and runs the simulation until the reply arrives. */
 function ask(cluster: SimulatedCluster, client: SimulatedClient, ...words: string[]): string {
   const before = client.replies.length;
   client.send(...words);

@@ -52,7 +52,7 @@ describe('a node', () => {
     );
   });
 
-  it('survives any bytes, and closes or answers', () => {
+  it('survives arbitrary bytes, and either replies or closes the connection', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 10 }), (chunks) => {
         const cluster = new SimulatedCluster({ nodes: 1, seed: 1 });

@@ -58,7 +58,7 @@ describe('ring text', () => {
     );
   });
 
-  it('is equal exactly when two rings are', () => {
+  it('is equal if and only if the rings are equal', () => {
     const same = createRing({ clusterId: 'rkv', ringSize: 16, members: [...names].reverse() });
     expect(encodeRing(same)).toBe(encodeRing(ring));
     expect(encodeRing(decodeRing(encodeRing(ring)))).toBe(encodeRing(ring));

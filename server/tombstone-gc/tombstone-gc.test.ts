@@ -80,7 +80,7 @@ describe('tombstones', () => {
     expect(fallback.count(position)).toBe(0);
   });
 
-  it('stay while one primary lacks them, or holds an older record', () => {
+  it('are kept while any primary lacks them or holds an older record', () => {
     for (const older of [undefined, 1]) {
       const net = cluster({ treeExchangeMs: 0 });
       const [first, second, third] = replicas(net, 'k');

@@ -7,7 +7,7 @@ import { VnodeTable } from './vnode-table.js';
 const ringSize = 16;
 const keys = Array.from({ length: 200 }, (_, i) => Buffer.from(`k${i}`));
 
-/** A node that has written keys 0 to 199, each to the vnodes that `copies` names. */
+/** Creates a node that has written keys 0 to 199, each to `copies` vnodes. */
 function node(copies: number, recordsPerStep: number) {
   const placement = new KeyPlacement(ringSize);
   const vnodes = new VnodeTable(placement, () => new MemoryStorage());
@@ -67,7 +67,7 @@ describe('a cluster that grows', () => {
     }
   });
 
-  it('makes only the copies that are missing, and never replaces a newer record', () => {
+  it('creates only the missing copies, and never replaces a newer record', () => {
     const { spread, put, first, copiesOf } = node(2, 100);
     const [key, other] = [keys[0]!, keys[1]!];
     put(key, first(key) + 2, 1000);

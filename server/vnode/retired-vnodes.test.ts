@@ -81,7 +81,7 @@ describe('retired vnodes', () => {
     expect(former.isEmpty).toBe(true);
   });
 
-  it('overwrite no newer record', () => {
+  it('never overwrite a newer record', () => {
     const { to, write, versionsOf, leave } = rings();
     write('k', 1);
     write('k', 2, to);

@@ -41,7 +41,7 @@ function throwing(thrown: unknown): () => never {
 }
 
 describe('a custom command', () => {
-  it('gets the value and the arguments byte for byte, whatever they are', () => {
+  it('receives any value and arguments byte for byte', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 5 }), (args) => {
         const given = args.map((arg) => Buffer.from(arg));
@@ -56,7 +56,7 @@ describe('a custom command', () => {
     );
   });
 
-  it('changes the value, deletes it, or leaves it', () => {
+  it('changes the value, deletes it, or leaves it unchanged', () => {
     expect(call({ run: (value, [more]) => ({ value: `${value}${more}`, reply: 1 }) }, 'a', 'b')).toEqual([
       'ab',
       ':1\r\n',

@@ -153,7 +153,7 @@ describe('a data directory', () => {
     );
   });
 
-  it.skipIf(process.platform !== 'linux')('is open in one place at a time', async () => {
+  it.skipIf(process.platform !== 'linux')('can be opened only once at a time', async () => {
     const directory = folder();
     await open({ directory });
     expect(await refusal({ directory })).toMatch(/^in-use: .* is in use by another process\.$/);

@@ -41,7 +41,7 @@ describe('the table of invariants', () => {
     },
   );
 
-  it('leaves out no checker', () => {
+  it('includes every checker', () => {
     const named = new Set(rows.map(({ id }) => id));
     const ofRing = checkers.map(({ id }) => id).filter((id) => id.startsWith('I'));
     expect(ofRing.filter((id) => !named.has(id))).toEqual([]);

@@ -7,7 +7,7 @@ const timeoutMs = 300_000;
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 
-/** The first of the seeds whose run breaks linearizability. */
+/** Finds the first seed whose run violates linearizability. */
 function firstBroken(options: Omit<RegisterRunOptions, 'seed'>, count: number): number | undefined {
   return seeds(count).find((seed) => runRegisters({ ...options, seed }).mistakes.length > 0);
 }

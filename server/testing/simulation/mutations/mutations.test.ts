@@ -14,7 +14,7 @@ const durationMs = 10_000;
 let restore = () => {};
 afterEach(() => restore());
 
-/** The run of the first seed that breaks an invariant. */
+/** Returns the run for the first seed that violates an invariant. */
 function brokenBySeeds({ settings, seeds }: SeedMutation): RunResult {
   for (let seed = 1; seed <= seeds; seed++) {
     const result = simulate({ settings: settings(drawSettings({ seed, durationMs })) });

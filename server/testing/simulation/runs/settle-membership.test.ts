@@ -4,7 +4,7 @@ import { CheckedCluster } from './checked-cluster.js';
 import { settleMembership } from './come-to-rest.js';
 import { drawSettings } from './settings.js';
 
-// Found by npm run sim -- --seed 200116 --minutes 0.5: a join that nobody committed kept all tombstones.
+// Found by npm run sim -- --seed 200116 --minutes 0.5: an uncommitted join blocked tombstone deletion.
 it('a cluster is not settled while a join is in flight', () => {
   const drawn = drawSettings({ seed: 1, durationMs: 1000, nodes: 3 });
   const settings = { ...drawn, nodes: 4, members: 3, network: networkTimesDefault, syncTailShare: 0 };
