@@ -63,7 +63,7 @@ describe('zipfian_int', () => {
     expectShares(frequencies(['zipfian_int', count, theta], count), grayShares(count, theta));
   });
 
-  test('draws the two hottest keys exactly by the law, and the first ten to thousand together within 6%', () => {
+  test('follows Zipf’s law exactly for the top two keys, and within 6% for the top 10 to 1,000', () => {
     const count = 10_000;
     const counts = frequencies(['zipfian_int', count, 0.99], count);
     const law = Array.from({ length: count }, (_, k) => (k + 1) ** -0.99 / zeta(count, 0.99));
@@ -152,7 +152,7 @@ describe('hotspot_int', () => {
 });
 
 describe('eightytwenty_int', () => {
-  test('draws 80% from the first fifth, 1 to max, and not what is left over', () => {
+  test('draws 80% from the first fifth of 1 to max, and never draws the remainder', () => {
     const shares = Array.from({ length: 54 }, (_, key) =>
       key === 0 || key > 50 ? 0 : key <= 10 ? 0.8 / 10 : 0.2 / 40,
     );
@@ -163,7 +163,7 @@ describe('eightytwenty_int', () => {
 });
 
 describe('exponential_int', () => {
-  test('falls off as YCSB’s does: 95% of the untruncated draws in 85.7% of the keys', () => {
+  test('decays as in YCSB: 95% of untruncated draws fall in 85.7% of the keys', () => {
     const rate = -Math.log(0.05) / (100 * 0.8571428571);
     const whole = 1 - Math.exp(-rate * 100);
     const shares = Array.from(

@@ -43,7 +43,7 @@ describe('sequences', () => {
     expect([next(), next(), next(), next(), next()]).toEqual([0, 1, 2, exhausted, exhausted]);
   });
 
-  test('partitioned_sequential_int shares a range out, giving the remainder to the last worker', () => {
+  test('partitioned_sequential_int splits a range and gives the remainder to the last worker', () => {
     const parts = [1, 2, 3].map((workerId) => {
       const next = integersFrom(['partitioned_sequential_int', 10, 11], { workerId, workers: 3 });
       return drain(next);
