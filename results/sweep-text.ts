@@ -137,7 +137,7 @@ export function sweepTable(sweep: Sweep): string[][] {
         metrics.map((metric) => valueText(cell, metric)),
         marginText(cell.estimates[mainMetric]),
       ),
-      cell.errors.toLocaleString('en-US'),
+      cell.verdict === 'FAILED' && cell.errors === 0 ? '–' : cell.errors.toLocaleString('en-US'),
       cell.runs < sweep.repeats ? `${cell.verdict}, ${cell.runs} of ${sweep.repeats} runs` : cell.verdict,
     ]),
   ];

@@ -6,7 +6,7 @@ import { isLowerBound } from '../../results/unanswered.js';
 import { type Metric, metricValue, tooFewOperations, unitOf } from '../statistics/index.js';
 
 /** Above this share of misses, an operation measures only how fast the store finds nothing. */
-const missShareMax = 0.99;
+export const missShareMax = 0.99;
 /** Above this error rate, a run without planned faults measures an outage. */
 const errorShareMax = 0.1;
 /** results.json records an outage only in the verdict's reasons, and one that stalls a closed loop causes few errors. */

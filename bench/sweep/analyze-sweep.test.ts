@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Sweep, type SweepRun, sweepSchema } from '../../results/sweep.js';
 import { isLead, sweepTable } from '../../results/sweep-text.js';
-import { flawedRuns, normal, syntheticRun } from '../compare/testing/synthetic-runs.js';
+import { flawedRuns, normal, syntheticRun, syntheticStatistics } from '../compare/testing/synthetic-runs.js';
 import { Xoshiro128 } from '../random/index.js';
 import { analyzeSweep } from './analyze-sweep.js';
 import { commandLine } from './describe-sweep.js';
@@ -179,6 +179,19 @@ test.each(Object.keys(flawedRuns).filter((name) => name !== 'never ran an operat
     expect(rankings.filter(({ metric }) => metric === 'p99_ms')).toEqual([]);
   },
 );
+
+test('a run is usable if only one of its operations always misses', () => {
+  const run = syntheticRun({ ok: 200_000, missing: 100_000 });
+  const operations = {
+    get: syntheticStatistics({ missing: 100_000 }),
+    get_own_puts: syntheticStatistics({}),
+  };
+  const config = { ...run.config, operations: Object.keys(operations).map((name) => ({ name, weight: 1 })) };
+  expect(measuredRow({ ...run, operations, config }, '')).toMatchObject({
+    verdict: 'VALID',
+    values: { miss_ratio: 0.5 },
+  });
+});
 
 test('labels and values stay text in every output', () => {
   const sweep = analyzeSweep(

@@ -3,7 +3,7 @@ import type { Check } from '../../results/checks.js';
 import { oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { type SweepMetric, type SweepRun, sweepMetricNames } from '../../results/sweep.js';
-import { censoringFlaw, runFlaw, sampleFlaw } from '../compare/run-evidence.js';
+import { censoringFlaw, missShareMax, runFlaw, sampleFlaw } from '../compare/run-evidence.js';
 import { conclusionOf } from '../run/conclude-run.js';
 import { metricValue, parseMetric } from '../statistics/index.js';
 import { busyShareMax } from '../verdict/verdict.js';
@@ -37,7 +37,7 @@ export function measuredRow(results: Results, folder: string): RunResult {
       unreliable.push(name);
   }
   const { checks } = conclusionOf(results);
-  const { verdict, reason } = judge(results, checks);
+  const { verdict, reason } = judge(results, checks, values.miss_ratio);
   return {
     ...{ folder, verdict, values, unreliable, errors: results.total.failed },
     ...(reason !== undefined && { reason: oneLine(reason, reasonLengthMax) }),
@@ -45,7 +45,11 @@ export function measuredRow(results: Results, folder: string): RunResult {
   };
 }
 
-function judge(results: Results, checks: readonly Check[]): Pick<RunResult, 'verdict' | 'reason'> {
+function judge(
+  results: Results,
+  checks: readonly Check[],
+  missRatio = 1,
+): Pick<RunResult, 'verdict' | 'reason'> {
   const { verdict, generator, errors, run } = results;
   const example = errors[0] === undefined ? '' : ` (${errors[0].example})`;
   const failure = checks.find(
@@ -53,7 +57,8 @@ function judge(results: Results, checks: readonly Check[]): Pick<RunResult, 'ver
   );
   if (failure !== undefined) return { verdict: 'FAILED', reason: failure.reason + example };
   if (verdict.kind === 'INVALID') return { verdict: 'INVALID', reason: verdict.reasons[0] };
-  const flaw = runFlaw(results);
+  // A sweep measures all operations together, so one that always misses is acceptable as long as other reads hit.
+  const flaw = runFlaw(missRatio > missShareMax ? results : { ...results, operations: {} });
   if (flaw !== undefined)
     return { verdict: 'INVALID', reason: flaw.replace(`run ${run.id}`, 'the run') + example };
   // UNSTABLE takes precedence in a run's verdict, but a saturated generator matters more for a ranking.

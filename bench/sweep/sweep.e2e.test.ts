@@ -18,14 +18,14 @@ test.runIf(hasRedis)(
       const { code, stdout, stderr } = await runRkv(
         [
           ...['bench', 'sweep', '--store', 'redis --maxmemory {mem} --maxmemory-policy allkeys-random'],
-          ...['--vary', 'mem=3mb,nonsense,100mb', '--repeats', '1', '--operations', 'get=1', '--preload'],
+          ...['--vary', 'mem=2mb,nonsense,100mb', '--repeats', '1', '--operations', 'get_or_put=1'],
           ...[
             '--key-generator',
             'uniform_int:4000',
             '--value-generator',
             'fixed_bin:1000',
             '--max-operations',
-            '2000',
+            '12000',
           ],
         ],
         folder,
@@ -36,10 +36,11 @@ test.runIf(hasRedis)(
       expect(heading).toBe(
         'store,mem,repeat,ops_per_second,p50_ms,p99_ms,errors,hit_ratio,store_cpu_us_per_op,store_bytes_per_key,verdict,reason,folder',
       );
-      // 4 MB of values do not fit into 3 MB, and all of them fit into 100 MB.
+      // 2 MB hold less than half of the 4,000 values. In 100 MB, only the first read of each key misses.
       const [small, failed, large] = rows.map((row) => row.split(','));
-      expect(Number(small![7])).toSatisfy((ratio: number) => ratio > 0.1 && ratio < 0.75);
-      expect([failed![10], large![7]]).toEqual(['FAILED', '1']);
+      expect(Number(small![7])).toSatisfy((ratio: number) => ratio > 0.05 && ratio < 0.5);
+      expect(failed![10]).toBe('FAILED');
+      expect(Number(large![7])).toBeCloseTo(1 - (4000 * (1 - Math.exp(-3))) / 12_000, 1);
       expect(Number(large![9])).toSatisfy((bytes: number) => bytes > 1000 && bytes < 1600);
       expect(read(folder, 'report.html')).toMatch(/redis \d+\.\d+/i);
       for (const file of ['throughput', 'latency_throughput', 'miss_ratio', 'memory_per_key'])
