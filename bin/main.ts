@@ -97,8 +97,8 @@ async function loadCommands(): Promise<CommandModule[]> {
 function withGroupHeadings(help: string): string {
   return Object.entries(commandGroups).reduce(
     (text, [title, loaders]) =>
-      text.replace(new RegExp(`^  rkv ${Object.keys(loaders)[0]} `, 'm'), `\n${title}:\n$&`),
-    help.replace('\nCommands:\n', ''),
+      text.replace(new RegExp(`^  rkv ${Object.keys(loaders)[0]} `, 'm'), `\n ${title}\n$&`),
+    help,
   );
 }
 

@@ -1,7 +1,17 @@
 // The `get_or_put` operation, also known as cache-aside: read a key, and write it if the read missed. Plans, results and
 // recordings keep it under its name, because a list of steps cannot express the condition. This file has no runtime
 // imports, so that load threads start quickly.
-import type { PlannedOperation, PlannedStep } from '../config/plan-operations.js';
+
+type PlannedStep = { operation: string } | { waitMs: number };
+
+/** The fields of a planned operation that decide how it runs. */
+interface PlannedOperation {
+  name: string;
+  operation?: string;
+  steps?: readonly PlannedStep[];
+  command?: unknown;
+  isNative?: true;
+}
 
 export const getOrPut = 'get_or_put';
 

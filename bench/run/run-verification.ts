@@ -114,7 +114,7 @@ export class RunVerification {
     const { driver, reference } = found;
     if (driver.forgetsAtClose === true) {
       const skipped = `driver "${driver.name}" discards its records when it closes, so they cannot be read back`;
-      this.#audit = { keys: 0, unread: 0, skipped };
+      this.#audit = { keys: 0, unread: 0, skipped, unsupported: true };
       return;
     }
     const unread = this.#keysToAudit();

@@ -31,10 +31,18 @@ interface Evidence {
   missing: string;
 }
 
-function evidenceFor(guarantee: Guarantee, { audit, evidence, reads, writes }: Verification): Evidence {
+function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence {
+  const { audit, evidence, reads, writes, staleness } = verification;
   const { intactReads = 0, readsAfterOwnWrite = 0, repeatedReads = 0 } = evidence ?? {};
   switch (guarantee) {
     case 'integrity':
+      // Without final reads, a short run may never read a key that it wrote. Its misses still rule out phantoms.
+      if (intactReads === 0 && audit.unsupported && writes > 0 && staleness.staleReads === 0)
+        return {
+          count: reads,
+          shown: `${counted(reads, 'read')} correctly found nothing; no value was read back`,
+          missing: 'the run made no reads',
+        };
       return {
         count: intactReads,
         shown: `${counted(intactReads, 'read')} returned an intact value`,
