@@ -31,7 +31,14 @@ export default defineConfig({
     // it, because --maxWorkers could then not override it.
     maxWorkers: 3,
     projects: [
-      { test: { ...shared, name: 'unit', include: [`${folders}/**/*.test.ts`], exclude: [...smoke, ...endToEnd, ...simulation] } },
+      {
+        test: {
+          ...shared,
+          name: 'unit',
+          include: [`${folders}/**/*.test.ts`],
+          exclude: [...smoke, ...endToEnd, ...simulation],
+        },
+      },
       { test: { ...shared, name: 'smoke', include: smoke } },
       { test: { ...shared, name: 'e2e', include: endToEnd, exclude: simulation } },
       { test: { ...shared, name: 'simulation', include: simulation, isolate: true } },

@@ -77,8 +77,7 @@ async function prepare(given: EmbeddedConfig | string) {
   const prepared = await prepareRun(config, {}, undefined, { driver });
   const { threads, agents } = prepared.plan;
   if (threads === 1 && agents === undefined) return checked(prepared);
-  const message =
-    'a driver object can only run in the calling thread; pass the path of its module instead';
+  const message = 'a driver object can only run in the calling thread; pass the path of its module instead';
   throw new ConfigurationError([{ path: agents === undefined ? 'threads' : 'agents', message }]);
 }
 

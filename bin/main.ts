@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module';
 import yargs, { type CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { withoutPasswordsOf } from '../bench/config/store-url.js';
+import { redactUrlsIn } from '../bench/config/store-url.js';
 import { coloursFor } from '../bench/formats.js';
 import { splitToolWords } from '../bench/from/tool-words.js';
 import { ExitCode } from '../platform/exit-codes.js';
@@ -121,7 +121,7 @@ async function exitWhenPrinted(): Promise<void> {
 /** Prints the error and returns the exit code. */
 function report(error: unknown): number {
   if (error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number') {
-    const message = withoutPasswordsOf(process.argv.slice(2), error.message);
+    const message = redactUrlsIn(process.argv.slice(2), error.message);
     for (const line of message.split('\n')) console.error(`${pc.red('rkv:')} ${line}`);
     if (error instanceof UsageError) console.error('Run rkv --help, or rkv <command> --help, for usage.');
     if (error.message.startsWith('NOAUTH'))

@@ -13,12 +13,7 @@ import { ClassicLevel } from 'classic-level';
 import { open as openLmdb } from 'lmdb';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Driver } from '../bench/driver.js';
-import {
-  missingProgram,
-  startEtcd,
-  startNats,
-  type TestStore,
-} from '../bench/testing/stores.js';
+import { missingProgram, startEtcd, startNats, type TestStore } from '../bench/testing/stores.js';
 import { CuttingProxy } from './conformance/cutting-proxy.js';
 import { driverLedger, openDriver, type StoreCounts } from './conformance.js';
 import { dynamodbDriver } from './dynamodb.js';
@@ -85,7 +80,7 @@ describe.each(stores)('$driver.name', ({ driver, missing, start, count, proxyMod
       const haproxy = await startHaproxy(backend.address.port, proxyMode);
       onTestFinished(() => haproxy.stop());
       const behind = { ...options, endpoint: () => loopback(haproxy.port) };
-        const scenario = { cuts: true, retryOn: 'definite' } as const;
+      const scenario = { cuts: true, retryOn: 'definite' } as const;
       expect(
         ledgerProblems(await runLedger(driver, behind, { ...scenario, proxy: backend }), scenario),
       ).toEqual([]);

@@ -7,13 +7,13 @@ import { declareFlags } from '../config/declare-flags.js';
 import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
 import type { RunArguments } from '../config/flags.js';
 import type { PlannedStep } from '../config/plan-operations.js';
-import { planWithoutSecrets, withoutSecretWords, withWrittenCommand } from '../config/redact-plan.js';
+import { redactPlan, redactWrittenCommand, withWrittenCommand } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs, formatEndpoint } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
-import { commandWithoutSecrets } from '../output/index.js';
+import { redactCommand } from '../output/index.js';
 import { checkWorkload, prepareRun } from '../run/prepare-run.js';
 import { prepareTests, testSeriesOf } from '../run/redis-benchmark-suite.js';
 import { RunFiles } from '../run/run-files.js';
@@ -65,7 +65,7 @@ function checkedJson(checked: readonly CheckedPlan[]): string {
   const all = checked.map(({ plan, notes, hash }) => ({
     workloadHash: hash,
     notes,
-    plan: planWithoutSecrets(plan),
+    plan: redactPlan(plan),
   }));
   return JSON.stringify({ ok: true, ...all[0], ...(all.length > 1 ? { tests: all } : {}) }, null, 2);
 }
@@ -117,12 +117,12 @@ function planLines(plan: BenchPlan): string[] {
 }
 
 function commandTexts(commands: BenchPlan['setup'] = []): string[] {
-  return commands.map(({ written = '' }) => withoutSecretWords(written));
+  return commands.map(({ written = '' }) => redactWrittenCommand(written));
 }
 
 function describeStore({ cluster, endpoints, store }: BenchPlan): string {
   if (store?.launch !== undefined)
-    return `starts ${[store.launch.program, ...commandWithoutSecrets(store.launch.args)].join(' ')}`;
+    return `starts ${[store.launch.program, ...redactCommand(store.launch.args)].join(' ')}`;
   if (cluster === undefined) return endpoints.map(formatEndpoint).join(', ');
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = cluster;
   const data = dataDir === undefined ? 'data in memory' : `data in ${dataDir} (${durability})`;

@@ -35,8 +35,8 @@ import {
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
-import { belowUrl, mergedOptions } from './store-options.js';
-import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
+import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
+import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';
 
 export type { PlannedCluster };
 
@@ -232,7 +232,7 @@ function mergeLayers(
     Object.assign(
       merged,
       operations,
-      belowUrl(merged, config.endpoints ?? []),
+      optionsKeptByEndpoint(merged, config.endpoints ?? []),
       config,
       cluster && { cluster },
     );
@@ -295,7 +295,7 @@ function readEndpoints(
     const address = isStoreUrl(text) ? parseStoreUrl(text) : parseEndpoint(text);
     const refuse = (message: string): [] => {
       const expected = 'for example 127.0.0.1:6379';
-      problems.push({ path: 'endpoint', message, found: withoutPassword(text), expected });
+      problems.push({ path: 'endpoint', message, found: redactStoreUrl(text), expected });
       return [];
     };
     if (typeof address === 'string') return refuse(address);
@@ -305,7 +305,7 @@ function readEndpoints(
       const drivers = new Set([first.driver, address.driver].filter(Boolean));
       if (drivers.size > 1 || !isDeepStrictEqual(first.settings, address.settings))
         return refuse(
-          `"${withoutPassword(text)}" differs from the first endpoint in more than its host and port`,
+          `"${redactStoreUrl(text)}" differs from the first endpoint in more than its host and port`,
         );
     }
     return [{ host: address.host, port: address.port }];
@@ -316,7 +316,7 @@ function readEndpoints(
 /** Parses `host:port`, with IPv6 addresses in brackets. Returns an error message if the text is invalid. */
 export function parseEndpoint(text: string): { host: string; port: number } | string {
   const match = /^(\[[0-9a-fA-F:.]+\]|[^:\s]+):(\d{1,5})$/.exec(text.trim());
-  const shown = withoutPassword(text);
+  const shown = redactStoreUrl(text);
   if (match === null)
     return `"${shown}" is not host:port; for example 127.0.0.1:6379 or [::1]:6379, or a URL such as redis://user:password@host`;
   const [, host = '', digits = ''] = match;

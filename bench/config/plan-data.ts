@@ -8,7 +8,7 @@ import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
-import { textWithoutSecrets } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import type { BenchConfig } from '../schema.js';
 import { everyKeyOf } from './key-range.js';
 import {
@@ -137,7 +137,7 @@ export function prefixNotes(plan: WholePlan, driver: Driver): string[] {
     .map(({ commands, written = '' }) => {
       const mayWrite = commands.some((words) => hasOthers(words) && writtenWords(words)?.length !== 0);
       const left = cleanUp === true && mayWrite ? ' --clean-up leaves them; use --teardown.' : '';
-      const shown = textWithoutSecrets(commandText(written));
+      const shown = redactText(commandText(written));
       return `--key-prefix applies only to keys written as {key}, and "${shown}" uses other keys.${left}`;
     });
 }

@@ -3,9 +3,9 @@
 import { basename, extname } from 'node:path';
 import { suggestion } from '../../platform/nearest-name.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { textWithoutSecrets } from '../output/secret-texts.js';
+import { redactText } from '../output/secret-texts.js';
 import { moduleExtensions } from './import-user-module.js';
-import { driverOfUrl, isStoreUrl, withoutPassword } from './store-url.js';
+import { driverOfUrl, isStoreUrl, redactStoreUrl } from './store-url.js';
 
 /** The built-in kinds, each with its driver and the file names of its programs. */
 export const storeKinds = {
@@ -53,7 +53,7 @@ const labelLengthMax = 100;
  */
 export function parseStoreSpec(text: string): StoreSpec {
   const refuse = (message: string): never => {
-    const found = textWithoutSecrets(withoutPassword(text));
+    const found = redactText(redactStoreUrl(text));
     throw new ConfigurationError([{ path: 'store', message, found }]);
   };
   if (/\p{Cc}/u.test(text.replace(/\s/g, ' '))) refuse('contains a control character');

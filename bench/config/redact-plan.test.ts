@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
 import { resolveBenchPlan } from './bench-plan.js';
-import { configOf, outcomeWithoutSecrets } from './redact-plan.js';
+import { configOf, redactOutcome } from './redact-plan.js';
 
 const secret = 'Xy7_secret-4711';
 
@@ -33,6 +33,6 @@ test('results keep no secret of options, headers, paths and commands, and all el
     ...({ fault: fault!, state: 'failed', fromMs: 0, undoneFromMs: null, toMs: null } as const),
     message: `redis-cli -a ${secret} shutdown exited with 1`,
   };
-  expect(JSON.stringify(outcomeWithoutSecrets(outcome))).not.toContain(secret);
+  expect(JSON.stringify(redactOutcome(outcome))).not.toContain(secret);
   expect(JSON.stringify(plan), 'the plan itself is as it was').toContain(secret);
 });

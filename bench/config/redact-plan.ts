@@ -4,11 +4,11 @@ import type { Results } from '../../results/schema.js';
 import { commandText } from '../commands/command-template.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
-import { commandWithoutSecrets, notKept, textWithoutSecrets } from '../output/index.js';
+import { redactCommand, redactedMarker, redactText } from '../output/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
 import type { BenchPlan } from './bench-plan.js';
 import type { PlannedCommand } from './plan-operations.js';
-import { withoutSecrets } from './secret-options.js';
+import { redactOptions } from './secret-options.js';
 
 /** Returns the effective configuration for results.json. */
 export function configOf(plan: BenchPlan): Results['config'] {
@@ -36,10 +36,10 @@ export function configOf(plan: BenchPlan): Results['config'] {
     ...(plan.preload === undefined ? {} : { preload: withWrittenCommand(plan.preload) }),
     ...(plan.setup === undefined
       ? {}
-      : { setup: plan.setup.map(({ written = '' }) => withoutSecretWords(written)) }),
+      : { setup: plan.setup.map(({ written = '' }) => redactWrittenCommand(written)) }),
     ...(plan.teardown === undefined
       ? {}
-      : { teardown: plan.teardown.map(({ written = '' }) => withoutSecretWords(written)) }),
+      : { teardown: plan.teardown.map(({ written = '' }) => redactWrittenCommand(written)) }),
     keyGenerator: plan.keyGenerator,
     ...(plan.keyPrefix === undefined ? {} : { keyPrefix: plan.keyPrefix }),
     ...(plan.ttlMs === undefined ? {} : { ttlMs: plan.ttlMs }),
@@ -48,19 +48,17 @@ export function configOf(plan: BenchPlan): Results['config'] {
     randomSeed: plan.randomSeed,
     reportIntervalSeconds: plan.reportIntervalMs / 1000,
     ...(plan.cluster === undefined ? {} : { cluster: { ...plan.cluster } }),
-    ...(plan.faults.length === 0
-      ? {}
-      : { faults: plan.faults.map((fault) => ({ ...faultWithoutSecrets(fault) })) }),
+    ...(plan.faults.length === 0 ? {} : { faults: plan.faults.map((fault) => ({ ...redactFault(fault) })) }),
     ...(plan.verify === undefined ? {} : { verify: { ...plan.verify, expect: [...plan.verify.expect] } }),
-    driverOptions: textsWithoutSecrets(withoutSecrets(plan.driverOptions)) as Record<string, unknown>,
+    driverOptions: redactStrings(redactOptions(plan.driverOptions)) as Record<string, unknown>,
   };
 }
 
 /** The plan as `bench check --json` prints it. */
-export function planWithoutSecrets(plan: BenchPlan): object {
+export function redactPlan(plan: BenchPlan): object {
   const { preload, setup, teardown, store } = plan;
   const storeCommand = (command: PlannedCommand) =>
-    shownCommand(command, withoutSecretWords(command.written ?? ''));
+    shownCommand(command, redactWrittenCommand(command.written ?? ''));
   const operation = <T extends { command?: PlannedCommand }>(one: T) => ({
     ...one,
     command: one.command && shownCommand(one.command, withWrittenCommand(one).command),
@@ -68,17 +66,17 @@ export function planWithoutSecrets(plan: BenchPlan): object {
   return {
     ...plan,
     ...(store?.launch && {
-      store: { ...store, launch: { ...store.launch, args: commandWithoutSecrets(store.launch.args) } },
+      store: { ...store, launch: { ...store.launch, args: redactCommand(store.launch.args) } },
     }),
     operations: plan.operations.map(operation),
     preload: preload && operation(preload),
     setup: setup?.map(storeCommand),
     teardown: teardown?.map(storeCommand),
-    faults: plan.faults.map(faultWithoutSecrets),
-    agents: textsWithoutSecrets(plan.agents),
-    serverMetrics: textsWithoutSecrets(plan.serverMetrics),
-    sinks: plan.sinks.map((sink) => ('url' in sink ? textsWithoutSecrets(sink) : sink)),
-    driverOptions: textsWithoutSecrets(withoutSecrets(plan.driverOptions)),
+    faults: plan.faults.map(redactFault),
+    agents: redactStrings(plan.agents),
+    serverMetrics: redactStrings(plan.serverMetrics),
+    sinks: plan.sinks.map((sink) => ('url' in sink ? redactStrings(sink) : sink)),
+    driverOptions: redactStrings(redactOptions(plan.driverOptions)),
   };
 }
 
@@ -87,7 +85,7 @@ export function planWithoutSecrets(plan: BenchPlan): object {
  * form.
  */
 function shownCommand(command: PlannedCommand, written: WrittenCommand = ''): object {
-  return JSON.stringify(written).includes(notKept) ? { written } : command;
+  return JSON.stringify(written).includes(redactedMarker) ? { written } : command;
 }
 
 type WrittenCommand = NonNullable<PlannedCommand['written']>;
@@ -98,43 +96,43 @@ export function withWrittenCommand<T extends { command?: PlannedCommand }>({
   ...one
 }: T): Omit<T, 'command'> & { command?: WrittenCommand } {
   if (command?.written === undefined) return one;
-  return { ...one, command: textsWithoutSecrets(command.written) as WrittenCommand };
+  return { ...one, command: redactStrings(command.written) as WrittenCommand };
 }
 
 /** Joins a store command into one string and redacts the arguments of AUTH and similar commands. */
-export function withoutSecretWords(written: WrittenCommand): string {
-  return commandWithoutSecrets(commandText(written).split(' ')).join(' ');
+export function redactWrittenCommand(written: WrittenCommand): string {
+  return redactCommand(commandText(written).split(' ')).join(' ');
 }
 
 /** Redacts a fault's command and message before they are stored or printed. */
-export function outcomeWithoutSecrets(outcome: FaultOutcome): FaultOutcome {
+export function redactOutcome(outcome: FaultOutcome): FaultOutcome {
   const { fault, message } = outcome;
   return {
     ...outcome,
-    fault: faultWithoutSecrets(fault),
-    message: message === null ? null : textWithoutSecrets(message),
+    fault: redactFault(fault),
+    message: message === null ? null : redactText(message),
   };
 }
 
 /** A fault's command may contain a password, and its default label repeats the command. */
-function faultWithoutSecrets(fault: PlannedFault): PlannedFault {
-  const label = textWithoutSecrets(fault.label);
+function redactFault(fault: PlannedFault): PlannedFault {
+  const label = redactText(fault.label);
   if (fault.kind !== 'command') return { ...fault, label };
   const { command, undo } = fault;
   return {
     ...fault,
     label,
-    command: commandWithoutSecrets(command),
-    undo: undo && commandWithoutSecrets(undo),
+    command: redactCommand(command),
+    undo: undo && redactCommand(undo),
   };
 }
 
 /** Redacts secrets inside strings, such as a token in a URL's query. */
-function textsWithoutSecrets(value: unknown): unknown {
-  if (typeof value === 'string') return textWithoutSecrets(value);
-  if (Array.isArray(value)) return value.map(textsWithoutSecrets);
+function redactStrings(value: unknown): unknown {
+  if (typeof value === 'string') return redactText(value);
+  if (Array.isArray(value)) return value.map(redactStrings);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, textsWithoutSecrets(one)]));
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, redactStrings(one)]));
 }
 
 function traceFacts({

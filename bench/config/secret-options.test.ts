@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { keptOptions, withoutSecrets } from './secret-options.js';
+import { keptOptions, redactOptions } from './secret-options.js';
 
 const options = {
   user: 'bench',
@@ -22,14 +22,14 @@ const rest = {
 };
 
 test('redacts secrets at any depth and leaves everything else unchanged', () => {
-  const kept = withoutSecrets(options);
+  const kept = redactOptions(options);
   expect(JSON.stringify(kept)).not.toMatch(/p1|t1|k1|c1|f1/);
   expect(kept).toMatchObject(rest);
   expect(options.password).toBe('p1');
 });
 
 test('reports which options were redacted when they are read back', () => {
-  expect(keptOptions(withoutSecrets(options))).toEqual({
+  expect(keptOptions(redactOptions(options))).toEqual({
     kept: rest,
     missing: ['password', 'headers.Authorization', 'headers.X-Api-Key', 'headers.cookie', 'tls.passphrase'],
   });
@@ -50,11 +50,11 @@ test.each([
   'api_key',
   'secretAccessKey',
 ])('%s is a secret', (name) => {
-  expect(withoutSecrets({ [name]: 's1' })).toEqual({ [name]: '(not kept)' });
+  expect(redactOptions({ [name]: 's1' })).toEqual({ [name]: '(not kept)' });
 });
 
 test('redacts a secret inside a list and reports the list', () => {
-  const kept = withoutSecrets({ servers: [{ password: 'p1' }], partitionKey: 'id', auth: false });
+  const kept = redactOptions({ servers: [{ password: 'p1' }], partitionKey: 'id', auth: false });
   expect(JSON.stringify(kept)).not.toContain('p1');
   expect(keptOptions(kept)).toEqual({ kept: { partitionKey: 'id', auth: false }, missing: ['servers'] });
 });

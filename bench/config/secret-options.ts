@@ -1,21 +1,21 @@
 // Redacts a driver's options before they go into results.json, because results are shared and archived.
-import { isSecretName, notKept } from '../output/index.js';
+import { isSecretName, redactedMarker } from '../output/index.js';
 
 type Options = Record<string, unknown>;
 
 /** Returns the options with every secret value replaced, at any depth. */
-export function withoutSecrets(options: Options): Options {
+export function redactOptions(options: Options): Options {
   return Object.fromEntries(
     Object.entries(options).map(([name, value]) => [
       name,
-      isSecretName(name) && typeof value !== 'boolean' ? notKept : valueWithoutSecrets(value),
+      isSecretName(name) && typeof value !== 'boolean' ? redactedMarker : redactValue(value),
     ]),
   );
 }
 
-function valueWithoutSecrets(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(valueWithoutSecrets);
-  return isOptions(value) ? withoutSecrets(value) : value;
+function redactValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(redactValue);
+  return isOptions(value) ? redactOptions(value) : value;
 }
 
 /**
@@ -27,7 +27,7 @@ export function keptOptions(options: Options, within = ''): { kept: Options; mis
   const missing: string[] = [];
   for (const [name, value] of Object.entries(options)) {
     // A string may be partly redacted, as in `/kv/{key}?token=(not kept)`.
-    if (!isOptions(value) && JSON.stringify(value ?? null).includes(notKept))
+    if (!isOptions(value) && JSON.stringify(value ?? null).includes(redactedMarker))
       missing.push(`${within}${name}`);
     else if (isOptions(value)) {
       const inner = keptOptions(value, `${within}${name}.`);

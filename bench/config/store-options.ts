@@ -38,7 +38,7 @@ export function mergedOptions(
 type OptionLayer = Pick<Partial<BenchConfig>, 'driverOptions' | 'login'>;
 
 /** Returns the options of earlier layers, minus those that a later layer's endpoint replaces. */
-export function belowUrl(
+export function optionsKeptByEndpoint(
   { driverOptions, login }: OptionLayer,
   [first = '']: readonly string[],
 ): OptionLayer {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { redisDriver } from '../../drivers/redis.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
-import { driverOfUrl, isStoreUrl, parseStoreUrl, type StoreAddress, withoutPassword } from './store-url.js';
+import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';
 
 test('never throws, and never shows a password', () => {
   const part = fc.string({ maxLength: 6 });
@@ -220,7 +220,7 @@ describe('a store URL', () => {
 
   test('is not confused with host:port', () => {
     expect(['localhost:6379', '[::1]:6379', 'redis:6379', 'sqlite:80'].filter(isStoreUrl)).toEqual([]);
-    expect(withoutPassword('redis://a:b:c@host')).toBe('redis://a:(not shown)@host');
+    expect(redactStoreUrl('redis://a:b:c@host')).toBe('redis://a:(not shown)@host');
   });
 });
 

@@ -114,13 +114,13 @@ export function parseStoreUrl(written: string): StoreAddress | string {
     if (embedded.includes(name)) return fileAddress(name, rest);
     return name === 'unix' ? socketAddress(rest) : serverAddress(name, rest);
   } catch (error) {
-    if (error instanceof RkvError) return `"${withoutPassword(text)}" ${error.message}`;
+    if (error instanceof RkvError) return `"${redactStoreUrl(text)}" ${error.message}`;
     throw error;
   }
 }
 
 /** Redacts a URL for messages. Anything but digits in the place of the port may be a password too. */
-export function withoutPassword(text: string): string {
+export function redactStoreUrl(text: string): string {
   return text
     .replace(
       /((?:password|passwd|token|secret|api[_-]?key|\b(?:pwd|pass|auth))\s*=\s*)(?:'[^']*'|[^&\s]*)/gi,
@@ -133,11 +133,11 @@ export function withoutPassword(text: string): string {
 }
 
 /** Redacts from `message` the passwords of all URLs in the command line `words`, whichever flag they belong to. */
-export function withoutPasswordsOf(words: readonly string[], message: string): string {
+export function redactUrlsIn(words: readonly string[], message: string): string {
   const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
   return urls.reduce((text, url) => {
     // The match starts at the second slash, because a URL that was mistaken for a path has lost the first.
-    const [given, shown] = [url, withoutPassword(url)].map((one) => one.slice(url.indexOf('://') + 2));
+    const [given, shown] = [url, redactStoreUrl(url)].map((one) => one.slice(url.indexOf('://') + 2));
     return text.replaceAll(given!, () => shown!);
   }, message);
 }

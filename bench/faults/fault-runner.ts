@@ -6,7 +6,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reasonOf } from '../../platform/rkv-error.js';
-import { commandWithoutSecrets, reasonOfFailure } from '../output/index.js';
+import { reasonOfFailure, redactCommand } from '../output/index.js';
 import { type CommandFault, faultOutputFile, type PlannedFault, rulesOf } from './planned-fault.js';
 
 export type Undo = () => Promise<void>;
@@ -221,7 +221,7 @@ function keepOutput(path: string, output: string | Uint8Array): void {
 
 function run(command: readonly string[], timeoutMs: number, path: string): Promise<void> {
   const [program = '', ...words] = command;
-  const shown = commandWithoutSecrets(command).join(' ');
+  const shown = redactCommand(command).join(' ');
   keepOutput(path, `$ ${shown}\n`);
   return new Promise((resolve, reject) => {
     const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], detached: true });

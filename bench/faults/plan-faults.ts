@@ -3,7 +3,7 @@
 import { nearestName } from '../../platform/nearest-name.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';
-import { commandWithoutSecrets } from '../output/secret-texts.js';
+import { redactCommand } from '../output/secret-texts.js';
 import {
   type FaultConfig,
   type FaultKind,
@@ -129,7 +129,7 @@ function plannedFault(one: FaultConfig, kind: FaultKind, nodes: number[]): Plann
   const { at: atMs, duration, command = [], undo = null, timeout = timeoutMsDefault } = one;
   const what =
     kind === 'command'
-      ? commandWithoutSecrets(command).join(' ')
+      ? redactCommand(command).join(' ')
       : [kind, nodes.map(nodeText).join(',')].join(' ').trim();
   const span = duration === undefined ? '' : ` ${formatDurationMs(duration)}`;
   const label = one.label ?? `${what}${span}`;

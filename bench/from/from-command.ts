@@ -9,7 +9,7 @@ import { readFlags } from '../config/config-layer.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { type BenchFlags, flagNames, type RunArguments, settingFlags, settingOf } from '../config/flags.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { textWithoutSecrets } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import { runConfigured } from '../run/run-command.js';
 import type { BenchConfigInput } from '../schema.js';
 import { splitToolWords, type ToolName, toolNames, toolOf } from './tool-words.js';
@@ -76,7 +76,7 @@ async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: s
   }
   if (!flags.quiet)
     process.stderr.write(
-      `Equivalent configuration, for rkv bench run --config FILE.yaml:\n\n${configurationText(config, textWithoutSecrets)}\n`,
+      `Equivalent configuration, for rkv bench run --config FILE.yaml:\n\n${configurationText(config, redactText)}\n`,
     );
   return runConfigured(config, flags);
 }

@@ -6,7 +6,7 @@ import { driverNameOf, resolveBenchPlan } from '../config/bench-plan.js';
 import { workloadConfig } from '../config/workloads.js';
 import { redisTestsOf } from '../config/workloads-redis-benchmark.js';
 import type { Driver } from '../driver.js';
-import { textWithoutSecrets } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
 import { configurationText } from './configuration-text.js';
 import { findTool, withFlags } from './from-command.js';
@@ -22,7 +22,7 @@ async function translated(line: string) {
 test('the printed configuration omits tokens in headers', async () => {
   const { config } = await translated("wrk -H 'Authorization: Bearer abc123' http://127.0.0.1/");
   expect(configurationText(config)).toContain('abc123');
-  expect(configurationText(config, textWithoutSecrets)).not.toContain('abc123');
+  expect(configurationText(config, redactText)).not.toContain('abc123');
 });
 
 /** Returns the plan for a configuration, or for its first test if it has several. */

@@ -8,7 +8,7 @@ export interface HttpAddress {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-export function withoutHttpLogin(given: string): HttpAddress {
+export function splitHttpCredentials(given: string): HttpAddress {
   const url = new URL(given);
   const login = [url.username, url.password].map(decoded).join(':');
   if (login === ':') return { url: given, headers: {} };

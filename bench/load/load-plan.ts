@@ -6,7 +6,7 @@ import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
 import type { LoadMode } from '../schedule/index.js';
 import type { RecordedChunk } from '../trace/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
-import type { ValueMistake, ValueScope } from '../verify/index.js';
+import type { ValueDefect, ValueScope } from '../verify/index.js';
 import type { DriverReference } from './find-driver.js';
 
 export interface LoadPlan {
@@ -229,7 +229,7 @@ export const keyLengthBytes = 4;
 export const operationNumbers = 6;
 
 /** The kinds of corrupt value. A record refers to one by its index. */
-export const valueMistakes: readonly ValueMistake[] = [
+export const valueDefects: readonly ValueDefect[] = [
   'foreign',
   'torn',
   'of another key',

@@ -16,7 +16,7 @@ import {
   runNumber,
   sawNothing,
   ValueCodec,
-  type ValueMistake,
+  type ValueDefect,
   valueId,
 } from '../verify/index.js';
 import type { LoadClock } from './load-loop.js';
@@ -25,12 +25,12 @@ import {
   type LoadPlan,
   type OperationsReport,
   operationNumbers,
-  valueMistakes,
+  valueDefects,
 } from './load-plan.js';
 import type { Workload } from './workload.js';
 
-/** Marks a record of a corrupt value. Its value field is an index into `valueMistakes`. */
-export const kindMistake = 3;
+/** Marks a record of a corrupt value. Its value field is an index into `valueDefects`. */
+export const kindBadValue = 3;
 /** The audit uses this worker number, which no real worker has. */
 export const auditorNumber = 0xffff;
 
@@ -182,7 +182,7 @@ export class OperationRecorder {
     if (end === 'unknown') return;
     const mistake = this.#mistake[worker]!;
     const seen = end === 'missing' ? this.#deletion[worker]! : this.#seen[worker]!;
-    if (mistake >= 0) this.#add(kindMistake, worker, mistake, times.callUs, times.returnUs);
+    if (mistake >= 0) this.#add(kindBadValue, worker, mistake, times.callUs, times.returnUs);
     else if (Number.isNaN(seen)) this.#unseenReads++;
     else this.#add(kindRead, worker, seen, times.callUs, times.returnUs);
   }
@@ -224,8 +224,8 @@ export class OperationRecorder {
     return plan.verify?.scope?.run ?? runNumber(plan.audit?.runStartMs ?? clock.startEpochMs);
   }
 
-  #note(worker: number, mistake: ValueMistake): void {
-    this.#mistake[worker] = valueMistakes.indexOf(mistake);
+  #note(worker: number, mistake: ValueDefect): void {
+    this.#mistake[worker] = valueDefects.indexOf(mistake);
   }
 
   #isBodyDue(): boolean {

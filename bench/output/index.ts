@@ -24,4 +24,4 @@ export {
   ResultsFolderError,
   unwritableFolder,
 } from './results-folder.js';
-export { commandWithoutSecrets, isSecretName, notKept, textWithoutSecrets } from './secret-texts.js';
+export { isSecretName, redactCommand, redactedMarker, redactText } from './secret-texts.js';

@@ -2,7 +2,6 @@
 // `AppendedFile`, and the others are written at once. results/tables.ts defines the columns, and
 // bench/run/run-files.ts decides when each file is written.
 
-import { recoveryOf } from '../faults/recovery-checks.js';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
@@ -22,6 +21,7 @@ import {
   violationColumns,
 } from '../../results/tables.js';
 import { writeWholeFile } from '../../results/write-whole-file.js';
+import { recoveryOf } from '../faults/recovery-checks.js';
 import type { LatencyHistogram } from '../statistics/index.js';
 import { type RecordedChunk, type RecordedOperation, recordingHead } from '../trace/index.js';
 import { AppendedFile, CsvFile, keptBytes, quotedRows, textCell } from './appended-file.js';

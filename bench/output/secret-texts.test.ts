@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { commandWithoutSecrets, textWithoutSecrets } from './secret-texts.js';
+import { redactCommand, redactText } from './secret-texts.js';
 
 /** Places where users put secrets. `S` is the placeholder for the secret. */
 const texts = [
@@ -52,10 +52,10 @@ describe('a secret', () => {
   test('is redacted from every stored string, wherever it appears', () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...texts), (secret, text) => {
-        const kept = textWithoutSecrets(text.replace(/S\b/, () => secret));
+        const kept = redactText(text.replace(/S\b/, () => secret));
         expect(kept).not.toContain(secret);
         expect(kept).toContain('(not kept)');
-        expect(textWithoutSecrets(kept)).toBe(kept);
+        expect(redactText(kept)).toBe(kept);
       }),
       { seed: 1, numRuns: 2000 },
     );
@@ -64,7 +64,7 @@ describe('a secret', () => {
   test('is redacted from every word of a command', () => {
     fc.assert(
       fc.property(secrets, fc.constantFrom(...commands), (secret, command) => {
-        const kept = commandWithoutSecrets(command.map((word) => word.replace(/S\b/, () => secret)));
+        const kept = redactCommand(command.map((word) => word.replace(/S\b/, () => secret)));
         expect(kept.join(' ')).not.toContain(secret);
         expect(kept).toHaveLength(command.length);
       }),
@@ -73,8 +73,8 @@ describe('a secret', () => {
   });
 
   test('is recognized by its format alone', () => {
-    expect(textWithoutSecrets('/hooks/T0A1b2C3d4E5f6G7h8I9j0')).toBe('/hooks/(not kept)');
-    expect(textWithoutSecrets('eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.c2ln')).toBe('(not kept)');
+    expect(redactText('/hooks/T0A1b2C3d4E5f6G7h8I9j0')).toBe('/hooks/(not kept)');
+    expect(redactText('eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.c2ln')).toBe('(not kept)');
   });
 });
 
@@ -94,6 +94,6 @@ test.each([
   'SELECT v FROM sessions WHERE token = {key}',
   'GET /kv?key={key}&auth={key}',
 ])('leaves non-secrets unchanged: %s', (text) => {
-  expect(textWithoutSecrets(text)).toBe(text);
-  expect(commandWithoutSecrets(text.split(' ')).join(' ')).toBe(text);
+  expect(redactText(text)).toBe(text);
+  expect(redactCommand(text.split(' ')).join(' ')).toBe(text);
 });

@@ -2,7 +2,7 @@
 // shared and archived. Text that merely looks like a secret is redacted too. Placeholders such as `{key}` are
 // kept, because a replay needs them.
 
-export const notKept = '(not kept)';
+export const redactedMarker = '(not kept)';
 
 /** Suffixes that mark a header, flag, variable, option or query parameter as secret. */
 const names =
@@ -39,23 +39,23 @@ const behindLead = `(?=\\S)(?<=${leads})${noPlaceholder}`;
 
 const patterns: readonly (readonly [RegExp, string])[] = [
   // https://user:password@host, and https://token@host
-  [/(:\/\/[^\s/:@'"]*:)[^\s/'"]+(?=@)/g, `$1${notKept}`],
-  [/(:\/\/)[^\s/:@'"]{16,}(?=@)/g, `$1${notKept}`],
+  [/(:\/\/[^\s/:@'"]*:)[^\s/'"]+(?=@)/g, `$1${redactedMarker}`],
+  [/(:\/\/)[^\s/:@'"]{16,}(?=@)/g, `$1${redactedMarker}`],
   // Headers whose value has several words: Authorization: Token value, Cookie: a=1; b=2
-  [/(\b(?:authorization|cookie):[ \t]+)[^\s"'][^"'\r\n]*/gi, `$1${notKept}`],
-  [/\b((?:bearer|basic|digest|apikey)\s+)[\w.~+/=:-]{4,}/gi, `$1${notKept}`],
+  [/(\b(?:authorization|cookie):[ \t]+)[^\s"'][^"'\r\n]*/gi, `$1${redactedMarker}`],
+  [/\b((?:bearer|basic|digest|apikey)\s+)[\w.~+/=:-]{4,}/gi, `$1${redactedMarker}`],
   // password=value, "token": "value", X-Api-Key: value
   [
     new RegExp(
       `((?:${names})["']?\\s*[=:]\\s*)(?!\\s*(?:bearer|basic|digest|apikey)\\s|\\(not kept\\))${noPlaceholder}("[^"]*"|'[^']*'|[^\\s"'&;,]+)`,
       'gi',
     ),
-    `$1${notKept}`,
+    `$1${redactedMarker}`,
   ],
-  [new RegExp(`${behindLead}(?<!\\(not )(?:\\(not kept\\)|${word})`, 'gi'), notKept],
+  [new RegExp(`${behindLead}(?<!\\(not )(?:\\(not kept\\)|${word})`, 'gi'), redactedMarker],
   // Self-evident tokens: JWTs, and long strings that mix upper case, lower case and digits.
-  [/\beyJ[\w-]+(?:\.[\w-]+)*/g, notKept],
-  [/(?<![\w-])(?=[\w-]*[a-z])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}/g, notKept],
+  [/\beyJ[\w-]+(?:\.[\w-]+)*/g, redactedMarker],
+  [/(?<![\w-])(?=[\w-]*[a-z])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}/g, redactedMarker],
 ];
 
 /** Whether an option or header with this name holds a secret. The path of a password file is not a secret. */
@@ -63,12 +63,12 @@ export function isSecretName(name: string): boolean {
   return secretName.test(name);
 }
 
-export function textWithoutSecrets(text: string): string {
+export function redactText(text: string): string {
   return patterns.reduce((left, [pattern, kept]) => left.replace(pattern, kept), text);
 }
 
 /** Redacts a command's arguments. A secret can be a whole argument or the end of one. */
-export function commandWithoutSecrets(words: readonly string[]): string[] {
+export function redactCommand(words: readonly string[]): string[] {
   const secretStart = new RegExp(behindLead, 'gi');
   let before = '';
   return words.map((one) => {
@@ -77,6 +77,6 @@ export function commandWithoutSecrets(words: readonly string[]): string[] {
     before += `${one} `;
     // An argument with spaces before the secret is itself a command line, as after `sh -c`.
     const isOwn = at >= 0 && !/\s/.test(one.slice(0, at));
-    return isOwn ? `${one.slice(0, at)}${notKept}` : textWithoutSecrets(one);
+    return isOwn ? `${one.slice(0, at)}${redactedMarker}` : redactText(one);
   });
 }

@@ -5,7 +5,7 @@ import {
   type MachineReading,
   MachineWatch,
   machineLoad,
-  processorTimes,
+  parseCpuTimes,
 } from './machine-watch.js';
 
 /** Returns a reading of a two-core machine at the given second. */
@@ -17,9 +17,9 @@ function reading(second: number, changes: Partial<MachineReading> = {}): Machine
 
 test('reads what Linux counts, and nothing from other texts', () => {
   const stat = 'cpu  100 10 40 200 5 3 7 12 0 0\ncpu0 1 2 3 4 5 6 7 8 0 0\n';
-  expect(processorTimes(stat)).toEqual({ programsMs: 1500, busyMs: 1600, stolenMs: 120, totalMs: 3770 });
-  expect(processorTimes('')).toBeUndefined();
-  expect(processorTimes(undefined)).toBeUndefined();
+  expect(parseCpuTimes(stat)).toEqual({ programsMs: 1500, busyMs: 1600, stolenMs: 120, totalMs: 3770 });
+  expect(parseCpuTimes('')).toBeUndefined();
+  expect(parseCpuTimes(undefined)).toBeUndefined();
 });
 
 describe('a machine', () => {

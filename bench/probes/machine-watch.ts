@@ -167,24 +167,24 @@ function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReadin
   const { user, system } = process.cpuUsage();
   return {
     atMs,
-    ...readProcessorTimes(),
+    ...readCpuTimes(),
     ownMs: serversCpuMs === null ? null : serversCpuMs + (user + system) / 1000,
     waitedMs: microseconds(/^some .*total=(\d+)/m, '/proc/pressure/cpu'),
     throttledMs: microseconds(/^throttled_usec (\d+)/m, '/sys/fs/cgroup/cpu.stat'),
   };
 }
 
-type ProcessorTimes = Pick<MachineReading, 'totalMs' | 'busyMs' | 'programsMs' | 'stolenMs'>;
+type CpuTimes = Pick<MachineReading, 'totalMs' | 'busyMs' | 'programsMs' | 'stolenMs'>;
 
-export function readProcessorTimes(): ProcessorTimes {
-  return processorTimes(readText('/proc/stat')) ?? portableTimes();
+export function readCpuTimes(): CpuTimes {
+  return parseCpuTimes(readText('/proc/stat')) ?? portableTimes();
 }
 
 /** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
 const tickMs = 10;
 
 /** Parses /proc/stat. Returns undefined for any other text. */
-export function processorTimes(text: string | undefined): ProcessorTimes | undefined {
+export function parseCpuTimes(text: string | undefined): CpuTimes | undefined {
   const ticks = /^cpu +([\d ]+)/m
     .exec(text ?? '')?.[1]
     ?.split(' ')
@@ -210,7 +210,7 @@ export function processorTimes(text: string | undefined): ProcessorTimes | undef
   };
 }
 
-function portableTimes(): ProcessorTimes {
+function portableTimes(): CpuTimes {
   const sums = { programsMs: 0, busyMs: 0, totalMs: 0, stolenMs: null };
   for (const { times } of cpus()) {
     const programsMs = times.user + times.nice + times.sys;

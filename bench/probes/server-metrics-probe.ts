@@ -1,8 +1,8 @@
 // Scrapes servers' Prometheus metrics once per interval for measurements.csv. A failure is reported once per
 // server, and the next interval retries. The load never waits for a scrape.
 import type { Results } from '../../results/schema.js';
-import { withoutHttpLogin } from '../input/http-login.js';
-import { type Measurement, textWithoutSecrets } from '../output/index.js';
+import { splitHttpCredentials } from '../input/http-login.js';
+import { type Measurement, redactText } from '../output/index.js';
 import { parsePrometheusText } from './prometheus-text.js';
 
 const timeoutMs = 1000;
@@ -99,9 +99,9 @@ export class ServerMetricsProbe {
 }
 
 function watchedServer(given: string): WatchedServer {
-  const { url, headers } = withoutHttpLogin(given);
+  const { url, headers } = splitHttpCredentials(given);
   const [address = '', query] = url.split('?', 2);
-  const shown = query === undefined ? address : `${address}?${textWithoutSecrets(query)}`;
+  const shown = query === undefined ? address : `${address}?${redactText(query)}`;
   return {
     url,
     headers: { accept, ...headers },

@@ -8,7 +8,7 @@ import type { StoreReport, StoreTotals } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { formatEndpoint } from '../formats.js';
 import type { DriverReference } from '../load/find-driver.js';
-import { commandWithoutSecrets, type Measurement, textWithoutSecrets } from '../output/index.js';
+import { type Measurement, redactCommand, redactText } from '../output/index.js';
 import { inspectors } from './inspectors/index.js';
 import type {
   OpenInspector,
@@ -148,10 +148,7 @@ export class StoreProbe {
       version: facts?.version ? shown(facts.version) : null,
       settings: Object.fromEntries(settings.map(([name, value]) => [name, shown(value!)])),
       started: started !== undefined,
-      command: launch && [
-        isModule ? launch.definition : launch.program,
-        ...commandWithoutSecrets(launch.args),
-      ],
+      command: launch && [isModule ? launch.definition : launch.program, ...redactCommand(launch.args)],
       pinning: started?.pinning ?? null,
       totals: measured && { ...ofStore, ...measured, ...this.#sizes },
       problem: this.#problem,
@@ -252,5 +249,5 @@ function bundledFacts(
 
 /** Text from the store may hold anything. */
 function shown(text: string): string {
-  return textWithoutSecrets(oneLine(text));
+  return redactText(oneLine(text));
 }

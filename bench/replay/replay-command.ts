@@ -16,7 +16,7 @@ import { withoutAddress } from '../config/store-options.js';
 import { driverOfUrl } from '../config/store-url.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { notKept, traceFileName } from '../output/index.js';
+import { redactedMarker, traceFileName } from '../output/index.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runPrepared } from '../run/run-command.js';
 import type { BenchConfigInput } from '../schema.js';
@@ -261,10 +261,10 @@ function otherStore(
 }
 
 function changedCommands({ config }: Results): string[] {
-  const changed = config.operations.filter((one) => JSON.stringify(one).includes(notKept));
+  const changed = config.operations.filter((one) => JSON.stringify(one).includes(redactedMarker));
   if (changed.length === 0) return [];
   return [
-    `Secrets are redacted in results.json: ${changed.map(({ name }) => name).join(', ')} will send "${notKept}" in their place. To send them, use bench run with the same configuration.`,
+    `Secrets are redacted in results.json: ${changed.map(({ name }) => name).join(', ')} will send "${redactedMarker}" in their place. To send them, use bench run with the same configuration.`,
   ];
 }
 

@@ -13,7 +13,7 @@ import type {
   Verdict,
 } from '../../results/schema.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
-import { configOf, outcomeWithoutSecrets } from '../config/redact-plan.js';
+import { configOf, redactOutcome } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { faultReports } from '../faults/measure-faults.js';
@@ -21,7 +21,7 @@ import { formatEndpoint } from '../formats.js';
 import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
-import { textWithoutSecrets } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import { capacities, type MachineReading, machineLoad } from '../probes/machine-watch.js';
 import { isConstant } from '../schedule/index.js';
 import { latencyStatistics, type Silence, steadyStateOf } from '../statistics/index.js';
@@ -114,7 +114,7 @@ function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): M
       machine: capacities(machine, { fromMs: plan.warmUpMs, countsOthers: startsStore(plan) }),
     }),
     machineLoad: machineLoad(machine, plan.warmUpMs, endMs),
-    errors: totals.errors.map((error) => ({ ...error, example: textWithoutSecrets(error.example) })),
+    errors: totals.errors.map((error) => ({ ...error, example: redactText(error.example) })),
   };
 }
 
@@ -127,7 +127,7 @@ function unstartedCount({ plan, collector: { totals, health } }: RunSoFar): numb
 
 function reportsOfFaults({ plan, collector, faultOutcomes }: RunSoFar): FaultReport[] {
   const { timeline, endMs } = collector;
-  return faultReports(faultOutcomes.map(outcomeWithoutSecrets), { ...plan, timeline, endMs });
+  return faultReports(faultOutcomes.map(redactOutcome), { ...plan, timeline, endMs });
 }
 
 function isConstantLoad({ trace, mode }: BenchPlan): boolean {
@@ -146,7 +146,7 @@ function runFacts({ id, plan, collector, ends, startedAtMs, isInterrupted }: Res
     plannedSeconds: plannedSeconds(plan),
     measuredSeconds: collector.measuredMs / 1000,
     end: runEnd(ends, isInterrupted),
-    ...(abortReason === undefined ? {} : { abortReason: textWithoutSecrets(abortReason) }),
+    ...(abortReason === undefined ? {} : { abortReason: redactText(abortReason) }),
     ...(hasOutside ? { outside: collector.totals.outside } : {}),
   };
 }

@@ -6,8 +6,8 @@ import type { PlannedVerification } from '../config/plan-verification.js';
 import { writeHistory } from '../history/write-history.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
-import { keyLengthBytes, type OperationsReport, operationNumbers, valueMistakes } from '../load/load-plan.js';
-import { auditorNumber, kindMistake } from '../load/operation-recorder.js';
+import { keyLengthBytes, type OperationsReport, operationNumbers, valueDefects } from '../load/load-plan.js';
+import { auditorNumber, kindBadValue } from '../load/operation-recorder.js';
 import type { LoadContext } from '../load/unmeasured-load.js';
 import {
   checkHistory,
@@ -92,7 +92,7 @@ export class RunVerification {
       const callUs = records[at + 4]! - this.#startUs;
       const returnUs = records[at + 5]! - this.#startUs;
       const operation = { kind, worker: records[at + 1]!, key, value, callUs, returnUs };
-      if (kind === kindMistake) this.#noteCorruptRead(operation);
+      if (kind === kindBadValue) this.#noteCorruptRead(operation);
       else this.#history.add(operation);
       if (names === undefined) continue;
       const nameEnd = nameAt + keyLengthBytes + names.readUInt32BE(nameAt);
@@ -210,7 +210,7 @@ export class RunVerification {
 
   #noteCorruptRead(record: HistoryOperation): void {
     const { key, value, returnUs } = record;
-    const what = corruptions[valueMistakes[value]!];
+    const what = corruptions[valueDefects[value]!];
     const read = { ...record, kind: kindRead, value: corruptValueId };
     if (this.#corruptReads.length < corruptReadsMax) this.#corruptReads.push(read);
     this.#mistakes.add('corrupt', key, returnUs / 1e6, () => `a read returned ${what}`);
@@ -218,7 +218,7 @@ export class RunVerification {
   }
 }
 
-const corruptions: Readonly<Record<(typeof valueMistakes)[number], string>> = {
+const corruptions: Readonly<Record<(typeof valueDefects)[number], string>> = {
   foreign: 'a value that rkv did not write',
   torn: 'a value with a damaged header',
   'of another key': 'the value of another key',

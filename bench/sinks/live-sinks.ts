@@ -2,7 +2,7 @@
 // failures are counted in results.json.
 import { reasonOf } from '../../platform/rkv-error.js';
 import type { Results } from '../../results/schema.js';
-import { textWithoutSecrets } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import type { Sink, SinkRun, WindowFigures } from './sink.js';
 import { addressText, openSink, type SinkSpec } from './sink-kinds.js';
 
@@ -106,6 +106,6 @@ export class LiveSinks {
 
 /** Redacts the name, because a collector's URL may contain credentials or a token. */
 function outcomeOf(name: string): SinkOutcome {
-  const sink = name.includes('://') ? textWithoutSecrets(name) : name;
+  const sink = name.includes('://') ? redactText(name) : name;
   return { sink, windows: 0, failed: 0, problem: null };
 }

@@ -3,7 +3,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { MeterProvider, PushMetricExporter } from '@opentelemetry/sdk-metrics';
-import { withoutHttpLogin } from '../input/http-login.js';
+import { splitHttpCredentials } from '../input/http-login.js';
 import { latencyFigures, quantiles, type Sink, type SinkRun, type WindowFigures } from './sink.js';
 
 /** The timeout for one export. */
@@ -22,7 +22,7 @@ export class OtlpSink implements Sink {
 
   /** Rejects when the SDK is not installed. */
   static async open(address: string, run: SinkRun): Promise<OtlpSink> {
-    const { url, headers } = withoutHttpLogin(address);
+    const { url, headers } = splitHttpCredentials(address);
     let modules: Awaited<ReturnType<typeof importSdk>>;
     try {
       modules = await importSdk();

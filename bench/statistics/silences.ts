@@ -3,7 +3,7 @@
 // replies explain it.
 
 /** A silence is significant if evenly spread successes would all miss it with less than this probability. */
-const chanceMax = 1e-4;
+const probabilityMax = 1e-4;
 /** Maximum number of silences; beyond it, the shorter half is dropped. */
 const silencesMax = 2048;
 
@@ -59,7 +59,7 @@ export class SilenceWatch {
     return this.#silences.filter((silence) => {
       const lengthMs = silence.toMs - silence.fromMs;
       const share = offered === null ? lengthMs / measuredMs : silence.offered / offered;
-      return lengthMs > pauseMs && Math.max(0, 1 - share) ** ok < chanceMax;
+      return lengthMs > pauseMs && Math.max(0, 1 - share) ** ok < probabilityMax;
     });
   }
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { keyLengthBytes, operationNumbers } from '../load/load-plan.js';
-import { kindMistake } from '../load/operation-recorder.js';
+import { kindBadValue } from '../load/operation-recorder.js';
 import {
   earlierValueId,
   kindDelete,
@@ -33,7 +33,7 @@ test('a read that finds any value reports its key', () => {
   for (const [kind, value] of [
     [kindRead, earlierValueId(0, 77)],
     [kindRead, 5],
-    [kindMistake, 1],
+    [kindBadValue, 1],
   ] as const) {
     const seen = new SeenKeys();
     seen.add(reportOf([[kindRead, 0, sawNothing, 1, 'b:1']]));

@@ -1,7 +1,7 @@
 // Extracts two facts from the verification records of a cleanup pass: the name of an existing key, and how
 // many existing keys were deleted.
 import { keyLengthBytes, type OperationsReport, operationNumbers } from '../load/load-plan.js';
-import { kindMistake } from '../load/operation-recorder.js';
+import { kindBadValue } from '../load/operation-recorder.js';
 import { isEarlierValue, kindDelete, kindRead } from '../verify/index.js';
 
 export class SeenKeys {
@@ -26,7 +26,7 @@ export class SeenKeys {
       const worker = records[at + 1]!;
       if (kind === kindDelete) this.#addDelete(worker, records[at + 5]!);
       else if (kind === kindRead && !isValue(records[at + 3]!)) this.#foundNothing.add(worker);
-      else if (kind === kindRead || kind === kindMistake) {
+      else if (kind === kindRead || kind === kindBadValue) {
         this.hasFound = true;
         this.first ??= Buffer.from(names.subarray(nameFrom, nameAt));
         this.#foundNothing.delete(worker);

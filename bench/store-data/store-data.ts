@@ -7,7 +7,7 @@ import { oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { isSqlDialect } from '../commands/sql-text.js';
 import type { PlannedCommand } from '../config/plan-operations.js';
-import { withoutSecretWords } from '../config/redact-plan.js';
+import { redactWrittenCommand } from '../config/redact-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { StoreMaintenance } from '../driver.js';
 import { formatCount, formatEndpoint } from '../formats.js';
@@ -182,7 +182,7 @@ export class StoreData {
   /** Runs the commands in order and describes the first one that fails. */
   async #runCommands(commands: readonly PlannedCommand[], signal: AbortSignal): Promise<string | undefined> {
     const { plan } = this.#options;
-    const texts = commands.map(({ written = '' }) => withoutSecretWords(written));
+    const texts = commands.map(({ written = '' }) => redactWrittenCommand(written));
     const done = await runUnmeasured(
       { ...this.#context, signal },
       {

@@ -7,7 +7,7 @@ import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyRangeOf } from '../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../config/plan-operations.js';
-import { withoutSecretWords } from '../config/redact-plan.js';
+import { redactWrittenCommand } from '../config/redact-plan.js';
 import {
   createKeyGenerator,
   decimalEncoding,
@@ -112,7 +112,7 @@ function mayWrite(one: PlannedOperation): boolean {
 }
 
 function shownCommand({ written = '' }: PlannedCommand): string {
-  return `"${oneLine(withoutSecretWords(written), 200)}"`;
+  return `"${oneLine(redactWrittenCommand(written), 200)}"`;
 }
 
 /** Returns text such as `keys bench:1 to bench:100`. `name` is the key template of a command. */

@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
-import { textWithoutSecrets } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
 import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
 
@@ -149,7 +149,7 @@ export class StoreNode {
 
   #log(): string {
     try {
-      return textWithoutSecrets(this.#folder.logTail()).replace(/[^\P{Cc}\n\t]/gu, '');
+      return redactText(this.#folder.logTail()).replace(/[^\P{Cc}\n\t]/gu, '');
     } catch {
       return '';
     }

@@ -29,7 +29,7 @@ export {
   KeyNames,
   runNumber,
   ValueCodec,
-  type ValueMistake,
+  type ValueDefect,
   type ValueScope,
 } from './value-codec.js';
 export {

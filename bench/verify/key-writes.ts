@@ -14,7 +14,7 @@ import {
 export const initialValue = 0;
 
 /** A read of a value that was never written, or that was written later. */
-type ReadMistake = 'never written' | 'read before it was written';
+type ReadAnomaly = 'never written' | 'read before it was written';
 
 export class KeyWrites {
   /** Number of values; 0 is the initial value, and the others are in the order of their calls. */
@@ -52,8 +52,8 @@ export class KeyWrites {
   /** A miss that was called by this time may have preceded all other operations. */
   #firstsUntilUs = Number.POSITIVE_INFINITY;
 
-  /** Loads one key's operations and calls `onMistake` for each impossible read. */
-  load(operations: KeyOperations, onMistake: (operation: number, mistake: ReadMistake) => void): void {
+  /** Loads one key's operations and calls `onProblem` for each impossible read. */
+  load(operations: KeyOperations, onProblem: (operation: number, mistake: ReadAnomaly) => void): void {
     this.#numbers.clear();
     this.#deletes.clear();
     this.isExact = true;
@@ -78,8 +78,8 @@ export class KeyWrites {
     for (let at = 0; at < operations.count; at++) {
       if (kind[at] !== kindRead) continue;
       const number = this.#numberOfRead(value[at]!, callUs[at]!, returnUs[at]!);
-      if (number < 0) onMistake(at, 'never written');
-      else if (returnUs[at]! < this.call[number]!) onMistake(at, 'read before it was written');
+      if (number < 0) onProblem(at, 'never written');
+      else if (returnUs[at]! < this.call[number]!) onProblem(at, 'read before it was written');
       else {
         if (returnUs[at]! < this.first[number]!) this.firstAt[number] = at;
         if (callUs[at]! > this.last[number]!) this.lastAt[number] = at;

@@ -29,21 +29,21 @@ describe('values that name their write', () => {
   });
 
   test('tell what is wrong with them', () => {
-    const mistakeAfter = (change: (bytes: Buffer) => void, end = 150, keyHash = value.keyHash) => {
+    const defectAfter = (change: (bytes: Buffer) => void, end = 150, keyHash = value.keyHash) => {
       const bytes = encoded();
       change(bytes);
       return codec.decode(bytes, 50, end, keyHash);
     };
     const none = () => {};
-    expect(mistakeAfter((bytes) => bytes.fill(0, 50, 51))).toBe('foreign');
-    expect(mistakeAfter(none, 53)).toBe('foreign');
-    expect(mistakeAfter(none, 60)).toBe('of another length');
+    expect(defectAfter((bytes) => bytes.fill(0, 50, 51))).toBe('foreign');
+    expect(defectAfter(none, 53)).toBe('foreign');
+    expect(defectAfter(none, 60)).toBe('of another length');
     for (let at = 55; at < 50 + headerBytes; at++) {
-      const mistake = mistakeAfter((bytes) => bytes.writeUInt8(bytes[at]! ^ 1, at));
+      const mistake = defectAfter((bytes) => bytes.writeUInt8(bytes[at]! ^ 1, at));
       expect(mistake, `byte ${at - 50}`).toBe('torn');
     }
-    expect(mistakeAfter(none, 150, 1)).toBe('of another key');
-    expect(mistakeAfter(none, 149)).toBe('of another length');
+    expect(defectAfter(none, 150, 1)).toBe('of another key');
+    expect(defectAfter(none, 149)).toBe('of another length');
   });
 
   test('tell their run from any other, even one that began by a clock an hour ahead', () => {

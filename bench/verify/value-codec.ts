@@ -24,7 +24,7 @@ const magic = 0x524b_5656;
 const format = 2;
 
 /** How a value is invalid. `foreign` means that it lacks rkv's header. */
-export type ValueMistake = 'foreign' | 'torn' | 'of another key' | 'of another length' | 'with another body';
+export type ValueDefect = 'foreign' | 'torn' | 'of another key' | 'of another length' | 'with another body';
 
 /**
  * Returns the number that distinguishes a run's values: its start as Unix microseconds, truncated to 48 bits.
@@ -78,7 +78,7 @@ export class ValueCodec {
   }
 
   /** Decodes the header of `source[start..end)` into the fields, and returns the first problem with it. */
-  decode(source: Buffer, start: number, end: number, keyHash: number): ValueMistake | undefined {
+  decode(source: Buffer, start: number, end: number, keyHash: number): ValueDefect | undefined {
     if (end - start < 5 || source.readUInt32BE(start) !== magic || source[start + 4] !== format)
       return 'foreign';
     if (end - start < headerBytes) return 'of another length';

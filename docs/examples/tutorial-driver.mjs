@@ -33,7 +33,14 @@ export default portedDriver({
   concurrent_workers: () => ['ok', 2],
   // In minutes.
   duration: () => ['ok', 1],
-  operations: () => ['ok', [['get_own_puts', 3], ['put', 10], ['get', 2]]],
+  operations: () => [
+    'ok',
+    [
+      ['get_own_puts', 3],
+      ['put', 10],
+      ['get', 2],
+    ],
+  ],
   test_dir: () => ['ok', 'tests'],
   key_generator: () => ['ok', ['uniform_int', 100_000]],
   value_generator: () => ['ok', ['fixed_bin', 100]],

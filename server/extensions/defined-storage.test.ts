@@ -11,7 +11,7 @@ const mapStorage = template as StorageDefinition;
 
 const options = {
   uid: '16-3',
-  onMistake: () => expect.unreachable(),
+  onProblem: () => expect.unreachable(),
   onFailed: () => expect.unreachable(),
 };
 
@@ -24,8 +24,8 @@ test('a put that throws fails only its own request, and is reported by name', ()
     if (isBroken) throw new Error('no more room');
     mapStorage.put(...values);
   };
-  const onMistake = ({ message }: StorageError) => problems.push(message);
-  const storage = new DefinedStorage({ ...mapStorage, put }, { ...options, onMistake });
+  const onProblem = ({ message }: StorageError) => problems.push(message);
+  const storage = new DefinedStorage({ ...mapStorage, put }, { ...options, onProblem });
   write(storage, 'k', 'v');
   isBroken = true;
   expect(() => write(storage, 'k', 'longer')).toThrow(StorageError);
@@ -40,7 +40,7 @@ test('a put that throws points the client to the log instead of reporting full s
   const put = () => {
     throw new Error('oh');
   };
-  const createMemory = () => new DefinedStorage({ ...mapStorage, put }, { ...options, onMistake: () => {} });
+  const createMemory = () => new DefinedStorage({ ...mapStorage, put }, { ...options, onProblem: () => {} });
   const cluster = new SimulatedCluster({ nodes: 1, seed: 1, createMemory });
   const client = cluster.client(0);
   client.send('SET', 'k', 'v');
@@ -57,7 +57,7 @@ test('reports a returned promise and an invalid return value as such', () => {
     [{ get: () => Buffer.alloc(3) }, /function get failed: it returned different bytes/],
   ];
   for (const [wrong, message] of cases) {
-    const storage = new DefinedStorage({ ...mapStorage, ...wrong }, { ...options, onMistake: () => {} });
+    const storage = new DefinedStorage({ ...mapStorage, ...wrong }, { ...options, onProblem: () => {} });
     expect(() => read(storage, 'k')).toThrow(message);
   }
 });

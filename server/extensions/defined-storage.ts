@@ -37,7 +37,7 @@ export interface DefinedStorageOptions {
   /**
    * Called when one of the user's functions made a request fail. The error names the function and the cause.
    */
-  onMistake(error: StorageError): void;
+  onProblem(error: StorageError): void;
   /** Called when the storage has become unusable and the node must stop. */
   onFailed(error: StorageError): void;
 }
@@ -212,7 +212,7 @@ export class DefinedStorage implements Storage {
       return synchronous(run());
     } catch (cause) {
       const error = storageError(name, code, cause);
-      this.#options.onMistake(error);
+      this.#options.onProblem(error);
       throw error;
     }
   }

@@ -129,7 +129,7 @@ async function openDefined({ nodeName, data, log }: OpenOptions): Promise<NodeSt
   const createStorage = (partition: number) =>
     new DefinedStorage(definition, {
       uid: storageUid(nodeName, partition),
-      onMistake: ({ message }) => problems.log({ level: 'warn', event: 'storage-mistake', reason: message }),
+      onProblem: ({ message }) => problems.log({ level: 'warn', event: 'storage-mistake', reason: message }),
       onFailed: (error) => {
         problems.log({ level: 'warn', event: 'storage-failed', reason: error.message });
         reportFailure(serverError(error));

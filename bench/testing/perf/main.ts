@@ -5,7 +5,7 @@ import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { percent } from '../../../results/format.js';
-import { readProcessorTimes } from '../../probes/machine-watch.js';
+import { readCpuTimes } from '../../probes/machine-watch.js';
 import { CannotMeasureError, type Figure, isWithinBound, type Measurement, median } from './figure.js';
 import { figures } from './figures.js';
 
@@ -74,9 +74,9 @@ async function measure(figure: Figure): Promise<number> {
 
 /** Appends the CPU steal time to the detail line if it is at least 1%. */
 async function withStealTime(once: () => Promise<Measurement>): Promise<Measurement> {
-  const from = readProcessorTimes();
+  const from = readCpuTimes();
   const { value, detail } = await once();
-  const to = readProcessorTimes();
+  const to = readCpuTimes();
   const stolen = ((to.stolenMs ?? 0) - (from.stolenMs ?? 0)) / (to.totalMs - from.totalMs);
   return { value, detail: stolen >= 0.01 ? `${detail}; steal time ${percent(stolen)}` : detail };
 }

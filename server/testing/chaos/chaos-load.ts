@@ -36,7 +36,7 @@ export async function audit(load: ChaosLoad, nodes: readonly ChaosNode[]): Promi
     const readShare = async (client: RkvClient) => {
       for (let key = keys.pop(); key !== undefined; key = keys.pop()) {
         report.keys++;
-        const mistake = (await readAtLast(load, client, key)) ?? (await replicaMistake(client, key));
+        const mistake = (await readAtLast(load, client, key)) ?? (await replicaViolation(client, key));
         if (mistake !== undefined) report.violations.push(`I41 ${mistake}`);
       }
     };
@@ -54,7 +54,7 @@ async function readAtLast(load: ChaosLoad, client: RkvClient, key: string): Prom
 }
 
 /** Returns undefined if all replicas have the same value. */
-async function replicaMistake(client: RkvClient, key: string): Promise<string | undefined> {
+async function replicaViolation(client: RkvClient, key: string): Promise<string | undefined> {
   let results: readonly QuorumVnodeAnswer[] = [];
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     // Ask only primaries. Otherwise a slow primary would be replaced by a fallback, which has no copy.

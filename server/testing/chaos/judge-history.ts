@@ -34,13 +34,13 @@ export async function judgeHistory(path: string): Promise<Verdict> {
 
 /** Returns the violations in one key's history, at most one of each kind. */
 export function judgeKey(operations: readonly HistoryOperation[]): string[] {
-  const violations = identityMistakes(operations);
+  const violations = identityViolations(operations);
   if (violations.length > 0) return violations;
   // A key gets only the guarantees of its weakest request.
   const weakest = promises.find((promised) =>
     operations.some(({ consistency }) => consistency === promised),
   )!;
-  violations.push(...newestWriteMistakes(operations, weakest));
+  violations.push(...newestWriteViolations(operations, weakest));
   const mistake = weakest === 'atomic' ? linearizabilityViolation(registerHistory(operations)) : undefined;
   if (mistake !== undefined) violations.push(`its requests are not linearizable: ${mistake}`);
   return violations;
@@ -51,12 +51,12 @@ export function judgeKey(operations: readonly HistoryOperation[]): string[] {
  * version. At any consistency level and under any fault, a read must not return a value that was never
  * written, a refused write, or a write that began after the read. Returns the first violation of each kind.
  */
-function identityMistakes(operations: readonly HistoryOperation[]): string[] {
+function identityViolations(operations: readonly HistoryOperation[]): string[] {
   const known = new KnownWrites(operations);
   const violations = new Map<string, string>();
   for (const operation of operations) {
     if (operation.kind !== 'get' || operation.outcome !== 'done') continue;
-    const mistake = known.mistakeOf(operation);
+    const mistake = known.findViolation(operation);
     if (mistake !== undefined && !violations.has(mistake[0])) violations.set(...mistake);
   }
   return [...known.violations, ...violations.values()];
@@ -102,10 +102,10 @@ class KnownWrites {
     this.#unknownDeletes.sort((a, b) => a - b);
   }
 
-  mistakeOf(read: HistoryRead): Mistake | undefined {
+  findViolation(read: HistoryRead): Mistake | undefined {
     const when = `a get by client ${read.client} at ${seconds(read.callUs)} saw`;
     if (typeof read.value !== 'string')
-      return typeof read.version === 'string' ? this.#deleteMistake(read, read.version, when) : undefined;
+      return typeof read.version === 'string' ? this.#deleteViolation(read, read.version, when) : undefined;
     const put = this.#puts.get(read.value);
     if (put === undefined) return ['phantom', `${when} ${JSON.stringify(read.value)}, which nobody wrote`];
     if (put.outcome === 'refused') return ['refused', `${when} ${describe(put)}, which was refused`];
@@ -113,7 +113,7 @@ class KnownWrites {
     return typeof read.version === 'string' ? this.#note(put, read.version) : undefined;
   }
 
-  #deleteMistake(read: HistoryRead, version: string, when: string): Mistake | undefined {
+  #deleteViolation(read: HistoryRead, version: string, when: string): Mistake | undefined {
     const write = this.#byVersion.get(version);
     if (write?.kind === 'put')
       return ['version', `${when} a delete with version ${version}, which is that of ${describe(write)}`];
@@ -170,7 +170,7 @@ interface Acknowledged {
  * version than any write acknowledged well before it, or it would be lost immediately. Returns the first
  * hidden write and the first stale get.
  */
-function newestWriteMistakes(operations: readonly HistoryOperation[], consistency: Promised): string[] {
+function newestWriteViolations(operations: readonly HistoryOperation[], consistency: Promised): string[] {
   const acknowledged: Acknowledged[] = [];
   for (const write of operations)
     if (write.kind !== 'get' && write.outcome === 'done' && write.version !== undefined)

@@ -170,7 +170,7 @@ async function loadEngine(file: string): Promise<Pick<RunSettings, 'storage' | '
     process.exit(exit.broken);
   };
   const createMemory = (partition: number, node: string) =>
-    new DefinedStorage(definition, { uid: storageUid(node, partition), onMistake: end, onFailed: end });
+    new DefinedStorage(definition, { uid: storageUid(node, partition), onProblem: end, onFailed: end });
   return { storage: 'memory', createMemory };
 }
 
