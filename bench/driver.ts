@@ -41,7 +41,7 @@ export type Outcome =
  * - A number is the store's revision at that moment, which every write must increase.
  * - Null means that the delete found nothing and changed nothing.
  */
-export type Deletion = string | number | null;
+type Deletion = string | number | null;
 
 /**
  * Generates the next key. It is a number for integer generators, and a Buffer for other generators or with

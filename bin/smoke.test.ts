@@ -67,6 +67,6 @@ test('rkv --help lists benchmark commands before server commands', async () => {
   const { code, stdout } = await runRkv(['--help']);
   expect(code).toBe(0);
   expect(stdout).toMatch(
-    /\nBenchmark commands:\n {2}rkv bench .*\n\nServer commands:\n {2}rkv server .*Options:/s,
+    /\n Benchmark commands\n {2}rkv bench .*\n\n Server commands\n {2}rkv server .*Options:/s,
   );
 });

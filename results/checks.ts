@@ -7,7 +7,18 @@ export const outcomeSchema = z.enum(['passed', 'failed', 'inconclusive']);
 export type CheckOutcome = z.infer<typeof outcomeSchema>;
 
 export const checkSchema = z.object({
-  kind: z.enum(['run', 'output', 'operations', 'verdict', 'guarantee', 'threshold', 'recovery', 'slo', 'comparison', 'history']),
+  kind: z.enum([
+    'run',
+    'output',
+    'operations',
+    'verdict',
+    'guarantee',
+    'threshold',
+    'recovery',
+    'slo',
+    'comparison',
+    'history',
+  ]),
   /** What was checked, such as `p99 < 5ms` or `no-lost-writes`. */
   name: z.string(),
   outcome: outcomeSchema,

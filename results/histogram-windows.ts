@@ -38,7 +38,11 @@ export async function readHistograms(path: string): Promise<Map<string, Histogra
     windows.set(label, found);
     const fromSeconds = Number(from);
     try {
-      found.push({ fromSeconds, toSeconds: fromSeconds + Number(length), counts: stepCounts(decodeFromCompressedBase64(encoded!, 32, false)) });
+      found.push({
+        fromSeconds,
+        toSeconds: fromSeconds + Number(length),
+        counts: stepCounts(decodeFromCompressedBase64(encoded!, 32, false)),
+      });
     } catch (error) {
       damaged = new RunFileError({ path, line: number }, 'its histogram cannot be decoded', error);
     }

@@ -78,9 +78,15 @@ describe('parseTable', () => {
   });
 
   it.each([
-    ['semicolons and decimal commas', 'elapsed;window;total;successful;failed\r\n5,000034;5,000034;12;10;2\r\n;;;;\r\n'],
+    [
+      'semicolons and decimal commas',
+      'elapsed;window;total;successful;failed\r\n5,000034;5,000034;12;10;2\r\n;;;;\r\n',
+    ],
     ['tabs', 'elapsed\t window\t total\t successful\t failed\n5.000034\t5.000034\t12\t10\t2\n'],
-    ['quotes and a sep line', 'sep=,\n"elapsed"," window"," total"," successful"," failed"\n"5.000034",5.000034,12,10,"2"'],
+    [
+      'quotes and a sep line',
+      'sep=,\n"elapsed"," window"," total"," successful"," failed"\n"5.000034",5.000034,12,10,"2"',
+    ],
   ])('reads a file that a spreadsheet saved with %s', (_, text) => {
     expect(parse(text)).toEqual([row]);
   });
@@ -190,8 +196,12 @@ describe('a table with quotes', () => {
 
   it('names the file and the line of an error', () => {
     expect(() => parseTable('a,b\n1,"2\n3,4\n', texts, 'x.csv')).toThrow('x.csv: line 2');
-    expect(() => parseTable('c,d\n', texts, 'x.csv')).toThrow('x.csv:1: expected the columns a, but the header is "c, d"');
-    expect(() => parseTable('a,b\n"1\n2",3\n4\n', texts, 'x.csv')).toThrow('x.csv:4: expected 2 columns, found 1');
+    expect(() => parseTable('c,d\n', texts, 'x.csv')).toThrow(
+      'x.csv:1: expected the columns a, but the header is "c, d"',
+    );
+    expect(() => parseTable('a,b\n"1\n2",3\n4\n', texts, 'x.csv')).toThrow(
+      'x.csv:4: expected 2 columns, found 1',
+    );
     const percentiles = 'operation,time,percentile,us,count\n"a,b",both,99.9,1200,999\n';
     expect(() => parseTable(percentiles, percentileTable, 'p.csv')).toThrow(
       'p.csv:2: "both" in column time is not one of response, service',

@@ -13,7 +13,10 @@ export class RunFileError extends RkvError {
   readonly line: number | undefined;
 
   constructor({ path, line }: { path: string; line?: number }, problem: string, cause?: unknown) {
-    super(`${line === undefined ? path : `${path}:${line}`}: ${problem}`, cause === undefined ? undefined : { cause });
+    super(
+      `${line === undefined ? path : `${path}:${line}`}: ${problem}`,
+      cause === undefined ? undefined : { cause },
+    );
     this.path = path;
     this.line = line;
   }
@@ -49,7 +52,13 @@ export function parseTable<Row>(text: string, table: Table<Row>, path: string, s
       const names = required.map(({ column }) => column.name);
       const problem = `expected the columns ${names.join(', ')}, but the header is "${cells.join(', ').slice(0, 200)}"`;
       defect = new RunFileError({ path, line: line() }, problem);
-      if (!columns.map(({ column }) => column.name).join().startsWith(cells.join())) throw defect;
+      if (
+        !columns
+          .map(({ column }) => column.name)
+          .join()
+          .startsWith(cells.join())
+      )
+        throw defect;
       return;
     }
     const row =
@@ -66,7 +75,8 @@ export function parseTable<Row>(text: string, table: Table<Row>, path: string, s
     if (defect !== undefined) throw defect;
     // The last line of a killed run may end inside a quoted field.
     const lastLine = text.slice(text.lastIndexOf('\n') + 1);
-    if (header === undefined || !lastLine.includes('"')) throw new RunFileError({ path }, error.message, error);
+    if (header === undefined || !lastLine.includes('"'))
+      throw new RunFileError({ path }, error.message, error);
     return parseTable(text.slice(0, -lastLine.length), table, path, skippedLines);
   }
   if (defect !== undefined && !isCutOff) throw defect;
@@ -82,7 +92,11 @@ function placeColumns<Row>(table: Table<Row>, header: readonly string[]): Placed
 }
 
 /** Returns the row, or an error message. */
-function rowOf(cells: readonly string[], columns: readonly PlacedColumn[], format: CsvFormat): object | string {
+function rowOf(
+  cells: readonly string[],
+  columns: readonly PlacedColumn[],
+  format: CsvFormat,
+): object | string {
   const row: Record<string, unknown> = {};
   for (const { field, column, index } of columns) {
     const value = index < 0 ? column.absent : parseCell(cells[index]!, column, format);

@@ -30,6 +30,8 @@ export async function readMachineCurves(path: string): Promise<MachineCurve[]> {
   return [...curves.values()].map(({ metric, source, bySecond }) => ({
     metric,
     source,
-    points: [...bySecond].map(([seconds, value]) => ({ seconds, value })).sort((a, b) => a.seconds - b.seconds),
+    points: [...bySecond]
+      .map(([seconds, value]) => ({ seconds, value }))
+      .sort((a, b) => a.seconds - b.seconds),
   }));
 }

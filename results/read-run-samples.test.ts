@@ -25,7 +25,13 @@ test('summarizes each second, and shows a stall as windows without operations', 
   const { rows, successesOnly } = await read(csv([...second(0), ...second(3)]));
   expect(successesOnly).toBe(true);
   expect(rows.map(({ n }) => n)).toEqual([1000, 0, 0, 1000]);
-  expect(rows[3]).toMatchObject({ elapsedSeconds: 4, windowSeconds: 1, minUs: 1, meanUs: 500.5, medianUs: 500 });
+  expect(rows[3]).toMatchObject({
+    elapsedSeconds: 4,
+    windowSeconds: 1,
+    minUs: 1,
+    meanUs: 500.5,
+    medianUs: 500,
+  });
   expect(rows[3]).toMatchObject({ p95Us: 950, p99Us: 990, p999Us: 999, maxUs: 1000 });
 });
 

@@ -39,7 +39,10 @@ export async function readSampleWindows(
   run: SampledRun | undefined,
 ): Promise<{ rows: LatencyRow[]; isOfRun: boolean }> {
   if ((await stat(path)).size > fileBytesMax)
-    throw new RunFileError({ path }, 'the file is larger than 1 GiB; draw from the _latencies.csv file instead');
+    throw new RunFileError(
+      { path },
+      'the file is larger than 1 GiB; draw from the _latencies.csv file instead',
+    );
   const windows = new Map<number, Window>();
   let origin: { ms: number; isOfRun: boolean } | undefined;
   let [firstMs, lastMs] = [Number.POSITIVE_INFINITY, 0];
@@ -57,7 +60,10 @@ export async function readSampleWindows(
       lastMs = Math.max(lastMs, offsetMs + 1);
     }
   if (lastMs - Math.min(0, firstMs) > durationDaysMax * 86_400_000)
-    throw new RunFileError({ path }, `the timestamps span more than ${durationDaysMax} days; they must be in milliseconds`);
+    throw new RunFileError(
+      { path },
+      `the timestamps span more than ${durationDaysMax} days; they must be in milliseconds`,
+    );
   const isOfRun = origin?.isOfRun ?? run !== undefined;
   const range = { fromMs: Math.min(0, firstMs), toMs: Math.max(lastMs, isOfRun ? run!.durationMs : 0) };
   return { rows: rowsOf(windows, range), isOfRun };
@@ -73,22 +79,29 @@ export function sampledRun({ run, config, unwritten = [] }: Results, fileName: s
 function originOf(timestampMs: number, run: SampledRun | undefined): { ms: number; isOfRun: boolean } {
   const slackMs = 60_000;
   const isOfRun =
-    run !== undefined && timestampMs > run.startMs - windowMs && timestampMs < run.startMs + run.durationMs + slackMs;
+    run !== undefined &&
+    timestampMs > run.startMs - windowMs &&
+    timestampMs < run.startMs + run.durationMs + slackMs;
   return { ms: isOfRun ? run.startMs : timestampMs, isOfRun };
 }
 
 /** A partial window at either end joins its neighbour if it is short, because its rate would be mostly noise. */
-function rowsOf(windows: ReadonlyMap<number, Window>, { fromMs, toMs }: { fromMs: number; toMs: number }): LatencyRow[] {
+function rowsOf(
+  windows: ReadonlyMap<number, Window>,
+  { fromMs, toMs }: { fromMs: number; toMs: number },
+): LatencyRow[] {
   if (toMs === 0) return [];
   const edges = [fromMs];
-  for (let ms = Math.ceil(fromMs / windowMs + 0.5) * windowMs; ms <= toMs - windowMs / 2; ms += windowMs) edges.push(ms);
+  for (let ms = Math.ceil(fromMs / windowMs + 0.5) * windowMs; ms <= toMs - windowMs / 2; ms += windowMs)
+    edges.push(ms);
   return edges.map((startMs, row) => {
     const endMs = edges[row + 1] ?? toMs;
     const parts: Window[] = [];
     for (let index = Math.floor(startMs / windowMs); index * windowMs < endMs; index++)
       parts.push(windows.get(index) ?? { units: 0, latenciesUs: [] });
     const sorted = Float64Array.from(parts.flatMap(({ latenciesUs }) => latenciesUs)).sort();
-    const quantile = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length - 1e-9) - 1)] ?? 0;
+    const quantile = (share: number): number =>
+      sorted[Math.max(0, Math.ceil(share * sorted.length - 1e-9) - 1)] ?? 0;
     return {
       elapsedSeconds: (endMs - fromMs) / 1000,
       windowSeconds: (endMs - startMs) / 1000,
@@ -118,7 +131,9 @@ async function* sampleChunks(path: string): AsyncGenerator<SampleRow[]> {
 
 /** Returns the text up to the end of the header line. Excel may put a `sep=` line before it. */
 function headerOf(text: string): string | undefined {
-  return /^(?:sep=.*)?\s*(?=.*\btimestamp\b)(?=.*\bmicroseconds\b).*(?:\r\n?|\n)?/i.exec(text.slice(0, 1000))?.[0];
+  return /^(?:sep=.*)?\s*(?=.*\btimestamp\b)(?=.*\bmicroseconds\b).*(?:\r\n?|\n)?/i.exec(
+    text.slice(0, 1000),
+  )?.[0];
 }
 
 /** Yields the file in pieces that end at line breaks. */

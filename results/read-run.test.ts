@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readRun, readOperationTables } from './read-run.js';
+import { readOperationTables, readRun } from './read-run.js';
 import { type Results, resultsSchema } from './schema.js';
 
 let directory: string;
@@ -119,16 +119,12 @@ describe('readRun', () => {
   });
 
   it('says that a folder without summary.csv is not a run folder', async () => {
-    await expect(readRun(directory)).rejects.toThrow(
-      `${directory}: not a run folder: it has no summary.csv`,
-    );
+    await expect(readRun(directory)).rejects.toThrow(`${directory}: not a run folder: it has no summary.csv`);
   });
 
   it('reports a missing folder', async () => {
     const path = join(directory, 'nowhere');
-    await expect(readRun(path)).rejects.toThrow(
-      `${path}: no such file or folder; expected a run folder`,
-    );
+    await expect(readRun(path)).rejects.toThrow(`${path}: no such file or folder; expected a run folder`);
   });
 
   it('names the invalid key in results.json', async () => {

@@ -2,7 +2,7 @@
 // RunFileError.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import * as z from 'zod';
+import type * as z from 'zod';
 import { toDotPath } from 'zod/v4/core';
 import { decodeText, TextEncodingError } from '../platform/decode-text.js';
 import { reasonOf } from '../platform/rkv-error.js';
@@ -104,7 +104,9 @@ export async function readOperationTables(csvPath: string): Promise<OperationTab
   const samples = (await isSampleFile(csvPath).catch(() => false))
     ? await readSampleWindows(csvPath, results === null ? undefined : sampledRun(results, name))
     : undefined;
-  const own = samples ? { rows: samples.rows, successesOnly: true as const } : { rows: await readLatencies(csvPath) };
+  const own = samples
+    ? { rows: samples.rows, successesOnly: true as const }
+    : { rows: await readLatencies(csvPath) };
   if (samples?.isOfRun === false) return { ...own, results: null };
   const service = name.endsWith(latenciesSuffix)
     ? await folder.read(name.replace(latenciesSuffix, serviceSuffix), readLatencies)

@@ -1,8 +1,9 @@
 // The schema of results.json, which holds a run's identity, configuration, checks and overall statistics. The
 // CSV tables are defined in tables.ts. An optional field is absent if it does not apply to the run, or if an
 // older version wrote the file.
-import { conclusionSchema, outcomeSchema } from './checks.js';
+
 import * as z from 'zod';
+import { conclusionSchema, outcomeSchema } from './checks.js';
 import { failureClasses } from './tables.js';
 
 /** Latencies of one operation in the measured phase, in milliseconds. */
@@ -286,9 +287,15 @@ const verificationSchema = z.object({
    * The final reads, one for each checked key that had an acknowledged write or an earlier value. `skipped`
    * says why none were made.
    */
-  audit: z.object({ keys: z.number().int(), unread: z.number().int(), skipped: z.string().nullable(),
-  /** Why some keys stayed unread. */
-  problem: z.string().optional() }),
+  audit: z.object({
+    keys: z.number().int(),
+    unread: z.number().int(),
+    skipped: z.string().nullable(),
+    /** Set if the driver discards its records when it closes, so that final reads are impossible. */
+    unsupported: z.literal(true).optional(),
+    /** Why some keys stayed unread. */
+    problem: z.string().optional(),
+  }),
   /** Counts of the reads that could have revealed a violation, and of the keys that could not be judged. */
   evidence: z
     .object({

@@ -71,7 +71,8 @@ export function shownMetrics({ cells, mainMetric }: Pick<Sweep, 'cells' | 'mainM
 
 /** Returns the sweep's name, or a title such as `redis vs. valkey by workers`. */
 export function sweepTitle({ name, stores, parameters }: MeasuredSweep): string {
-  const labels = stores.length > 4 ? counted(stores.length, 'store') : stores.map(({ label }) => label).join(' vs. ');
+  const labels =
+    stores.length > 4 ? counted(stores.length, 'store') : stores.map(({ label }) => label).join(' vs. ');
   const varied = listed(parameters.map((one) => one.name));
   return name ?? (varied === '' ? labels : `${labels} by ${varied}`);
 }
@@ -84,13 +85,18 @@ export function cellName(
   return parameters.length === 0 ? store : `${store} at ${pointName({ parameters, points }, point)}`;
 }
 
-export function pointName({ parameters, points }: Pick<Sweep, 'parameters' | 'points'>, point: number): string {
+export function pointName(
+  { parameters, points }: Pick<Sweep, 'parameters' | 'points'>,
+  point: number,
+): string {
   return parameters.map(({ name }, i) => `${name}=${points[point]?.[i]}`).join(', ');
 }
 
 /** Joins words as in `a, b and c`. */
 export function listed(words: readonly string[], conjunction = 'and'): string {
-  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
+  return words.length < 2
+    ? words.join('')
+    : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
 }
 
 /** A store leads if it is significantly better than every other store of the sweep. */
@@ -115,7 +121,9 @@ export function sweepTable(sweep: Sweep): string[][] {
   const { parameters, points, cells, rankings, stores, mainMetric } = sweep;
   const metrics = shownMetrics(sweep);
   const leaders = new Map(
-    rankings.filter((one) => isLead(one, stores.length)).map((one) => [`${one.point} ${one.metric}`, one.best]),
+    rankings
+      .filter((one) => isLead(one, stores.length))
+      .map((one) => [`${one.point} ${one.metric}`, one.best]),
   );
   const valueText = ({ point, store, estimates }: SweepCell, metric: SweepMetric): string => {
     const estimate = estimates[metric];
@@ -145,7 +153,8 @@ export function sweepTable(sweep: Sweep): string[][] {
 
 function marginText(estimate: Estimate | undefined): string {
   if (estimate?.high == null || estimate.value === 0) return '–';
-  const margin = Math.max(estimate.high - estimate.value, estimate.value - (estimate.low ?? 0)) / estimate.value;
+  const margin =
+    Math.max(estimate.high - estimate.value, estimate.value - (estimate.low ?? 0)) / estimate.value;
   return margin > 1 ? '>100%' : percent(Number(margin.toFixed(3)));
 }
 

@@ -195,7 +195,8 @@ function number<Name extends string>(
   name: Name,
   options: { absent?: number } = {},
 ): NamedColumn<Name, number> {
-  const parse = (field: string) => (numberPattern.test(field) && Number.isFinite(Number(field)) ? Number(field) : undefined);
+  const parse = (field: string) =>
+    numberPattern.test(field) && Number.isFinite(Number(field)) ? Number(field) : undefined;
   return { name, parse, expected: 'a number such as 12 or 0.5', isNumeric: true, ...options };
 }
 

@@ -1,7 +1,7 @@
 // User-defined rules for how a reply is counted, such as `{ http_409: 'ok', missing: 'failed' }`.
 
 export const outcomeKinds = ['ok', 'missing', 'failed'] as const;
-export type OutcomeKind = (typeof outcomeKinds)[number];
+type OutcomeKind = (typeof outcomeKinds)[number];
 
 /**
  * Maps a reply to its outcome. A reply is an error code as shown in reports, `missing`, or `zero` for Redis'

@@ -1,4 +1,3 @@
 /** Compares runs: effects with confidence intervals, a stated false positive rate, and one conclusion. */
 export { compareFolders } from './compare-folders.js';
 export type { Comparison } from './comparison.js';
-export { comparisonText } from './comparison-text.js';

@@ -8,7 +8,7 @@ import { moduleExtensions } from './import-user-module.js';
 import { driverOfUrl, isStoreUrl, redactStoreUrl } from './store-url.js';
 
 /** The built-in kinds, each with its driver and the file names of its programs. */
-export const storeKinds = {
+const storeKinds = {
   redis: { driver: 'redis', programs: /redis|keydb/i },
   valkey: { driver: 'redis', programs: /valkey/i },
   memcached: { driver: 'memcached', programs: /memcached/i },

@@ -179,7 +179,7 @@ const latencies = ['mean', 'min', 'p50', 'p95', 'p99', 'max'] as const;
 const cellWidth = 9;
 
 /** Prints a row as each test ends, and the shared warnings below the table. */
-export class TestTable {
+class TestTable {
   readonly #width: number;
   #hasHeading = false;
   /** Tests whose verdict is not VALID, grouped by their first reason. */

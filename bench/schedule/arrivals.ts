@@ -21,7 +21,7 @@ export interface Arrivals {
  */
 export const arrivalModels = ['constant', 'poisson', 'uniform'] as const;
 
-export type ArrivalModel = (typeof arrivalModels)[number];
+type ArrivalModel = (typeof arrivalModels)[number];
 
 /**
  * What happens to an operation that is due while every worker is busy.
@@ -31,7 +31,7 @@ export type ArrivalModel = (typeof arrivalModels)[number];
  */
 export const limitPolicies = ['queue', 'drop', 'skip-late'] as const;
 
-export type LimitPolicy = (typeof limitPolicies)[number];
+type LimitPolicy = (typeof limitPolicies)[number];
 
 /** The schedule of an open loop, as plain data. */
 export interface OpenSchedule {

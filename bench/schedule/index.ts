@@ -2,10 +2,8 @@ import type { OpenSchedule } from './arrivals.js';
 import type { ThinkTime } from './closed-loop.js';
 
 export {
-  type ArrivalModel,
   type ArrivalSource,
   arrivalModels,
-  type LimitPolicy,
   limitPolicies,
   type OpenSchedule,
 } from './arrivals.js';
@@ -13,7 +11,6 @@ export { ClosedLoopDispatch, type ThinkTime } from './closed-loop.js';
 export type { Dispatch, DispatchCounts } from './dispatch.js';
 export { OpenLoopDispatch, PerWorkerDispatch } from './open-loop.js';
 export {
-  arrivalsOf,
   endRate,
   isConstant,
   type RateProfile,

@@ -1,5 +1,5 @@
 /** Latency statistics, metrics, thresholds and significance tests. */
-export { type ChangePoint, changePoints } from './change-points.js';
+export { changePoints } from './change-points.js';
 export { inclusiveLatencies } from './inclusive-latencies.js';
 export {
   LatencyHistogram,
@@ -8,8 +8,6 @@ export {
   latencyRow,
   latencyStatistics,
   percentileSpectrum,
-  type SpectrumStep,
-  trackableUsMax,
 } from './latency-histogram.js';
 export {
   formatMetric,
@@ -25,13 +23,11 @@ export {
   differenceInterval,
   holm,
   type Interval,
-  mannKendall,
   mean,
   meanInterval,
   relabelP,
   signFlipP,
   studentQuantile,
-  type TrendTest,
 } from './significance.js';
 export { type Silence, SilenceWatch } from './silences.js';
 export { hasSettled, settlingWindows, steadyStateOf, type WindowSample, windowsMin } from './steady-state.js';

@@ -1,1 +1,1 @@
-export { parseStoreSpec, type StoreSpec } from '../config/plan-store.js';
+export { parseStoreSpec } from '../config/plan-store.js';

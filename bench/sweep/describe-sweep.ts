@@ -3,19 +3,19 @@ import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { describeMode, describePhases, describeWorkers } from '../config/describe-load.js';
-import { withoutPasswordsOf } from '../config/store-url.js';
+import { redactUrlsIn } from '../config/store-url.js';
 import { formatBytes } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
-import { commandWithoutSecrets, textWithoutSecrets } from '../output/index.js';
+import { redactCommand, redactText } from '../output/index.js';
 
 export function redacted(text: string): string {
-  return textWithoutSecrets(withoutPasswordsOf(text.split(/[\s,;]/), text));
+  return redactText(redactUrlsIn(text.split(/[\s,;]/), text));
 }
 
 /** Returns the command that repeats the sweep from the start, quoted for a POSIX shell. */
 export function commandLine(words: readonly string[]): string {
   const fresh = words.filter((word, i) => !/^--resume(?:=|$)/.test(word) && words[i - 1] !== '--resume');
-  const quoted = commandWithoutSecrets(fresh)
+  const quoted = redactCommand(fresh)
     .map(redacted)
     .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`));
   return ['rkv', ...quoted].join(' ');

@@ -1,5 +1,5 @@
 /** Verification: self-identifying values, the history of reads and writes, and the checks on it. */
-export { type CheckOptions, checkHistory } from './check-history.js';
+export { checkHistory } from './check-history.js';
 export { checkRegister } from './check-register.js';
 export { gapsIn, guaranteeChecks } from './guarantee-checks.js';
 export {
@@ -23,7 +23,6 @@ export {
 export { clientName, corruptReadProof } from './proof.js';
 export { type RegisterOperation, searchStepsMax } from './search-order.js';
 export {
-  type Checksum,
   hashKey,
   headerBytes,
   KeyNames,
@@ -33,13 +32,11 @@ export {
   type ValueScope,
 } from './value-codec.js';
 export {
-  type CheckedHistory,
   type Expectation,
   expectations,
   type Staleness,
   type Violation,
   type ViolationKind,
   ViolationList,
-  violationKinds,
   violationsOf,
 } from './verification.js';

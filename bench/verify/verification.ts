@@ -13,7 +13,7 @@ import type { ProofBody } from './proof.js';
  *   deleted. The value was lost, expired or evicted: the run cannot distinguish these, since it did not write the
  *   value.
  */
-export const violationKinds = [
+const violationKinds = [
   'phantom',
   'corrupt',
   'read-your-writes',

@@ -147,7 +147,7 @@ export interface PageComparison {
   readonly note: string;
 }
 
-export interface ComparedRun {
+interface ComparedRun {
   /** The name that the headline and the warnings use for this run. */
   readonly label: string;
   /** The settings that differ from the baseline's. */
@@ -172,7 +172,7 @@ export type PageUpdate =
   | { readonly kind: 'change'; readonly change: Partial<PageRun> };
 
 /** Beyond these limits, the page drops old windows and log lines, and merges heat map columns. */
-export const windowsMax = 20_000;
+const windowsMax = 20_000;
 export const heatColumnsMax = 3600;
 const logLinesMax = 500;
 

@@ -60,6 +60,6 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-export function escaped(text: string): string {
+function escaped(text: string): string {
   return printable(text.replaceAll('\n', ' ')).replace(/[&<>"']/g, (character) => entities[character]!);
 }

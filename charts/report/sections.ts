@@ -278,7 +278,7 @@ export function machineSection({ machine, versions, target, generator, run }: Re
   );
 }
 
-export function formatMs(ms: number): string {
+function formatMs(ms: number): string {
   return formatLatency(ms * 1000);
 }
 

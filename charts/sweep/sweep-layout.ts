@@ -2,7 +2,7 @@
 import type { Sweep, SweepCell } from '../../results/sweep.js';
 import { runColors } from '../theme.js';
 
-export interface SweepSeries {
+interface SweepSeries {
   readonly name: string;
   readonly color: string;
   /** `step` is the index of the cell's value on the horizontal axis. */

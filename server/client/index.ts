@@ -3,9 +3,6 @@ export { ErrorReply, type Reply, ReplyParser } from './reply-parser.js';
 export {
   type ClientOptions,
   type ClientTls,
-  type Login,
-  type QuorumAnswer,
-  type QuorumOptions,
   type QuorumVnodeAnswer,
   RkvClient,
   type VnodeAnswer,

@@ -14,7 +14,7 @@ interface TrackedKey {
 }
 
 /** Enough for about 200,000 short keys. A larger table uses more memory but invalidates fewer keys early. */
-export const trackedBytesMaxDefault = 64 * 1024 * 1024;
+const trackedBytesMaxDefault = 64 * 1024 * 1024;
 
 /** Estimated overhead per key and per reader, roughly measured and rounded up. */
 const keyBytes = 256;

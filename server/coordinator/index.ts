@@ -4,7 +4,7 @@
  */
 
 export { type ConditionalUpdate, type UpdateOutcome, updateOf } from './conditional-update.js';
-export { Coordinator, type CoordinatorOptions } from './coordinator.js';
+export { Coordinator } from './coordinator.js';
 export { FullDisks } from './full-disks.js';
 export { readFloat } from './long-double.js';
 export {
@@ -12,23 +12,20 @@ export {
   cappedQuorum,
   consistencies,
   consistencyDefault,
-  distinctOwners,
   isConsistency,
   type Quorum,
   type QuorumOutcome,
   type QuorumParameters,
-  type QuorumReason,
   type QuorumResult,
   quorumDefault,
   quorumProblem,
   replicasMax,
 } from './quorum.js';
-export { type ReadRepairLimits, readRepairLimitsDefault } from './read-repair.js';
+export { readRepairLimitsDefault } from './read-repair.js';
 export { majority, type ReplicaMessages, type Vote } from './replica-round.js';
-export type { FailureCode, RequestFailure } from './request-failure.js';
+export type { FailureCode } from './request-failure.js';
 export {
   immediateTicket,
-  type OutcomeKind,
   type ReplyReceiver,
   type RequestOrigin,
   RequestOutcome,
@@ -44,6 +41,5 @@ export {
   notIntegerText,
   overwriteOperand,
   readInteger,
-  type ValueChange,
   valueTooLargeText,
 } from './value-change.js';

@@ -16,7 +16,7 @@ export const entryFailed = 2;
 /** The vnode failed, and a write definitely changed nothing there. */
 export const entryRefused = 3;
 /** A fallback has replied to a get while a primary is still pending; see `countWaiting`. */
-export const entryWaiting = 4;
+const entryWaiting = 4;
 
 /** The possible states of a get's best reply so far, from worst to best. */
 export const bestNone = 0;

@@ -26,7 +26,7 @@ export type GossipReply =
   | { readonly kind: 'delta'; readonly delta: ClusterDelta; readonly digest: ClusterDigest }
   | { readonly kind: 'refused'; readonly code: GossipRefusal };
 
-export type GossipRefusal = 'other-cluster' | 'other-hash-version' | 'not-a-member';
+type GossipRefusal = 'other-cluster' | 'other-hash-version' | 'not-a-member';
 
 export const digestOf = memoize((state: ClusterState): ClusterDigest => {
   const { clusterId, hashVersion } = state;

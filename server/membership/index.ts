@@ -1,17 +1,15 @@
 /** Membership: members, partition owners, gossip, claim, staging, plan and commit. This code does no I/O. */
-export { type ClaimOptions, claim, joinMovesMax, unowned } from './claim.js';
-export { completeTransition, isAtRest, type MembershipView, tick } from './claimant.js';
+
+export { completeTransition, isAtRest, tick } from './claimant.js';
 export {
-  type ClusterDelta,
   coreDigest,
   decodeDelta,
   decodeState,
   encodeDelta,
   encodeState,
-  type PartName,
   partNames,
 } from './cluster-encoding.js';
-export { canMerge, mergeStates } from './cluster-merge.js';
+
 export {
   addressOf,
   addressText,
@@ -25,17 +23,13 @@ export {
   isAlone,
   isComplete,
   type MemberAddress,
-  type MemberEntry,
   type MemberStatus,
   MembershipError,
-  type MembershipErrorCode,
   mayServe,
   membersWith,
   parseAddress,
-  type Resize,
   ringEpoch,
   ringOf,
-  type StagedAction,
   servedRing,
   shownStatus,
   type Transition,
@@ -44,13 +38,10 @@ export {
   withMember,
 } from './cluster-state.js';
 export {
-  type ClusterDigest,
   decodeDigest,
   deltaOf,
   digestOf,
   encodeDigest,
-  type GossipRefusal,
-  type GossipReply,
   isSameCluster,
   isSameState,
   mergeDelta,
@@ -64,7 +55,6 @@ export {
   downText,
   joinCancelledText,
   joinedText,
-  listsWithRepeatedNodes,
   memberStatusText,
   noLinkYetText,
   planText,
@@ -76,30 +66,23 @@ export {
 } from './operator-text.js';
 export {
   type ClusterPlan,
-  type CommitResult,
   commitPlan,
-  type Moves,
   type PlannedTransition,
   type PlanResult,
   planChanges,
 } from './plan.js';
-export { abortResize, isFilledFrom } from './resize.js';
+export { abortResize } from './resize.js';
 export { type RingDisk, RingFiles } from './ring-file.js';
 export {
   isRingReady,
   isSeenByOthers,
-  noteSeen,
-  type RingReadiness,
   ringReadiness,
-  unseenBy,
 } from './ring-ready.js';
 export {
   clearStaged,
   joinCluster,
   markDown,
   type StageableAction,
-  type StagingRefusal,
-  type StagingResult,
   stageChange,
   stagedChanges,
   stagedJoins,

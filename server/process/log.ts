@@ -3,10 +3,10 @@ import { format as formatArguments } from 'node:util';
 import type { LogEvent } from '../environment.js';
 
 export const logLevels = ['debug', 'info', 'warn', 'error'] as const;
-export type LogLevel = (typeof logLevels)[number];
+type LogLevel = (typeof logLevels)[number];
 
 export const logFormats = ['json', 'text'] as const;
-export type LogFormat = (typeof logFormats)[number];
+type LogFormat = (typeof logFormats)[number];
 
 export interface LogOptions {
   /** The lowest level to write. Defaults to info. */

@@ -49,7 +49,7 @@ const commandLimitsBeforeLogin = { argumentsMax: 10, argumentBytesMax: 16 * 1024
  */
 export const readCommand = 1;
 export const readTooLong = 2;
-export const readNothing = 0;
+const readNothing = 0;
 export const readError = -1;
 
 /**

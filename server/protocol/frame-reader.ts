@@ -16,7 +16,7 @@ import {
  * input.
  */
 export const frameFound = 1;
-export const frameIncomplete = 0;
+const frameIncomplete = 0;
 export const frameBad = -1;
 
 /**

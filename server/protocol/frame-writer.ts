@@ -320,4 +320,4 @@ function expiryBytesOf({ expiresMs }: RecordView): number {
 const nothing = Buffer.alloc(0);
 
 /** The reference for messages that need no reply. */
-export const noRequest: RequestRef = { slot: 0xffffffff, generation: 0 };
+const noRequest: RequestRef = { slot: 0xffffffff, generation: 0 };

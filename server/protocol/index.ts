@@ -3,19 +3,15 @@ export {
   type CommandLimits,
   CommandReader,
   commandLimitsDefault,
-  type HeldCommand,
   readCommand,
   readError,
-  readNothing,
   readTooLong,
 } from './command-reader.js';
-export { FrameReader, frameBad, frameFound, frameIncomplete } from './frame-reader.js';
+export { FrameReader, frameBad, frameFound } from './frame-reader.js';
 export {
   type Checksum,
   FrameWriter,
-  frameBodyBytesMax,
   frameHeaderBytes,
-  noRequest,
   type RequestRef,
 } from './frame-writer.js';
 export {
@@ -40,7 +36,6 @@ export {
   malformed,
   messageKind,
   RangeFields,
-  textBytesMax,
 } from './link-message.js';
 export { ReplyWriter } from './reply-writer.js';
 export { unknownWord, WordTable } from './word-table.js';

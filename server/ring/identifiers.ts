@@ -120,7 +120,7 @@ export function partitionText(id: number): string {
  */
 export type NodeName = string & { readonly brand: 'NodeName' };
 
-export const nodeNameLengthMax = 255;
+const nodeNameLengthMax = 255;
 
 const pattern = /^[A-Za-z0-9_][A-Za-z0-9_.-]*@[A-Za-z0-9_.:[\]-]+$/;
 

@@ -24,7 +24,7 @@ export interface Ring {
 }
 
 /** The maximum cluster size, which is one member per partition of the largest ring. */
-export const membersMax = 1024;
+const membersMax = 1024;
 
 /** Creates a cluster's first ring, with striped owners. Throws a RingError if an option is invalid. */
 export function createRing(options: {

@@ -1,7 +1,7 @@
 /** Record storage: the engine contract, the in-memory engine, versions and the clock that issues them. */
-export { HybridClock, type HybridClockOptions, maxSkewMsDefault } from './hybrid-clock.js';
-export type { HashSeed } from './key-table.js';
-export { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js';
+export { HybridClock, maxSkewMsDefault } from './hybrid-clock.js';
+
+export { MemoryStorage } from './memory-storage.js';
 export { copyOfRecord, copyWithoutValue, isAlive, recordOf } from './record.js';
 export {
   applyNewer,
@@ -9,7 +9,6 @@ export {
   getIntact,
   type NodeStore,
   type RecordView,
-  type RecordWatcher,
   type Storage,
   StorageError,
   type StorageErrorCode,

@@ -26,7 +26,7 @@ export interface AckGateLimits {
   readonly heldBytesMax: number;
 }
 
-export const ackGateLimitsDefault: AckGateLimits = {
+const ackGateLimitsDefault: AckGateLimits = {
   heldRepliesMax: 64 * 1024,
   heldBytesMax: 64 * 1024 * 1024,
 };

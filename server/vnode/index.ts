@@ -2,10 +2,10 @@
  * Virtual nodes (the partitions on one node), their Merkle trees, and the gate that holds replies until they
  * are durable.
  */
-export { AckGate, type AckGateLimits, ackGateLimitsDefault, type GatedReplies } from './ack-gate.js';
+export { AckGate, type GatedReplies } from './ack-gate.js';
 export { leafOf, leavesOfTree, MerkleTree } from './merkle-tree.js';
-export { ReplicaBackfill, type ReplicaBackfillOptions } from './replica-backfill.js';
-export { ResizeMapping, RetiredVnodes, type RetiredVnodesOptions } from './retired-vnodes.js';
+export { ReplicaBackfill } from './replica-backfill.js';
+export { ResizeMapping, RetiredVnodes } from './retired-vnodes.js';
 export {
   applied,
   appliedExisted,
@@ -27,4 +27,4 @@ export {
   type VnodeResult,
   writeCallReply,
 } from './vnode-commands.js';
-export { NodeVnodes, type NodeVnodesOptions, VnodeTable, type VnodeTableOptions } from './vnode-table.js';
+export { NodeVnodes, type NodeVnodesOptions, VnodeTable } from './vnode-table.js';

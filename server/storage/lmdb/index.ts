@@ -4,10 +4,6 @@ export {
   batchWindowMsDefault,
   type Durability,
   type DurableStore,
-  type DurableStoreLimits,
   type DurableStoreOptions,
   durabilityOf,
-  durableStoreLimits,
-  type RecoveryReport,
-  type StoreIdentity,
 } from './store-options.js';
