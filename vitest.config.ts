@@ -11,7 +11,7 @@ const endToEnd = [`${folders}/**/*.e2e.test.ts`];
 const simulation = ['server/testing/simulation/**/*.test.ts', 'server/coordinator/small-integers.test.ts'];
 
 const shared = {
-  setupFiles: ['./.ci/fixed-seed.ts'],
+  setupFiles: ['./.ci/fixed-seed.ts', './.ci/kill-leftovers.ts'],
   // A larger young generation and less inlining (see platform/v8-flags.ts) save a third of the CPU time of simulations
   // and a tenth of that of unit tests.
   execArgv: ['--min-semi-space-size=16', '--max-inlined-bytecode-size-cumulative=300'],

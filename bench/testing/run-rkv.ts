@@ -15,6 +15,13 @@ interface EndedRun {
   stderr: string;
 }
 
+const running = new Set<ChildProcess>();
+
+/** Kills every process from `startRkv` that is still running, such as one whose test failed before stopping it. */
+export function killLeftovers(): void {
+  for (const child of running) child.kill('SIGKILL');
+}
+
 export interface StartedRun {
   child: ChildProcess;
   /** Returns the output so far. */
@@ -31,6 +38,8 @@ export function startRkv(args: readonly string[], cwd?: string, env: NodeJS.Proc
     // Piped output must have no colors, even when CI is set.
     env: { ...process.env, CI: 'true', FORCE_COLOR: undefined, NO_COLOR: undefined, ...env },
   });
+  running.add(child);
+  child.once('exit', () => running.delete(child));
   let stdout = '';
   let stderr = '';
   child.stdout.on('data', (chunk) => {
