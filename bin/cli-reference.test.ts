@@ -14,11 +14,13 @@ interface Declared {
 const escaped = (text: string) =>
   text.replaceAll('$0', 'rkv').replace(/[|<*]/g, '\\$&').replaceAll('\n', ' ');
 
-function flagText({ describe, description, choices, default: value }: Options): string {
+function flagText(options: Options): string {
+  const { describe, description, choices } = options;
+  const value = options.defaultDescription ?? options.default;
   const text = describe ?? description ?? '';
   const hasDefault = ['string', 'number'].includes(typeof value) && !/default/.test(text);
   return escaped(
-    `${text}${choices ? ` (${choices.join(', ')})` : ''}${hasDefault ? ` (default ${value})` : ''}`,
+    `${text}${choices ? ` (${choices.join(', ')})` : ''}${hasDefault ? ` (default ${value})` : ''}`.trim(),
   );
 }
 
@@ -54,6 +56,8 @@ async function sectionsOf(
   parent: string,
   shared: Map<string, string>,
 ): Promise<string[]> {
+  // Hidden aliases have no description.
+  if (module.describe === false) return [];
   const usage = `${parent} ${[module.command].flat()[0]}`;
   const { flags, subcommands, examples, notes } = await declarationsOf(module);
   const same = [...flags].filter(([name, text]) => shared.get(name) === text).map(([name]) => name);
@@ -61,7 +65,7 @@ async function sectionsOf(
   if (usage === 'rkv bench run') for (const [name, text] of flags) shared.set(name, text);
   const sections = [
     `### \`${usage}\``,
-    escaped(`${module.describe}.`),
+    escaped(`${module.describe}.`.replace(/^./, (first) => first.toUpperCase())),
     ...(own.length > 0
       ? [
           [

@@ -79,7 +79,7 @@ describe('a number in a cell', () => {
     ['x', points, /^"x" is not a number$/],
     ['', points, /^"" is not a number$/],
     ['1,5', points, /^"1,5" is not a number; write 1\.5$/],
-    ['1.234', commas, /^"1\.234" may be 1234 or 1,234,/],
+    ['1.234', commas, /^"1\.234" is ambiguous.* write 1234 or 1,234$/],
     ['1,2,3', commas, /^"1,2,3" is not a number$/],
   ])('%j is rejected', (cell, format, message) => {
     expect(() => numberIn(cell, format)).toThrow(message);

@@ -70,7 +70,7 @@ function formatOf(text: string): CsvFormat {
 export function numberIn(cell: string, { hasDecimalCommas }: CsvFormat, what = 'a number'): number {
   if (hasDecimalCommas && /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(cell))
     throw new CsvError(
-      `"${cell}" may be ${cell.replace('.', '')} or ${cell.replace('.', ',')}, as other numbers have decimal commas; write one of these`,
+      `"${cell}" is ambiguous, because other numbers in the file have decimal commas; write ${cell.replace('.', '')} or ${cell.replace('.', ',')}`,
     );
   const value = readNumber(hasDecimalCommas ? withPoint(cell) : cell);
   if (value !== undefined) return value;

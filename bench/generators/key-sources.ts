@@ -202,7 +202,7 @@ export const valgen: KeyGeneratorDefinition = {
     const source = given.values('of');
     if (source.sizeBytesMax > keyBytesLimit) {
       throw new GeneratorError(
-        `valgen: its values have up to ${source.sizeBytesMax} bytes, but a key has at most ${keyBytesLimit}`,
+        `valgen uses values as keys, and these have up to ${source.sizeBytesMax} bytes; the limit for a key is ${keyBytesLimit}`,
       );
     }
     return {

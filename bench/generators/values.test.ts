@@ -155,7 +155,7 @@ describe('sizes', () => {
     ['1 x', /the file h, line 1: "x" is not a number/],
     ['size,weight\n\n5,1\n7\n', /the file h, line 4: a size or its weight is missing/],
     ['5,1,5\n', /line 1: expected 2 columns, found 3/],
-    ['size;weight\n5;1.000\n6;0,5\n', /line 2: "1.000" may be 1000 or 1,000/],
+    ['size;weight\n5;1.000\n6;0,5\n', /line 2: "1.000" is ambiguous.* write 1000 or 1,000/],
     ['5 -1', /a weight must be a number of at least 0/],
     ['1.5 1', /a size must be a whole number/],
     ['5 0', /all weights are zero/],

@@ -17,7 +17,7 @@ const linesAtOnce = 4096;
 
 export const traceCommand: CommandModule<object, TraceArguments> = {
   command: 'trace <path>',
-  describe: 'Print the operations of a run with --record, or of a trace file, as CSV',
+  describe: 'Print a recorded run or a trace file as CSV',
   builder: (yargs) =>
     yargs
       .positional('path', {

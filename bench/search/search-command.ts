@@ -71,7 +71,7 @@ function options(yargs: Argv): Argv {
     .option('precision', {
       ...text,
       default: '5%',
-      describe: 'End when the lowest failing rate is this close to the highest passing one',
+      describe: 'Stop searching once the capacity is known to within this percentage',
     })
     .option('resume', { ...text, describe: 'Continue the search in this folder' })
     .epilogue(

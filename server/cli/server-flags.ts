@@ -115,12 +115,12 @@ export const dataFlags = {
   storage: {
     ...path('./my-storage.ts'),
     describe:
-      'custom storage engine: a module that exports defineStorage({ ... }); rkv new storage generates one [default: the built-in engine]',
+      'module with a custom storage engine (create one with "rkv new storage") [default: the built-in engine]',
   },
   vnode: {
     ...path('./counter.ts'),
     describe:
-      'custom commands: a module that exports defineVnode({ ... }), the same on all members; rkv new vnode generates one [default: none]',
+      'module with custom commands (create one with "rkv new vnode"); all members need the same module [default: none]',
   },
   'data-dir': {
     type: 'string',
