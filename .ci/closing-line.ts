@@ -1,4 +1,5 @@
-// A Vitest reporter that lists the skipped tests and ends with one line, "N passed, N failed", which .ci/run adds up.
+// A Vitest reporter that lists the skipped tests and then prints the line "N passed, N failed". The script
+// .ci/run adds up these counts.
 import type { Reporter, TestModule } from 'vitest/node';
 
 export default class ClosingLine implements Reporter {

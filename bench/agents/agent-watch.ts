@@ -15,7 +15,9 @@ export class AgentWatch {
   readonly #lags = new LatencyHistogram();
   readonly #loopDelays = new LoopDelays();
   readonly #busyShares = new BusyShares();
-  /** CPU usage of the agent's machine, tracked like a single thread. */
+  /**
+   * CPU usage of the agent's machine. `BusyShares` tracks threads, so the machine is recorded as thread 0.
+   */
   readonly #machineShares = new BusyShares();
   #sampledMs = 0;
   #plan: LoadPlan | undefined;
@@ -35,7 +37,7 @@ export class AgentWatch {
     this.#workers += plan.workerIds.length;
   }
 
-  /** Each sample covers the time since the previous one. */
+  /** Records a CPU sample of the agent's machine. Each sample covers the time since the previous sample. */
   measured(measurements: readonly Measurement[]): void {
     const sample = measurements.find(({ source, metric }) => source === 'machine' && metric === 'cpu');
     if (sample === undefined || this.#plan === undefined) return;

@@ -57,7 +57,7 @@ export class Agent {
     );
   }
 
-  /** Stops the current run after sending it everything that was measured. */
+  /** Sends all remaining measurements to the current run, and stops serving that run. */
   async leave(): Promise<void> {
     await this.#run?.leave();
   }

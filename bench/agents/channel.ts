@@ -1,6 +1,6 @@
 // The connection between a run and one of its agents. It delivers messages in order and exactly once, over
-// one NATS subject per direction. Heartbeats show that the peer is alive, and it counts as lost after a long
-// silence.
+// one NATS subject per direction. Both sides send heartbeats, and a peer that stays silent for too long is
+// considered lost.
 import { deserialize, serialize } from 'node:v8';
 import type { NatsConnection } from '@nats-io/transport-node';
 
@@ -16,8 +16,8 @@ interface ChannelOptions<Incoming> {
 const beatMs = 500;
 
 /**
- * Maximum number of heartbeats sent without hearing from the peer. Counting heartbeats instead of time keeps
- * a process that was itself paused from blaming its peer.
+ * Maximum number of heartbeats sent without hearing from the peer. The limit counts heartbeats instead of
+ * time, so that a process that was itself paused does not declare its peer lost when it resumes.
  */
 const silentBeatsMax = 10;
 
@@ -205,8 +205,8 @@ export class ReliableChannel {
   }
 
   /**
-   * Requests a retransmission at most once per gap and heartbeat, since more frames arrive before the missing
-   * ones do.
+   * Requests retransmission of the missing frames. More out-of-order frames will arrive before the missing
+   * ones do, so the request for a gap is sent at most once per heartbeat.
    */
   #requestAgain(): void {
     if (this.#hasRequested) return;

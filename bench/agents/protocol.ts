@@ -13,7 +13,7 @@ import type { Measurement } from '../output/index.js';
 
 /** The NATS subjects. Replies go to inboxes. */
 export const subjects = {
-  /** A run looks for agents here, and each agent replies with its card. */
+  /** A run discovers agents on this subject. Each agent replies with an `AgentCard` that describes it. */
   discover: 'rkv.agents',
   /** The subject on which a run reserves an agent. */
   reserve: (agent: string) => `rkv.agent.${agent}.hire`,

@@ -178,7 +178,8 @@ export class RemoteAgent {
         this.#onConsumed?.();
         break;
       case 'leaving':
-        // Its running threads will still send their measurements.
+        // Threads that are already running on the agent will still send their measurements, so they are not
+        // ended here.
         this.#lose('it was shut down', ['opened']);
         break;
       default:

@@ -29,7 +29,10 @@ interface ReserveAgentsOptions {
 /** Time for the start message to reach all agents, which may be busy. */
 const startDelayMs = 250;
 
-/** Another run may reserve an agent first. After this many attempts, contention is not the likely cause. */
+/**
+ * A reservation is retried because another run may reserve an agent first. After this many failed attempts,
+ * missing NATS permissions are the more likely cause.
+ */
 const attemptsMax = 20;
 
 const newRunId = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz', 12);
@@ -109,8 +112,8 @@ async function findAgents(options: FindAgentsOptions): Promise<AgentCard[] | und
       cards.clear();
       connection.publish(subjects.discover, undefined, { reply: inbox });
       await new Promise((resolve) => setTimeout(resolve, discoverEveryMs));
-      // All runs reserve in the same order, so if two want the same agents, one of them fails at the first
-      // agent.
+      // All runs reserve agents in ID order. If two runs want the same agents, one run fails at the first
+      // agent, so they cannot each end up with only some of the agents.
       const present = [...cards.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
       const fit = present.filter((card) => whyUnavailable(card, ours) === undefined);
       if (fit.length >= count) return fit.slice(0, count);

@@ -48,7 +48,7 @@ export async function pageComparison(runs: readonly ListedRun[]): Promise<PageCo
         values: valuesOf([side], sideValue),
       })),
     ],
-    // The headline already gives the reason of one check.
+    // The headline already shows the reason for one check, so the warnings leave that check out.
     warnings: [
       ...unmetChecks(conclusion.checks.filter(({ reason }) => !conclusion.headline.includes(reason))),
       ...cautions,
@@ -58,8 +58,9 @@ export async function pageComparison(runs: readonly ListedRun[]): Promise<PageCo
 }
 
 /**
- * Returns a function that replaces run IDs in a text with names, so that the table, legends and warnings all call a run
- * the same. The comparison itself labels runs by their IDs unless all names are distinct; here equal names get a number.
+ * Returns a function that replaces run IDs in a text with run names, so that the table, legends and warnings
+ * all use the same name for a run. The comparison labels runs by ID unless all names are distinct. This
+ * function instead appends a number to duplicate names.
  */
 function namer(runs: readonly ListedRun[], labels: readonly string[]): (text: string) => string {
   const replacements = runs.flatMap((run, index): [string, string][] => {
@@ -67,7 +68,8 @@ function namer(runs: readonly ListedRun[], labels: readonly string[]): (text: st
     const label = labels[index]!;
     if (label !== runId) return [[`run ${runId} of ${label}`, label]];
     const namesakes = runs.filter((other) => (other.name ?? other.runId) === name);
-    // IDs start with the time, so a run keeps its number when the baseline changes.
+    // Runs are numbered in ID order. IDs start with a timestamp, so the numbers do not change with the
+    // baseline.
     const number = namesakes.filter((other) => other.runId <= runId).length;
     const own = namesakes.length === 1 ? name : `${name} #${number}`;
     return [

@@ -23,7 +23,10 @@ import { type ListedRun, pageComparison } from './ui-comparison.js';
 
 export class ResultsFolder implements StoredRuns {
   readonly #base: string;
-  /** The runs that have been listed so far. A run of a sweep is named after its store and point. */
+  /**
+   * The runs that have been listed so far. A run in a sweep is named after its store and its parameter
+   * values.
+   */
   readonly #runs = new Map<string, ListedRun>();
 
   constructor(base: string) {
@@ -85,7 +88,10 @@ export class ResultsFolder implements StoredRuns {
     return (await this.#sweepFolders()).get(id) ?? (await this.#findRun(id))?.folder;
   }
 
-  /** A bookmarked run may be requested before any list. */
+  /**
+   * Lists the runs first if needed, because a browser may request a bookmarked run before it requests the
+   * list.
+   */
   async #findRun(id: string): Promise<ListedRun | undefined> {
     if (!this.#runs.has(id)) await this.list();
     if (!this.#runs.has(id))

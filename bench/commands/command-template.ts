@@ -96,8 +96,8 @@ function storeCommandsOf(
 }
 
 /**
- * Returns each statement as one word. A string is split at semicolons. A list item is not, so it can hold a
- * procedure.
+ * Returns each SQL statement as a command with a single word. A string is split at semicolons. A list item is
+ * not split, so it can hold a stored procedure whose body contains semicolons.
  */
 function statementsOf(given: WrittenCommand, dialect: SqlDialect, fields: CommandField[]): StoreCommand[] {
   const statements =
@@ -204,7 +204,8 @@ const names = ['key', 'value', 'worker', 'now', 'int'];
 function slotOf(text: string, fields: CommandField[]): number {
   if (text === 'key') return keySlot;
   if (text === 'value') return valueSlot;
-  // All uses of these two share a slot, so that the cluster driver can tell when keys have the same hash tag.
+  // Every `{worker}` shares one slot, and so does every `{now}`. This lets the cluster driver tell when keys
+  // have the same hash tag.
   const isSame = text === 'worker' || text === 'now';
   const known = fields.findIndex(({ name, kind }) => name === text || (isSame && kind === text));
   if (known >= 0) return firstFieldSlot + known;

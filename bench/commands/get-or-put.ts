@@ -1,6 +1,6 @@
-// The `get_or_put` operation, also known as cache-aside: read a key, and write it if the read missed. Plans, results and
-// recordings keep it under its name, because a list of steps cannot express the condition. This file has no runtime
-// imports, so that load threads start quickly.
+// The `get_or_put` operation, also known as cache-aside: read a key, and write it if the read missed. Plans,
+// results and recordings store this operation by name instead of as a list of steps, because steps cannot be
+// conditional. This file has no runtime imports, so that load threads start quickly.
 
 type PlannedStep = { operation: string } | { waitMs: number };
 

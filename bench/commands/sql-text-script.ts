@@ -1,7 +1,11 @@
-// `setup` and `teardown` on a SQL store. Each command is an operation of its own, on a connection that the load never uses.
+// Prepares `setup` and `teardown` commands for a SQL store. Each command runs as a separate operation, on a
+// connection that the load never uses.
 import { changesSession, type SqlDialect, sqlKeywords, transactionBoundary } from './sql-text.js';
 
-/** The keywords of each statement. Text that cannot be lexed has none here, because parsing the command reports it. */
+/**
+ * Returns the keywords of each statement. Returns an empty list if the text cannot be lexed, because the
+ * command parser reports that error.
+ */
 function statementsIn(command: unknown, dialect: SqlDialect): string[] {
   try {
     if (typeof command === 'string') return sqlKeywords(command, dialect).split(/ ?; ?/);
@@ -21,7 +25,7 @@ export function joinTransactions<Command>(
   let isOpen = false;
   for (const command of commands) {
     const last = joined.at(-1);
-    // The line break ends a trailing comment.
+    // The line break keeps a trailing `--` comment from swallowing the next command.
     if (isOpen && typeof last === 'string' && typeof command === 'string')
       joined[joined.length - 1] = `${last}\n; ${command}`;
     else joined.push(command);
@@ -37,8 +41,9 @@ const sessionParameters: Readonly<Record<SqlDialect, string>> = {
 };
 
 /**
- * Warns that session state made by `setup` does not reach the load, or returns undefined if it makes none. `isUseless` is
- * true if the setup does nothing else, so the user can only have meant it for the load.
+ * Returns a warning if `setup` changes session state, because the load uses other sessions. Otherwise returns
+ * undefined. `isUseless` is true if the setup does nothing else, in which case the user must have meant the
+ * change for the load.
  */
 export function setupSessionWarning(
   commands: readonly unknown[],

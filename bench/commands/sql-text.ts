@@ -79,7 +79,10 @@ function endOfDollarQuote(text: string, from: number, tag: string): number {
   return at + tag.length;
 }
 
-/** PostgreSQL joins strings that a line break separates, and the escapes of E'...' apply to the continuation too. */
+/**
+ * PostgreSQL concatenates string literals that are separated by a line break. If the first literal is an
+ * E'...' string, backslash escapes also apply in the following ones.
+ */
 const continuation = /[ \t\f]*(?:--[^\r\n]*)?[\r\n](?:\s|--[^\r\n]*[\r\n])*'/y;
 
 function endOfQuote(text: string, from: number, opening: string, dialect: SqlDialect): number {
@@ -127,7 +130,9 @@ export function sqlKeywords(statement: string, dialect: SqlDialect): string {
 /** `INTO` also covers INSERT, MERGE, and a SELECT that creates a table or a file. `INTO @name` only sets a variable. */
 const writes = /\bINTO\b(?! ?@)|\bDELETE\b|(?<!\b(?:FOR|KEY) )\bUPDATE\b/;
 
-/** Whether a statement only reads rows. One that changes rows does not, even with RETURNING. */
+/**
+ * Whether a statement only reads rows. Returns false for a statement that changes rows, even with RETURNING.
+ */
 export function isSqlQuery(statement: string, dialect: SqlDialect = 'sql'): boolean {
   const keywords = sqlKeywords(statement, dialect);
   return /^[( ]*(?:SELECT|TABLE|VALUES|SHOW|WITH)\b/.test(keywords) && !writes.test(keywords);

@@ -6,8 +6,9 @@ import type { Design, Side } from './comparison.js';
 import { settingDifferences } from './setting-differences.js';
 
 /**
- * Warns of confounding differences. A single different setting is taken to be the subject of the comparison, and so is
- * everything that two configuration files spell out.
+ * Warns about setting differences that could confound the comparison. If only one setting differs, it is
+ * assumed to be the subject of the comparison. The same is assumed for all differences between two
+ * configuration files.
  */
 export function settingCautions(a: Side, b: Side, design: Design): string[] {
   const differences = settingDifferences(a.runs, b.runs).filter((one) => !one.startsWith('random seed'));
@@ -31,10 +32,12 @@ export function settingCautions(a: Side, b: Side, design: Design): string[] {
 
 /** Warns of percentiles that have fewer than ten operations above them in some run. */
 export function percentileCautions(sides: readonly Side[], metrics: readonly Metric[]): string[] {
-  // The verdict of a smaller run already says that it is too short.
+  // Runs with too few operations for p99 are skipped, because their verdict already says that they are too
+  // short.
   const runs = sides.flatMap((side) => side.runs).filter(({ total }) => isSupported('p99', total.ok));
   const few = metrics.flatMap((metric) => {
-    // A metric without any samples is reported by its check.
+    // A metric without any samples gets no warning here, because the check for that metric already reports
+    // it.
     const counts = runs.flatMap((run) => tooFewOperations(run, metric) || []);
     return counts.length === 0 ? [] : [`${metric.name} (${counted(Math.min(...counts), 'operation')})`];
   });

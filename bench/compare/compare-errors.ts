@@ -1,16 +1,22 @@
-// Compares error rates. They need their own test, because they are often zero and so have no ratio, and because errors come
-// in bursts, so a binomial test on the counts alone would flag every flaky store.
+// Compares error rates, which need a separate statistical test for two reasons. They are often zero, so their
+// ratio is undefined. Errors also come in bursts, so a binomial test on the counts alone would flag every
+// flaky store.
 import { percent } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { mean, proportionInterval, unbounded } from '../statistics/significance.js';
 import { type ComparisonRules, defaultMargin, type MetricComparison } from './comparison.js';
 import { testDifference } from './test-difference.js';
 
-/** An error rate below this is never called a jump. It still fails if it rises consistently from run to run. */
+/**
+ * An error rate below this never counts as a jump (see `isErrorJump`). The check still fails if the rate is
+ * consistently higher across runs.
+ */
 const jumpShareMin = 0.001;
-/** A jump is at least this many times the baseline's worst run. */
+/** To count as a jump, an error rate must exceed that of the baseline's worst run by this factor. */
 const jumpFactor = 2;
-/** A rise passes if its upper confidence limit is below this, however low the baseline is. */
+/**
+ * A rise in the error rate passes if its upper confidence limit is below this, however low the baseline is.
+ */
 const negligibleShare = 0.0001;
 
 interface ErrorCounts {
@@ -40,7 +46,7 @@ export function isErrorJump(before: ErrorCounts, after: ErrorCounts, confidence:
     ...before.shares,
   );
   const { low } = proportionInterval(after.failed, after.attempted, confidence);
-  // Without a single error in the baseline there are no bursts to allow for.
+  // `jumpFactor` allows for bursts of errors, so it does not apply if the baseline had no errors at all.
   return after.share >= jumpShareMin && low > (before.failed === 0 ? 1 : jumpFactor) * ceiling;
 }
 

@@ -47,7 +47,10 @@ async function readSide(folder: string): Promise<StoredSide> {
   };
 }
 
-/** Labels single runs by their names if these are distinct, and folders of the same name by their paths. */
+/**
+ * Labels the sides with the first of these that is unique: run names (if each side is a single run), folder
+ * names, or folder paths.
+ */
 function withDistinctLabels(sides: readonly StoredSide[], folders: readonly string[]): readonly StoredSide[] {
   const names = sides.flatMap(({ runs }) => (runs.length === 1 ? (runs[0]!.run.name ?? []) : []));
   const labels = [names, sides.map(({ label }) => label), folders].find(

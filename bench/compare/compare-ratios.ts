@@ -18,11 +18,11 @@ import { testDifference } from './test-difference.js';
 
 interface RatioOptions extends ComparisonRules {
   readonly metrics: readonly Metric[];
-  /** Why no metric of these sides can pass or be called better. */
+  /** If set, the reason why no metric in this comparison can pass or be reported as better. */
   readonly flaw: string | undefined;
-  /** Why there are too few runs for any metric to pass. */
+  /** If set, a message saying that there are too few runs for any metric to pass. */
   readonly tooFew: string | undefined;
-  /** Returns the interval of log(b / a) from within two single runs. */
+  /** Returns the confidence interval of log(b / a), estimated from the variation within two single runs. */
   withinRuns(metric: Metric): Interval;
 }
 
@@ -65,7 +65,8 @@ export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricCo
 export function metricFlaw(a: Side, b: Side, metric: Metric): string | undefined {
   const valueFlaw = (run: Results): string | undefined =>
     metricValue(run, metric) === 0 ? `${metric.name} is 0 in run ${run.run.id}` : sampleFlaw(run, metric);
-  // A censored baseline is only understated, so it cannot make `b` look better than it is.
+  // Only `b` is checked for values that are just lower bounds. Such a value understates the baseline's
+  // latency, which cannot make `b` look better than it is.
   return (
     firstFlaw([...b.runs, ...a.runs], valueFlaw) ?? firstFlaw(b.runs, (run) => censoringFlaw(run, metric))
   );
@@ -77,7 +78,10 @@ export function logarithmOf(run: Results, metric: Metric): number {
   return typeof value === 'number' && value > 0 ? Math.log(value) : Number.NaN;
 }
 
-/** Skips runs without a value, and in a paired design their partners too. */
+/**
+ * Returns the logarithms of the metric for both sides. Runs without a value are skipped. In a paired design,
+ * the whole pair is skipped.
+ */
 function logarithms(a: Side, b: Side, metric: Metric, isPaired: boolean): [number[], number[]] {
   const left = a.runs.map((run) => logarithmOf(run, metric));
   const right = b.runs.map((run) => logarithmOf(run, metric));
@@ -92,7 +96,10 @@ function findingOf(metric: Metric, { low, high }: Interval, isSignificant: boole
   return low > 0 === isHigherBetter(metric) ? 'better' : 'worse';
 }
 
-/** Fails a regression that certainly exceeds the tolerance, and passes a metric whose interval rules one out. */
+/**
+ * A metric fails if its whole confidence interval shows a regression beyond the tolerance. It passes if the
+ * interval rules out such a regression.
+ */
 function judge(
   metric: Metric,
   { a, effect, interval, finding }: Pick<MetricComparison, 'a' | 'effect' | 'interval' | 'finding'>,

@@ -1,5 +1,5 @@
-// Compares each side with the baseline and concludes. It is pure, and every metric, error rate and flaw in the runs becomes
-// one check, so nothing that could not be compared is silently left out of the conclusion.
+// Compares each side with the baseline and derives the conclusion, without side effects. Every metric, error
+// rate and flaw in the runs becomes one check, so the conclusion also reports whatever could not be compared.
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, conclude } from '../../results/checks.js';
 import { counted } from '../../results/format.js';
@@ -20,7 +20,10 @@ export interface CompareOptions extends ComparisonRules {
   readonly strict?: boolean;
   /** Says that the measurement was stopped before all planned runs were made. */
   readonly interrupted?: boolean;
-  /** For the design `single`: returns the interval of log(side / baseline) from within the two runs. */
+  /**
+   * Used when each side has one run. Returns the confidence interval of log(side / baseline), estimated from
+   * the variation within the two runs.
+   */
   withinRuns?(sideIndex: number, metric: Metric): Interval;
 }
 
@@ -64,7 +67,10 @@ export function ratioMetrics(metrics: readonly Metric[]): Metric[] {
   return metrics.filter(({ statistic }) => statistic !== 'errors');
 }
 
-/** Says how many runs are needed. It is also printed before the first run, because the runs may take an hour. */
+/**
+ * Returns a message that says how many runs are needed. The message is also printed before the first run, so
+ * that the user does not wait an hour for an inconclusive result.
+ */
 export function tooFewText(needed: number, design: ComparisonRules['design']): string {
   const runs = design === 'pairs' ? 'pairs (--pairs)' : 'runs of each side';
   return `too few runs to detect a difference of any size; use at least ${needed} ${runs}`;
@@ -116,8 +122,9 @@ function compareTwo(
 }
 
 /**
- * Compares the total error rate and the requested ones. Any other operation is added if its errors jumped, because a rare
- * operation can break completely without moving the total.
+ * Compares the total error rate and the requested per-operation error rates. Any other operation is included
+ * if its error rate rose sharply, because a rare operation can break completely without changing the total
+ * much.
  */
 function errorRows(a: Side, b: Side, options: CompareOptions, flaw: string | undefined): MetricComparison[] {
   const requested = options.metrics
@@ -154,7 +161,8 @@ function evidenceCheck(side: Side, isBaseline: boolean): SideCheck {
   const reason = sideFlaw(side) ?? (isBaseline ? generatorLimit(side.runs) : undefined);
   if (reason === undefined)
     return { name, outcome: 'passed', reason: counted(side.runs.length, 'usable run') };
-  // More runs cannot fix these two, and a gate that ignored them would stay green forever.
+  // More runs cannot fix an unreadable run or a baseline in which every operation failed. These cases always
+  // set a nonzero exit code, because a CI check would otherwise keep passing forever.
   const isBroken =
     (side.unreadable ?? []).length > 0 || (isBaseline && side.runs.length > 0 && side.runs.every(isDead));
   return { name, outcome: 'inconclusive', reason, ...(isBroken && { exitCode: ExitCode.inconclusive }) };

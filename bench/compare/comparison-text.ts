@@ -91,7 +91,10 @@ export function unmetChecks(checks: readonly Check[]): string[] {
   );
 }
 
-/** Explains the rule that was applied, and an exit code of 0 that is not a pass. */
+/**
+ * Returns notes that explain the pass/fail rule and, if the comparison is inconclusive, why the exit code is
+ * 0.
+ */
 export function methodNotes({ design, confidence, tolerance, conclusion }: Comparison): string[] {
   const fails =
     tolerance === null ? 'any significant regression' : `a regression above ${percent(tolerance)}`;
@@ -106,7 +109,10 @@ export function methodNotes({ design, confidence, tolerance, conclusion }: Compa
   ];
 }
 
-/** `pairs` is the planned number of pairs, or undefined if they are too few to detect anything. */
+/**
+ * Describes the run-to-run noise. `pairs` is the planned number of run pairs, or undefined if that number is
+ * too small to detect any difference.
+ */
 export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefined): string {
   return [
     'Noise between runs of the same configuration:',
@@ -120,7 +126,7 @@ export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefine
   ].join('\n');
 }
 
-/** Unlike `percent`, it does not round 0.999 to 100%. */
+/** Formats a confidence level. Unlike `percent`, this function does not round 0.999 to 100%. */
 export function levelText(confidence: number): string {
   return `${Number((confidence * 100).toPrecision(8))}%`;
 }

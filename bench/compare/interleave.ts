@@ -1,4 +1,5 @@
-// The interleaving that comparisons and sweeps share: the order of the runs, and how each one is run and reported.
+// Interleaves runs for both comparisons and sweeps. This file decides the order of the runs, and how each run
+// is executed and reported.
 import { isSupported } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { RunOutcome } from '../run/measured-run.js';
@@ -12,7 +13,7 @@ export interface PlannedSide extends Pick<PreparedRun, 'plan' | 'found'> {
 
 interface TurnOptions {
   readonly signal: AbortSignal;
-  /** Receives the announcement of which keys will be written, once for each label. */
+  /** Receives the message that says which keys a run will write. It is called once for each label. */
   note(line: string): void;
   readonly charts?: boolean;
 }
@@ -39,8 +40,8 @@ export function turnRunner({ signal, note, charts = false }: TurnOptions) {
 }
 
 /**
- * Returns the side of each run. Rounds alternate between forward and reverse order (A B B A), so that a machine that drifts
- * affects all sides equally.
+ * Returns the index of the side to measure in each run. Rounds alternate between forward and reverse order (A
+ * B B A), so that a gradual change in the machine's speed affects all sides equally.
  */
 export function turns(sides: number, rounds: number): number[] {
   const forwards = Array.from({ length: sides }, (_, side) => side);

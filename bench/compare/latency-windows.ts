@@ -60,7 +60,10 @@ function tagsOf({ operation, time }: Metric): string[] {
   return time === 'service' ? [`${name}:service`, name] : [name];
 }
 
-/** Returns the series that a log line adds to: its operation's, and the total. */
+/**
+ * Returns the series that a log line contributes to: the series of the line's operation, and the total
+ * series.
+ */
 function seriesOf(tag: string, series: ReadonlyMap<string, JoinedWindows>): JoinedWindows[] {
   const [, operation, time = ''] = /^([^:].*?)(:[a-z-]+)?$/.exec(tag) ?? [];
   if (operation === undefined || !['', ':service'].includes(time)) return [];

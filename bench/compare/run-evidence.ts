@@ -1,5 +1,5 @@
-// Decides whether a stored run is evidence for a metric. `compare` and `history` share these rules: a run with a flaw can
-// still show a regression, but it can never make a check pass.
+// Decides whether a stored run is reliable enough to judge a metric by. `compare` and `history` share these
+// rules. A flawed run can still show a regression, but it can never make a check pass.
 import { counted, oneLine, percent } from '../../results/format.js';
 import type { LatencyStatistics, Results } from '../../results/schema.js';
 import { isLowerBound } from '../../results/unanswered.js';
@@ -9,7 +9,10 @@ import { type Metric, metricValue, tooFewOperations, unitOf } from '../statistic
 export const missShareMax = 0.99;
 /** Above this error rate, a run without planned faults measures an outage. */
 const errorShareMax = 0.1;
-/** results.json records an outage only in the verdict's reasons, and one that stalls a closed loop causes few errors. */
+/**
+ * Matches the verdict reasons that describe an outage. results.json records outages nowhere else, and the
+ * error rate can miss them, because a stalled closed loop produces few errors.
+ */
 const outageReason = /no operation succeeded (?:after|for)|servers (?:were )?lost/i;
 
 /** Returns true if the run attempted operations and all of them failed. */
@@ -36,7 +39,10 @@ function flawOf({ run, total, operations, verdict, config, faults }: Results): s
   return verdict.reasons.some((reason) => outageReason.test(reason)) ? 'had a store outage' : undefined;
 }
 
-/** Names a planned operation that succeeded in none of the runs, so that they measured a different workload. */
+/**
+ * Returns a planned operation that succeeded in none of the runs. If there is one, the runs did not measure
+ * the planned workload.
+ */
 export function idleOperation(runs: readonly Results[]): string | undefined {
   const names = new Set(runs.flatMap(({ operations }) => Object.keys(operations)));
   return [...names].find((name) => runs.every(({ operations }) => (operations[name]?.ok ?? 0) === 0));
@@ -54,7 +60,10 @@ export function sampleFlaw(results: Results, metric: Metric): string | undefined
     : `${run} has only ${counted(count, 'sample')}, too few for ${metric.name}`;
 }
 
-/** The mean has no rank to reach into. Treating it like p999 keeps a stray timeout in a long run from invalidating it. */
+/**
+ * A percentile is only a lower bound if enough operations went unanswered to reach its rank. The mean has no
+ * rank, so it is treated like p999. This keeps one stray timeout in a long run from invalidating the mean.
+ */
 const meanProxy = 'p999';
 
 /** Describes why the run's value of the metric is only a lower bound, or returns undefined. */
@@ -71,7 +80,9 @@ export function censoringFlaw(
   return `operations that timed out or never started reach into ${name} in run ${results.run.id}`;
 }
 
-/** Returns true if the histograms of the run, which hold only successful operations, describe the metric. */
+/**
+ * Returns true if the metric can be derived from the run's histograms, which hold only successful operations.
+ */
 export function matchesHistograms(results: Results, metric: Metric): boolean {
   const { operation, time, statistic } = metric;
   if (unitOf(statistic) !== 'ms') return true;

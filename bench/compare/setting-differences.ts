@@ -10,7 +10,7 @@ interface Setting {
   readonly name: string;
   /** Returns the value to compare, or undefined if the run is too old to have recorded it. */
   value(results: Results): unknown;
-  /** Describes the value. Without it, only simple values are shown. */
+  /** Formats the value for display. If this method is missing, only primitive values are shown. */
   text?(config: Config): string;
 }
 
@@ -36,7 +36,7 @@ const workloadSettings: readonly Setting[] = [
   { name: 'preloaded records', value: ({ config }) => config.preload ?? null },
   {
     name: 'rate',
-    // The lead-in of a rate profile belongs to the warm-up.
+    // `lead` is the part of a rate profile that runs during the warm-up, so it is not compared.
     value: ({ config: { schedule, thinkTime } }) => [
       schedule && { ...schedule, profile: { ...schedule.profile, lead: [] } },
       thinkTime,
@@ -104,7 +104,7 @@ function describeDifference({ name, value, text }: Setting, a: readonly Results[
   return left === right ? name : `${name} (${left} and ${right})`;
 }
 
-/** Makes a setting of every key that any of the runs has in this part of its configuration. */
+/** Returns a `Setting` for every key that any of the runs has in this part of its configuration. */
 function nestedSettings(part: 'cluster' | 'driverOptions', runs: readonly Results[]): Setting[] {
   const keys = new Set(runs.flatMap(({ config }) => Object.keys(config[part] ?? {})));
   return [...keys].map((key) => ({

@@ -32,8 +32,10 @@ export function canDetect(a: number, b: number, { design, metricCount, confidenc
 }
 
 /**
- * There are 2^n ways to swap n pairs, and (a + b choose a) ways to split two groups. The observed data is one of them, and
- * if the sides are of equal size, its mirror image is just as extreme.
+ * Returns the smallest p-value that the permutation test can produce. There are 2^n ways to swap n pairs, and
+ * (a + b choose a) ways to split the runs into two groups. The observed data is one of these arrangements. If
+ * the sides have equal size, the arrangement with the sides swapped is just as extreme, which doubles the
+ * p-value.
  */
 function smallestP(design: TestPlan['design'], a: number, b: number): number {
   if (Math.min(a, b) < 2) return 1;

@@ -1,6 +1,6 @@
-// Resolves the configuration into a complete plan. Flags override the configuration file, which overrides the
-// driver's defaults, which override the tutorial's. All configuration errors are found here, before anything
-// starts.
+// Resolves the configuration into a complete plan. The order of precedence is: flags, the configuration file,
+// the driver's defaults, and rkv's defaults (taken from the Riak Core Lite tutorial). All configuration
+// errors are found here, before anything starts.
 
 import { isDeepStrictEqual } from 'node:util';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
@@ -165,7 +165,7 @@ export function resolveStorePlan(
     timeoutMs: settings.timeout,
     ...planConnections(settings.connections),
     endpoints: address.endpoints,
-    // The tutorial draws its graphs from the raw samples.
+    // Raw samples are on by default for the bundled cluster, because the tutorial draws its graphs from them.
     raw: settings.raw ?? cluster !== undefined,
     record: settings.record,
     thresholds: readThresholds(settings.thresholds, operations, problems),

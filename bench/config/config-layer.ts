@@ -66,8 +66,8 @@ function parseConfig(config: unknown) {
 }
 
 /**
- * Moves settings that were given under their flag's name to their canonical key. A setting given twice is a
- * problem, and `nameOf` names both places in the message.
+ * Moves settings that were given under a flag name to their canonical key. A setting that is given twice is
+ * reported as a problem. `nameOf` formats the two conflicting names for the message.
  */
 function underOneName(written: WrittenConfig, nameOf: (key: string) => string): ConfigLayer {
   const config: Record<string, unknown> = {};

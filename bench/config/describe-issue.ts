@@ -107,7 +107,8 @@ function objectsOf(schema: z.core.$ZodType | undefined): { shape: Record<string,
 /** Returns the union branch that matched most deeply, or undefined if none matched at the top level. */
 function bestBranch(branches: readonly (readonly Issue[])[]): readonly Issue[] | undefined {
   const depth = (issues: readonly Issue[]) => Math.max(...issues.map(({ path }) => path.length));
-  // A custom message is more useful than "does not equal this literal".
+  // Prefer a branch with a custom error message, which is more useful than zod's message for a mismatched
+  // literal.
   const isSaid = (issues: readonly Issue[]) => issues.some(({ code }) => code === 'custom');
   const entered = branches.filter(
     (issues) =>

@@ -2,7 +2,10 @@
 
 const beginsEndpoint = /^\s*(?:[a-z][\w+.-]*:\/|unix:|(?:\[[^\]]*\]|[\w.-]+):\d+\s*(?:,|$))/i;
 const host = String.raw`(?:\[[^\]]*\]|[\w%][\w%.-]*)`;
-/** Matches the rest of a host list that a path or query ends, as in `postgres://a:5432,b:5432/shop`, or a host with no port. */
+/**
+ * Matches text after a comma that continues a URL's host list. That is either a host without a port, or
+ * further hosts followed by a path or query, as in `postgres://a:5432,b:5432/shop`.
+ */
 const moreHosts = new RegExp(String.raw`^${host}(?:(?::\d+)?(?:,${host}(?::\d+)?)*[/?]|,|$)`);
 
 export function endpointsOf(text: string): string[] {

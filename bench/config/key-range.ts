@@ -1,5 +1,5 @@
-// Computes the range of integer keys that a generator produces, for preloading them and for announcing
-// writes.
+// Computes the range of integer keys that a generator produces. The range is used to preload the keys, and to
+// tell the user which keys a run will write.
 import { findDefinition, type GeneratorSpec, memtierKeyRange } from '../generators/index.js';
 
 interface KeyRange {

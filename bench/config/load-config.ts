@@ -65,7 +65,10 @@ function readText(path: string, file: string): string {
 const shortSpans = ['timeout', 'lateAfter', 'late_after', 'reportInterval'];
 const likelyMinutesMax = 10;
 
-/** A bare number means minutes. Adds a note where the user probably meant milliseconds. */
+/**
+ * Adds a note for each duration without a unit where the user probably meant milliseconds. rkv reads such a
+ * number as minutes.
+ */
 function withUnitNotes({ config, notes, problems }: LoadedConfig): LoadedConfig {
   const said = Object.entries(config ?? {}).flatMap(([key, value]) =>
     shortSpans.includes(key) && typeof value === 'number' && value > likelyMinutesMax

@@ -72,7 +72,10 @@ export function faultContext(
   return { cluster: { nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined }, plannedMs };
 }
 
-/** A single server cannot grow. `planFaults` itself rejects leaving and partitioning it. */
+/**
+ * Rejects `join` faults on a store that rkv launches, because that store is a single server. `planFaults`
+ * already rejects `leave` and `partition` faults for such a store.
+ */
 export function launchedFaultProblems({ store, faults }: FaultedPlan): ConfigurationProblem[] {
   if (store?.launch === undefined || faults.every(({ kind }) => kind !== 'join')) return [];
   return [{ path: 'faults', message: 'join works only on the bundled cluster; use kill, pause or restart' }];

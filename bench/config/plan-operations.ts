@@ -70,8 +70,8 @@ const hints: Readonly<Record<string, string>> = {
 };
 
 /**
- * Adapts the default load to a driver. `get` replaces an unsupported `get_own_puts`. If the driver supports
- * none of the default operations, all of its own get equal weight.
+ * Adapts the default operation mix to a driver. If the driver does not support `get_own_puts`, `get` replaces
+ * it. If the driver supports none of the default operations, all of the driver's operations get equal weight.
  */
 export function defaultOperations(
   { operations: known, openTicketed }: Driver,
@@ -120,7 +120,8 @@ export function readOperations(
   }
   for (const one of operations) {
     const asked = one.operation ?? one.name;
-    // A driver without a list receives every name unchanged, so its own `get_or_put` keeps working.
+    // A driver that does not list its operations receives every name unchanged, because it may implement
+    // `get_or_put` itself.
     if (isGetOrPut(one) && (driver.operations?.includes(getOrPut) ?? true)) one.isNative = true;
     const isOwn = driver.operations === undefined || driver.operations.includes(asked);
     if (isOwn || one.steps !== undefined || one.command !== undefined) continue;
@@ -271,8 +272,8 @@ export function askedOf(planned: PlannedOperation): string[] {
 }
 
 /**
- * `get_own_puts` needs integer keys. A driver without the fast path receives prefixed keys as bytes, so it
- * cannot use a prefix.
+ * Checks that `get_own_puts` gets the integer keys that it needs. A driver without `openTicketed` receives
+ * prefixed keys as bytes, so such a driver cannot combine `get_own_puts` with a key prefix.
  */
 export function ownPutsProblems(
   { operations, keyGenerator, keyPrefix }: OwnPutsPlan,
@@ -369,7 +370,10 @@ function endsByItself([name, ...parameters]: GeneratorSpec): boolean {
   return parameters.some((one) => typeof one === 'object' && endsByItself(one));
 }
 
-/** The timeout covers all steps, so waits must leave time for the rest. Think times need a closed loop. */
+/**
+ * Checks that the waits in an operation's steps are shorter than the timeout, which covers all steps
+ * together. Also rejects think times in an open loop.
+ */
 export function waitProblems({
   operations,
   timeoutMs,

@@ -3,7 +3,7 @@ import type { ConfigurationProblem } from '../configuration-error.js';
 import { type LoadMode, type ThinkTime, withLead } from '../schedule/index.js';
 import type { BenchConfig } from '../schema.js';
 
-/** The tutorial runs for one minute. */
+/** One minute, which is the duration that the Riak Core Lite tutorial uses. */
 const defaultDurationMs = 60_000;
 
 /** Once the servers are steady, the run's new load threads and connections still need a short warm-up. */
@@ -22,9 +22,9 @@ interface PlannedSpans {
 }
 
 /**
- * Without a duration, the run lasts until its stages or operations end, or else for a minute. Only that
- * default minute gets an automatic warm-up of `freshServers`. Runs with faults get none, because fault times
- * count from the start of the run.
+ * Without a duration, the run lasts until its stages or operations end, or else for one minute. Newly started
+ * servers (`freshServers`) get an automatic warm-up only in that last case. Runs with faults get no automatic
+ * warm-up, because fault times count from the start of the run.
  */
 export function resolveSpans(config: Partial<BenchConfig>, freshServers: boolean): PlannedSpans {
   const operationsMax = config.maxOperations ?? Number.POSITIVE_INFINITY;

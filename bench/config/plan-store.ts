@@ -1,5 +1,5 @@
-// Parses the value of `--store`: `[LABEL=]KIND|PATH|URL [ARGS...]`. Nothing here looks at the disk, so
-// bench/stores/find-store.ts finds the program.
+// Parses the value of `--store`: `[LABEL=]KIND|PATH|URL [ARGS...]`. This module does not access the disk. The
+// program is located later by bench/stores/find-store.ts.
 import { basename, extname } from 'node:path';
 import { suggestion } from '../../platform/nearest-name.js';
 import { ConfigurationError } from '../configuration-error.js';

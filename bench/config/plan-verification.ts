@@ -28,7 +28,10 @@ export interface PlannedVerification {
   bodyShare: number;
   /** Whether keys are identified by their bytes instead of an integer. */
   keysAreBytes: boolean;
-  /** Whether the load deletes keys. Drivers then report which delete a miss saw, if they can. */
+  /**
+   * Whether the load deletes keys. If so, a driver reports which delete caused a read to miss, where it can
+   * tell.
+   */
   hasDeletes: boolean;
   /** The guarantees that the store must meet. */
   expect: readonly Expectation[];
@@ -39,7 +42,9 @@ export interface PlannedVerification {
 export const operationsMaxDefault = 10_000_000;
 const expectDefault: readonly Expectation[] = ['integrity', 'no-lost-writes'];
 const operationsKnown = ['get', 'put', 'delete', 'get_own_puts'];
-/** Worker numbers have 16 bits, and the final reads use the last one. */
+/**
+ * Worker IDs have 16 bits, and the highest ID is reserved for the reads that check the keys after the run.
+ */
 const workersMax = 65_535;
 
 export function planVerification(

@@ -81,8 +81,8 @@ export function redactPlan(plan: BenchPlan): object {
 }
 
 /**
- * Parsing splits a secret into pieces that cannot be redacted, so such a command is shown only in its written
- * form.
+ * A command that contains a secret is shown only as redacted source text. The parsed form is left out,
+ * because parsing splits the secret into pieces that cannot be redacted.
  */
 function shownCommand(command: PlannedCommand, written: WrittenCommand = ''): object {
   return JSON.stringify(written).includes(redactedMarker) ? { written } : command;

@@ -5,8 +5,9 @@ import { type LoadedConfig, loadConfig } from './load-config.js';
 export type ConfigSource = string | BenchConfigInput | ResolvedConfig | undefined;
 
 /**
- * A configuration whose file has been read, so that a command loads it once however many runs it plans. An unreadable file
- * becomes a problem, which is reported later together with those of the flags.
+ * A configuration whose file has already been read. A command that plans many runs therefore loads the file
+ * only once. An unreadable file is recorded as a problem, and is reported later together with any problems in
+ * the flags.
  */
 export class ResolvedConfig implements LoadedConfig {
   readonly config: BenchConfigInput;

@@ -19,8 +19,8 @@ function redactValue(value: unknown): unknown {
 }
 
 /**
- * Splits redacted options into those that are still usable and the paths of those that the user must set
- * again.
+ * Splits redacted options into `kept`, the options that are still usable, and `missing`, the paths of the
+ * options that the user must set again.
  */
 export function keptOptions(options: Options, within = ''): { kept: Options; missing: string[] } {
   const kept: Options = {};

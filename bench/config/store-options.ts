@@ -5,7 +5,10 @@ import { isStoreUrl, parseStoreUrl } from './store-url.js';
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** These drivers treat a user name without a password as a secret. Each is listed with its password variable. */
+/**
+ * The drivers that treat a user name without a password as a secret. Each maps to the environment variable
+ * that holds its password.
+ */
 const passwordVariables: Readonly<Record<string, string>> = {
   redis: 'REDISCLI_AUTH',
   nats: 'NATS_PASSWORD',
@@ -13,8 +16,9 @@ const passwordVariables: Readonly<Record<string, string>> = {
 };
 
 /**
- * Merges the URL's settings with the `given` ones, which win. The lone word in `redis://secret@host`, `nats://token@host` or
- * `https://token@host` is a secret. It must not stay in `user`, because results and error messages show user names.
+ * Merges the URL's settings with the `given` options, which take precedence. In `redis://secret@host`,
+ * `nats://token@host` and `https://token@host`, the word before the @ is a secret. It is moved out of `user`,
+ * because results and error messages show user names.
  */
 export function mergedOptions(
   { name: driver, logsIn }: Driver,
@@ -45,7 +49,8 @@ export function optionsKeptByEndpoint(
   if (first === '') return {};
   const address = isStoreUrl(first) ? parseStoreUrl(first) : undefined;
   const named = typeof address === 'object' ? Object.keys(address.settings) : [];
-  // The fallback hosts of another address must never get this run's load.
+  // Fallback hosts belong to the replaced endpoint, so they are dropped to keep this run's load from reaching
+  // them.
   const replaced = [...named, 'fallbackHosts', ...(named.includes('password') ? ['passwordFile'] : [])];
   return {
     ...(driverOptions && { driverOptions: without(driverOptions, replaced) }),
@@ -53,7 +58,10 @@ export function optionsKeptByEndpoint(
   };
 }
 
-/** Returns the options of an earlier run, minus those that belong to its address, which a new URL replaces. */
+/**
+ * Returns the options of an earlier run without those that are tied to that run's address. Used when a new
+ * URL replaces the address.
+ */
 export function withoutAddress(options: Options): Record<string, unknown> {
   return without(options, [
     'user',

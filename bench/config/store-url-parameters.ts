@@ -1,12 +1,16 @@
-// The query parameters of store URLs, in the spellings of libpq, MySQL's clients, JDBC, Prisma and redis-py.
-// Invariant: a parameter sets a driver setting, states something that rkv does anyway, or is rejected.
+// Defines the query parameters of store URLs, under the names that libpq, MySQL's clients, JDBC, Prisma and
+// redis-py use. No parameter is ignored: each one sets a driver setting, asks for behavior that rkv already
+// has, or is rejected.
 import { nearestName } from '../../platform/nearest-name.js';
 import { RkvError } from '../../platform/rkv-error.js';
 
 export type Settings = Readonly<Record<string, unknown>>;
 
 interface Parameter {
-  /** The setting that it sets. Omitted if the parameter only confirms what rkv does anyway. */
+  /**
+   * The driver setting that the parameter sets. Omitted if the parameter only asks for behavior that rkv
+   * already has.
+   */
   readonly setting?: string;
   /** Converts the value. Returns undefined if it is invalid. */
   parse(value: string): unknown;
@@ -36,7 +40,9 @@ const count = (setting: string, convert = (value: number): unknown => value): Pa
   expected: 'a whole number',
 });
 
-/** A parameter that rkv cannot change, and accepts only with a value that describes what it does. */
+/**
+ * Defines a parameter for behavior that is fixed in rkv. Only values that match rkv's behavior are accepted.
+ */
 const fixed = (...values: string[]): Parameter => ({
   parse: (value) => values.includes(value.toLowerCase()) || undefined,
   expected: `${values[0]}, the only value that rkv supports, or remove it`,
@@ -46,7 +52,10 @@ const aliases = (names: readonly string[], parameter: Parameter): ParameterTable
   Object.fromEntries(names.map((name) => [name, parameter]));
 
 const utf8 = fixed('utf8', 'utf-8', 'utf8mb4');
-/** To these clients, a connection timeout of 0 means no limit. An hour is the drivers' maximum. */
+/**
+ * In other database clients, a connection timeout of 0 means no limit. rkv maps 0 to one hour, the drivers'
+ * maximum.
+ */
 const connectTimeout = (unitMs: number): Parameter =>
   count('connectTimeoutMs', (value) => Math.min(value * unitMs || Number.POSITIVE_INFINITY, 3_600_000));
 
@@ -155,7 +164,10 @@ export function setOnce(settings: Record<string, unknown>, name: string, value: 
   settings[name] = value;
 }
 
-/** Throws an error whose message continues a sentence that starts with the URL. */
+/**
+ * Converts query parameters to driver settings. Error messages have no subject ("has the parameter ..."),
+ * because the caller puts the URL in front of them.
+ */
 export function readParameters(query: URLSearchParams, known: ParameterTable): Record<string, unknown> {
   const settings: Record<string, unknown> = {};
   for (const [name, written] of query) {
@@ -186,7 +198,8 @@ export function withTls({ tls, tlsCa, tlsCert, tlsKey, tlsStrict, ...settings }:
     ...(tlsCa === undefined || tlsCa === 'system' ? {} : { ca: tlsCa }),
     ...(tlsCert === undefined ? {} : { cert: tlsCert, key: tlsKey }),
   };
-  // `allow` tries an unencrypted connection first. rkv stops there, and its error suggests --tls.
+  // In libpq, `allow` tries an unencrypted connection and then TLS. rkv only tries the unencrypted
+  // connection, and the error message suggests --tls if that fails.
   if (tls === false || tls === 'allow') return { ...settings, tls: false };
   if (Object.keys(files).length > 0) return { ...settings, tls: files };
   if (tls === true || tlsCa !== undefined || tlsStrict !== undefined) return { ...settings, tls: true };

@@ -22,14 +22,14 @@ import {
 export interface StoreAddress extends Host {
   /** The scheme's built-in driver. Undefined for a bare path. */
   readonly driver: string | undefined;
-  /** These have the same names as `driverOptions`. */
+  /** The driver settings from the URL, under the same names as in `driverOptions`. */
   readonly settings: Settings;
 }
 
 interface Host {
   /** A host name or an IP address, or the absolute path of a Unix socket, file or folder. */
   readonly host: string;
-  /** 0 for a path, except for PostgreSQL's socket directory. */
+  /** The port is 0 when `host` is a path, unless the path is a PostgreSQL socket directory. */
   readonly port: number;
 }
 
@@ -37,9 +37,9 @@ interface Scheme {
   readonly driver: string;
   readonly port: number;
   readonly tls?: true;
-  /** The setting that the URL's path provides. Without it, a path is rejected. */
+  /** The setting that the URL's path provides. If this is undefined, a URL with a path is rejected. */
   readonly path?: 'database' | 'table' | 'bucket';
-  /** Its parameters, besides those for credentials and TLS. */
+  /** The query parameters that this scheme accepts in addition to those for credentials and TLS. */
   readonly parameters?: ParameterTable;
 }
 
@@ -119,7 +119,10 @@ export function parseStoreUrl(written: string): StoreAddress | string {
   }
 }
 
-/** Redacts a URL for messages. Anything but digits in the place of the port may be a password too. */
+/**
+ * Redacts a URL for use in messages. A port that is not a number is redacted too, because it may be a
+ * password.
+ */
 export function redactStoreUrl(text: string): string {
   return text
     .replace(
@@ -136,7 +139,8 @@ export function redactStoreUrl(text: string): string {
 export function redactUrlsIn(words: readonly string[], message: string): string {
   const urls = words.flatMap((word) => /[a-z][\w+.-]*:\/\/.*/is.exec(word) ?? []);
   return urls.reduce((text, url) => {
-    // The match starts at the second slash, because a URL that was mistaken for a path has lost the first.
+    // Match from the second slash of `://`, because a URL that was normalized as a file path has only one
+    // slash left.
     const [given, shown] = [url, redactStoreUrl(url)].map((one) => one.slice(url.indexOf('://') + 2));
     return text.replaceAll(given!, () => shown!);
   }, message);
@@ -162,7 +166,8 @@ function socketAddress(rest: string): StoreAddress {
   const [, user = '', password = '', path = '', query = ''] =
     /^(?:\/\/(?:([^/:]*)(?::(.*))?@(?=\/))?)?([^?]*)\??(.*)$/s.exec(rest) ?? [];
   if (path === '') throw new RkvError('has no path; write for example unix:/run/redis.sock');
-  // A password with a ? in it would otherwise be quoted as a parameter.
+  // Reject the URL now. If the password contains a ?, a later error would print part of it as a parameter
+  // name.
   if (query.includes('@') && /^\/\/[^/]*:/.test(rest)) throw new RkvError(strayAt);
   const settings = readParameters(new URLSearchParams(query), { ...loginParameters, ...redisParameters });
   setOnce(settings, 'user', tryDecode(user) ?? user);
@@ -183,7 +188,8 @@ function serverAddress(name: string, rest: string): StoreAddress {
   const example = `write for example ${name}://127.0.0.1:${scheme.port}`;
   const [, login = '', hostList, tail = ''] = /^\/\/([^/?#]*@)?([^/?#]*)(.*)$/s.exec(rest) ?? [];
   if (hostList === undefined) throw new RkvError(`has no // after the scheme; ${example}`);
-  // What follows the host may be the end of a password, so this check precedes those that quote parts of the URL.
+  // If the password contains a / ? or #, the text after the host may be the rest of that password. This check
+  // must therefore come before any check whose error message quotes parts of the URL.
   if (tail.includes('@') && (driver !== 'http' || login !== '' || !URL.canParse(`${name}://${hostList}`)))
     throw new RkvError(strayAt);
   const urls = hostList.split(',').map((host) => parseUrl(`${name}://${login}${host}${tail}`, host));
@@ -231,7 +237,10 @@ function decode(text: string): string {
   return decoded;
 }
 
-/** As in libpq, the parameters `host` and `port` override the URL's own, and PGHOST and PGPORT fill in what is missing. */
+/**
+ * Returns the hosts of a URL. As in libpq, the query parameters `host` and `port` override the host and port
+ * in the URL, and PGHOST and PGPORT supply missing values.
+ */
 function hostsOf(urls: readonly URL[], given: Settings, { driver, port: defaultPort }: Scheme): Host[] {
   const { PGHOST = '', PGPORT = '' } = driver === 'postgres' ? process.env : {};
   // A host may be a percent-encoded socket path.
@@ -247,7 +256,8 @@ function hostsOf(urls: readonly URL[], given: Settings, { driver, port: defaultP
     );
   return hosts.map((host, index) => {
     const port = ports[index] ?? ports[0]!;
-    // PostgreSQL names the socket's directory, and the port completes the file name. Other stores name the socket itself.
+    // For PostgreSQL, the path is the socket's directory, and the port is part of the socket's file name. For
+    // other stores, the path is the socket itself.
     if (host.startsWith('/') && driver !== 'postgres') return { host, port: 0 };
     return { host, port: port === '' ? defaultPort : parsePort(port) };
   });
@@ -264,15 +274,19 @@ function settingsOf(url: URL, { driver, path: setting, parameters }: Scheme): Re
   }
   if (schema !== undefined && searchPath !== undefined)
     throw new RkvError('has both schema and currentSchema; remove one of them');
-  // Prisma's schema is one case-sensitive name, and JDBC's is a search path. `public` is searched by default, and a pooler
-  // may reject any option.
+  // Prisma's `schema` is one case-sensitive name, and JDBC's `currentSchema` is a search path. No option is
+  // sent for `public`, because PostgreSQL searches it by default and a connection pooler may reject startup
+  // options.
   const wanted = schema === undefined ? searchPath : `"${String(schema).replaceAll('"', '""')}"`;
   if (wanted === undefined || (schema ?? searchPath) === 'public') return settings;
   const option = `-c search_path=${String(wanted).replace(/[\\\s]/g, '\\$&')}`;
   return { ...settings, options: settings.options === undefined ? option : `${settings.options} ${option}` };
 }
 
-/** The query of an HTTP URL belongs to the server. The path is kept as written, because `URL` would encode `{key}`. */
+/**
+ * The query of an HTTP URL is passed on to the server. The path is kept as written, because the `URL` class
+ * would percent-encode `{key}`.
+ */
 function httpSettings({ searchParams }: URL, tail: string): Record<string, unknown> {
   const [path = '', fragment] = tail.split('#');
   if (fragment) throw new RkvError('has a #, which cuts off the rest; write it as %23');

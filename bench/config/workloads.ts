@@ -60,8 +60,9 @@ const recordBytes = 1000;
 const scanLengthMax = 100;
 
 /**
- * Scans reserve this fraction of the loaded key count for new records. YCSB reserves twice the expected
- * inserts, which is the same when there are as many operations as records.
+ * The key range of scans is extended by this fraction of the loaded key count, to cover newly inserted
+ * records. YCSB extends it by twice the expected number of inserts, which is equivalent when there are as
+ * many operations as records.
  */
 const insertedShare = 0.1;
 

@@ -65,7 +65,10 @@ export function noisyRuns(random: Xoshiro128, count: number, shape: RunShape = {
 
 const { run } = template;
 
-/** Runs that look as fast as a healthy one, or have no numbers at all, but are no evidence that the store is healthy. */
+/**
+ * Flawed runs that must never count as evidence of a healthy store. Each either looks as fast as a healthy
+ * run or has no measurements at all.
+ */
 export const flawedRuns: Readonly<Record<string, Results>> = {
   'was interrupted': syntheticRun({}, { run: { ...run, end: 'interrupted' } }),
   'lost an agent': syntheticRun({}, { run: { ...run, end: 'agent-lost' } }),
