@@ -2,7 +2,7 @@
 // CPU-bound files alternate with files that mostly wait.
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** The slowest test files, from both the fast and the slow test suite. */
+/** The slowest files of the whole test suite, including the end-to-end tests. */
 const longest = [
   'server/e2e/chaos.e2e',
   'server/testing/simulation/register-run',

@@ -17,7 +17,7 @@ export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {
 };
 
 export interface EmbeddedOptions {
-  /** Aborting stops the run. Its files are completed with the results so far. */
+  /** Aborting this signal stops the run. The result files are still written, with the measurements so far. */
   signal?: AbortSignal | undefined;
   /** Called with the metrics of each window (`reportInterval`, one second by default). */
   onWindow?(figures: WindowFigures): void;

@@ -1,5 +1,6 @@
-// Measures the effect of a fault on the load: throughput before and during it, errors, worst latency and recovery time.
-// Rates are computed over one-second spans that advance by one slice, because shorter spans are too noisy.
+// Measures the effect of a fault on the load: throughput before and during the fault, errors, worst latency
+// and recovery time. Rates are computed over a one-second window that slides in steps of one slice (100 ms),
+// because shorter windows are too noisy.
 import { type SliceTimeline, sliceMs } from './slice-timeline.js';
 
 /** The definition of recovery, as the report prints it. */
@@ -7,15 +8,26 @@ export const recoveryRule =
   'throughput within 10% and error rate no higher than in the 3 s before, until 2 s after the fault ends';
 
 const spanSlices = 10;
-/** Recovery must hold this long, also after the fault ends: a returning server can disturb more than its failure did. */
+/**
+ * The load must stay healthy for this many slices, counted from the end of the fault at the earliest. A
+ * server that comes back can disturb the load more than its failure did.
+ */
 const heldSlices = 20;
-/** The baseline is short because servers may still have been cold earlier. */
+/**
+ * The baseline covers at most this many slices before the fault, because the servers may still have been
+ * warming up before that.
+ */
 const baselineSlicesMax = 30;
-/** Below this rate, a healthy store often has a second without a success, so an outage cannot be told from noise. */
+/**
+ * Below this rate, even a healthy store often has a second without a success, so an outage cannot be
+ * detected.
+ */
 const baselinePerSecondMin = 5;
 const tolerance = 0.1;
 
-/** How long the load must be observed after a fault before it can be called not recovered. */
+/**
+ * The minimum time for which the load must be observed after a fault before it is reported as not recovered.
+ */
 export const observedMsMin = (heldSlices + spanSlices) * sliceMs;
 
 export interface FaultSpan {
@@ -28,7 +40,10 @@ export interface FaultSpan {
   comparableFromMs: number;
   /** The start of the next fault, or the end of the load. */
   limitMs: number;
-  /** For a fault that is measured together with earlier ones: the start of the first, where the baseline ends. */
+  /**
+   * Set if this fault is measured together with earlier faults. It is the start of the first of those faults,
+   * which is where the baseline ends.
+   */
   groupFromMs?: number;
 }
 
@@ -74,7 +89,8 @@ export function faultEffect(timeline: SliceTimeline, span: FaultSpan, load: Load
   const undisturbed = Math.floor(span.disturbedUntilMs / sliceMs);
   const errors = timeline.failedDuring({ from: began, to: end, begunFrom: undisturbed });
   const worstUs = Math.max(timeline.worstUsAcross(undisturbed, began), timeline.worstUsBetween(began, end));
-  // Every second that overlaps the fault counts: in an open loop, the backlog fills those that begin during a short stall.
+  // Include one-second windows that start before the fault and overlap it. In an open loop, a window that
+  // starts during a short stall also contains the catch-up burst, which hides the drop.
   const from = Math.ceil(span.fromMs / sliceMs);
   const earliest = Math.max(from - spanSlices + 1, Math.ceil(span.comparableFromMs / sliceMs));
   const lowest = lowestPerSecond(timeline, Math.min(from, earliest), end, Math.floor(span.limitMs / sliceMs));
@@ -105,7 +121,9 @@ function baselineOf(timeline: SliceTimeline, span: FaultSpan): Baseline | null {
   const to = Math.floor((span.groupFromMs ?? span.fromMs) / sliceMs);
   const from = Math.max(to - baselineSlicesMax, Math.ceil(span.comparableFromMs / sliceMs));
   if (to - from < spanSlices) return null;
-  // One count includes late timeouts of the previous fault, the other operations that this fault broke in flight.
+  // Take the smaller count, because both can be too high. Counting failures by end time includes late
+  // timeouts from the previous fault. Counting by start time includes in-flight operations that this fault
+  // broke.
   const failed = Math.min(timeline.failedBetween(from, to), timeline.failedBegunBetween(from, to));
   const seconds = (to - from) / spanSlices;
   return { ok: timeline.okBetween(from, to) / seconds, failed: failed / seconds };
@@ -131,7 +149,8 @@ function findRecovery(
     else if (first < 0) first = start;
     if (first >= 0 && start - Math.max(first, over) >= heldSlices) return firstServed(timeline, first);
   }
-  // The observation ended early. Two healthy seconds, one of them after the fault, are the least that counts.
+  // The observation ended before recovery was fully confirmed. Accept the recovery if the load was healthy
+  // for at least two seconds, including one second after the end of the fault.
   if (first >= 0 && limit - first >= heldSlices && limit - over >= spanSlices)
     return firstServed(timeline, first);
   if (first < 0 && (limit - over) * sliceMs >= observedMsMin) return null;
@@ -139,8 +158,9 @@ function findRecovery(
 }
 
 /**
- * Returns a test of the second that starts at a slice. Both limits allow for three standard deviations of a Poisson
- * count, so a baseline without errors allows none. Throughput above the baseline is fine in a closed loop, but in an
+ * Returns a function that tests whether the load was healthy in the second that starts at a given slice. The
+ * limits on successes and on failures allow for three standard deviations of a Poisson count, so no errors
+ * are allowed if the baseline had none. Throughput above the baseline is fine in a closed loop, but in an
  * open loop it means that a backlog is still draining.
  */
 function healthTest(
@@ -158,7 +178,10 @@ function healthTest(
   };
 }
 
-/** A healthy second may start while nothing succeeds yet. The recovery is then at its first success. */
+/**
+ * Returns the first slice with a success in the second that begins at `start`. Recovery is dated from that
+ * slice, because a second can count as healthy even if nothing succeeds in its first slices.
+ */
 function firstServed(timeline: SliceTimeline, start: number): number {
   let slice = start;
   while (slice < start + spanSlices - 1 && timeline.okBetween(slice, slice + 1) === 0) slice++;

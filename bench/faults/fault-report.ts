@@ -5,7 +5,7 @@ import { formatCount, formatLatencyMs } from '../formats.js';
 import { recoveryRule } from './fault-effect.js';
 import { recoveryOf } from './recovery-checks.js';
 
-/** A restart faster than this gets no span of its own. */
+/** A server restart that takes less than this is not shaded separately in charts. */
 const startingSecondsMin = 0.2;
 
 /**
@@ -25,7 +25,8 @@ export function faultAnnotations(faults: readonly FaultReport[], endSeconds: num
     ];
     const back = effect?.backSeconds ?? null;
     const backAt = back === null ? null : Math.min(fromSeconds + back, endSeconds);
-    // Faults that were measured together share one recovery, which the last of them shows.
+    // Faults that were measured together share one recovery period. It is drawn only for the last of those
+    // faults.
     const isShownLater =
       fault.measuredWith !== undefined && (faults[index + 1]?.fromSeconds ?? Infinity) < (backAt ?? 0);
     if (backAt === null || backAt <= until || isShownLater) return spans;
@@ -47,8 +48,8 @@ function startingSpan(
 }
 
 /**
- * A period without successes is attributed to a fault if it starts between that fault's start and the
- * recovery.
+ * Whether this fault explains a period in which no operation succeeded. It does if the period starts between
+ * the start of the fault and the recovery.
  */
 export function explainsSilence(
   { state, fromSeconds, undoneFromSeconds, toSeconds, effect }: FaultReport,
@@ -60,7 +61,8 @@ export function explainsSilence(
   const wasInjected = state !== 'failed' || undoneFromSeconds !== undefined;
   const back = wasInjected ? (effect?.backSeconds ?? Number.POSITIVE_INFINITY) : 0;
   const overSeconds = Math.max(toSeconds ?? fromSeconds, fromSeconds + back);
-  // A silence starts at a window boundary, and a fault planned for that boundary starts slightly later.
+  // Allow one reporting interval of slack. A period without successes is dated from the start of a reporting
+  // window, but a fault planned for that same time is injected just after the window starts.
   return fromMs + reportIntervalMs > fromSeconds * 1000 && fromMs < overSeconds * 1000;
 }
 

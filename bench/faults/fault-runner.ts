@@ -88,8 +88,8 @@ export class FaultRunner {
   }
 
   /**
-   * Cancels pending faults, undoes active ones, and waits for that. It never rejects, and may be called more
-   * than once.
+   * Cancels pending faults, undoes active faults, and waits until they are undone. This method never rejects,
+   * and may be called more than once.
    */
   async end(): Promise<FaultOutcome[]> {
     this.#ending.abort();
@@ -195,7 +195,8 @@ export async function performCommand(
     await undoCommand?.().catch(() => undefined);
     throw error;
   }
-  // Without an undo command, the duration describes an effect that ends by itself.
+  // If there is a duration but no undo command, the command's effect is assumed to end by itself after that
+  // time.
   return undoCommand ?? (durationMs === null ? undefined : async () => {});
 }
 

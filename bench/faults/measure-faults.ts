@@ -1,5 +1,6 @@
-// Turns the faults of a run into the reports in results.json. A fault that starts before the load has recovered from
-// the previous one joins its group. A group shares one baseline and one recovery, since its effects cannot be told apart.
+// Turns the faults of a run into the reports in results.json. If a fault starts before the load has recovered
+// from the previous fault, the two are measured as a group. A group shares one baseline and one recovery,
+// because the effects of its faults cannot be separated.
 import type { FaultReport } from '../../results/schema.js';
 import { isConstant, type LoadMode } from '../schedule/index.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
@@ -80,13 +81,19 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
   return measured;
 }
 
-/** When the fault last changed the store. One that stays in place until the end of the run does so only at its start. */
+/**
+ * Returns the time at which the fault last changed the store. For a fault that lasts until the end of the
+ * run, this is the fault's start time.
+ */
 function overMs({ fault, fromMs, undoneFromMs, toMs }: FaultOutcome): number {
   const staysInPlace = fault.durationMs === null && undoneFromMs !== null;
   return toMs === null || staysInPlace ? fromMs : toMs;
 }
 
-/** Withdraws a statement about recovery that cannot be attributed to this fault. */
+/**
+ * Marks the recovery as inconclusive if the fault did not run as planned, or if another fault in the group
+ * may be the reason why the load did not recover.
+ */
 function judged(effect: FaultEffect, member: FaultOutcome, group: readonly FaultOutcome[]): FaultEffect {
   if (member.state === 'failed')
     return { ...effect, backSeconds: null, inconclusive: 'the fault did not run as planned' };

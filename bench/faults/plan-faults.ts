@@ -1,5 +1,5 @@
-// Validates the `faults` of a configuration, each by itself and as a sequence on the given cluster. All
-// errors are reported at once, each with its path in the configuration.
+// Validates the `faults` of a configuration: first each fault on its own, then the whole sequence against the
+// given cluster. All errors are reported at once, each with its path in the configuration.
 import { nearestName } from '../../platform/nearest-name.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';

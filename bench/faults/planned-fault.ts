@@ -11,7 +11,10 @@ interface FaultRules {
   takes?: readonly FaultKey[];
   /** The state of the targets if the fault has no duration: `down` until restarted, or `gone` permanently. */
   leaves?: 'down' | 'gone';
-  /** The fault restarts its targets. With `leaves`, it does so after its duration. */
+  /**
+   * The fault restarts its target nodes. If `leaves` is also set, the restart happens after the fault's
+   * duration.
+   */
   restarts?: true;
   /** The fault changes cluster membership, so it must wait for earlier membership changes to finish. */
   changesMembers?: true;
@@ -95,8 +98,8 @@ export function nodeText(node: number): string {
 }
 
 /**
- * Returns the name of the file in the results folder that holds the output of command fault `number` (from
- * 1).
+ * Returns the name of the file in the results folder that holds the output of a command fault. `number`
+ * counts from 1.
  */
 export function faultOutputFile(number: number): string {
   return `fault-${number}.txt`;

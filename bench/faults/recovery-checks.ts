@@ -1,10 +1,12 @@
-// One check per fault. A store survives a fault only if the fault took place under load and the load was seen to recover.
+// Creates one check per fault. The check passes only if the fault took place under load and the load was
+// observed to recover.
 import type { Check } from '../../results/checks.js';
 import type { FaultReport } from '../../results/schema.js';
 
 /**
- * Returns a check for each fault. Recovery is reported but not required. A planned fault that did not take place is
- * required and inconclusive, because the run did not test what it was asked to test.
+ * Returns a check for each fault. Normally the check only reports the recovery and is not marked `required`.
+ * If a planned fault did not take place, its check is `required` and inconclusive, because the run did not
+ * test what it was asked to test.
  */
 export function recoveryChecks(faults: readonly FaultReport[]): Check[] {
   return faults.map((fault) => ({
@@ -14,7 +16,10 @@ export function recoveryChecks(faults: readonly FaultReport[]): Check[] {
   }));
 }
 
-/** The single source of every statement about a fault's recovery. */
+/**
+ * Decides whether the load recovered from a fault. All output about recovery must be derived from this
+ * result.
+ */
 export function recoveryOf(fault: FaultReport): Pick<Check, 'outcome' | 'reason' | 'required'> {
   const { state, message, effect, unplanned = false, measuredWith = [] } = fault;
   if (state === 'failed' || state === 'not-begun' || effect === null) {
@@ -36,7 +41,10 @@ function listOf(labels: readonly string[]): string {
   return labels.length > 3 ? `${labels.length} other faults` : labels.join(', ');
 }
 
-/** The load recovers before a fault ends if other servers take over. */
+/**
+ * Describes the recovery time relative to the end of the fault. The load can recover before the fault ends if
+ * other servers take over.
+ */
 function sinceEnd({ fromSeconds, toSeconds }: FaultReport, backSeconds: number): string {
   const lastedSeconds = (toSeconds ?? fromSeconds) - fromSeconds;
   if (lastedSeconds < 0.1) return '';

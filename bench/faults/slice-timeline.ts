@@ -1,13 +1,16 @@
-// Counts successes and failures in slices of 100 ms, since one-second windows are too coarse to measure a fault.
-// Failures and long response times are also recorded in the slice in which the operation began, because its start
-// decides which fault it belongs to. Each load thread has a `SliceCounts`, and the main thread sums them in a
-// `SliceTimeline`. Ranges of slices include `from` and exclude `to`.
+// Counts successes and failures in slices of 100 ms, because one-second windows are too coarse to measure a
+// fault. Failures and long response times are also recorded in the slice in which the operation began,
+// because an operation is attributed to a fault by its start time. Each load thread has a `SliceCounts`, and
+// the main thread adds them up in a `SliceTimeline`. Ranges of slices include `from` and exclude `to`.
 
 export const sliceMs = 100;
 const sliceUs = sliceMs * 1000;
 /** This covers more than a day. Later slices are ignored. */
 const slicesMax = 1_000_000;
-/** A report has, per slice: index, successes, failures, first failure, longest response time, and failures begun. */
+/**
+ * `take` returns six numbers per slice: the slice index, successes, failures, the time of the first failure,
+ * the longest response time, and the number of failed operations that began in the slice.
+ */
 const sliceNumbers = 6;
 
 /** The counts of one load thread. Calls must come in time order. */

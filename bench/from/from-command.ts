@@ -100,8 +100,8 @@ function toolHelp(name: string, { flags, example }: Tool): string {
 }
 
 /**
- * Applies rkv's own flags to a translated configuration. A duration or an operation count replaces both of
- * the tool's limits.
+ * Applies rkv's flags to a translated configuration. `--duration` or `--max-operations` replaces both the
+ * duration and the request count from the other tool's command line.
  */
 export function withFlags(config: BenchConfigInput, flags: BenchFlags): BenchConfigInput {
   const { config: own, problems } = readFlags(flags);

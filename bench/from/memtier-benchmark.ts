@@ -1,4 +1,5 @@
-// Translates the command line of memtier_benchmark. Its requests are in memtier-load.ts.
+// Translates the command line of memtier_benchmark. The flags that define the requests are translated in
+// memtier-load.ts.
 import type { BenchConfigInput } from '../schema.js';
 import { MemtierLoad, memtierLoadFlags } from './memtier-load.js';
 import { redisAccess, redisAccessFlags } from './redis-access.js';

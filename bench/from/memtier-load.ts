@@ -31,11 +31,13 @@ export const memtierLoadFlags = {
 
 type Given = GivenFlags<typeof memtierLoadFlags>;
 
-/** One kind of request. Each client sends `weight` of it in a row, and then moves on to the next kind. */
+/**
+ * One kind of request. Each client sends `weight` such requests in a row, and then moves on to the next kind.
+ */
 interface Request {
   readonly name: string;
   readonly weight: number;
-  /** The key pattern: R, G, Z, S or P. */
+  /** memtier_benchmark's key pattern: R (random), G (Gaussian), Z (Zipf), S (sequential) or P (parallel). */
   readonly pattern: string;
   /** The words of a `--command` as Latin-1 strings. Omitted for the built-in SET and GET. */
   readonly words?: readonly string[];
@@ -68,7 +70,8 @@ export class MemtierLoad {
     this.#prefix = given.text('prefix') ?? 'memtier-';
     this.#values = valuesOf(given);
     const requests = given.has('command') ? commandsOf(given) : setsAndGets(given);
-    // The first request alone decides whether the key range is divided among the clients, and then S and P are the same.
+    // In memtier_benchmark, only the first request's pattern decides whether the key range is divided among
+    // the clients (P) or not (S). That choice then applies to every request with pattern S or P.
     const sequential = requests[0]?.pattern === 'P' ? 'P' : 'S';
     const sent = requests.filter(({ weight }) => weight > 0);
     this.#requests = sent.map((request) => ({
@@ -102,14 +105,16 @@ export class MemtierLoad {
       given.refuse('requests', 'cannot be combined with --test-time; remove one of them');
     if (given.has('seconds') || overridesLength(this.#overrides)) return 0;
     if (given.text('requests') !== 'allkeys') return given.number('requests', 10_000);
-    // memtier_benchmark is one short here, and divides the keys only for --key-pattern, not for --command-key-pattern.
+    // For `allkeys`, memtier_benchmark counts one key fewer than the range holds. It divides the count among
+    // the clients only for --key-pattern, not for --command-key-pattern.
     const span = this.#max - this.#min;
     return (given.text('pattern') === 'P:P' ? Math.floor(span / this.#clients.clients) + 1 : span) || 10_000;
   }
 
   /**
-   * `maxOperations` is shared by all workers, so a slow one would leave part of its key range unwritten. With sequential keys,
-   * each worker stops at the end of its own sequence instead.
+   * Returns the setting that ends the run. With sequential keys, each worker stops at the end of its own key
+   * sequence. `maxOperations` cannot be used there, because all workers share that limit, so a slow worker
+   * would leave part of its key range unwritten.
    */
   #length(): BenchConfigInput {
     if (this.#count === 0) return { duration: `${this.#given.number('seconds', 60)}s` };
@@ -152,7 +157,8 @@ export class MemtierLoad {
   #numbers(request: Request, index: number): GeneratorSpec {
     const [given, min, max] = [this.#given, this.#min, this.#max];
     const count = max - min + 1;
-    // A command without keys still gets a sequence if that is what stops the workers.
+    // If workers stop when their key sequence ends, a command without keys also gets a sequence, to limit its
+    // count.
     if (keyCount(request) > 0 ? isSequential(request) : this.#endsByKeys()) {
       const sequence = [
         request.pattern === 'P' ? 'P' : 'S',
@@ -263,7 +269,10 @@ function setOf(given: Given): { operation: 'put' } | { command: string } {
   return { command: `SETEX {key} ${seconds} {value}` };
 }
 
-/** Without `--random-data`, values repeat one byte, so a store that compresses shrinks them as it does the original's. */
+/**
+ * Without `--random-data`, each value is one repeated byte, so that values compress as well as those of
+ * memtier_benchmark.
+ */
 function valuesOf(given: Given): string {
   const isRandom = given.has('randomData');
   if (given.has('sizePattern') && given.text('sizePattern') !== 'R')

@@ -27,8 +27,8 @@ const flags = {
   variables: valued('-D', '--define'),
   protocol: valued('-M', '--protocol'),
   exitOnAbort: bare('--exit-on-abort'),
-  // `-d` takes the database since version 17 and meant --debug before. Either way, the next word is the
-  // database.
+  // Since pgbench 17, `-d` takes the database name. In older versions it means --debug. In both cases the
+  // next word is the database.
   beforeDatabase: bare('-d'),
   ...postgresAccessFlags,
   initialize: { names: ['-i', '--initialize'], refused: 'run pgbench -i itself first; rkv uses its tables' },
@@ -59,7 +59,10 @@ const flags = {
 
 type Given = GivenFlags<typeof flags>;
 
-/** `tableScale` is the scale that the tables have, once it is known. */
+/**
+ * `tableScale` is the scale factor of the existing pgbench tables. It is undefined until the database is
+ * queried.
+ */
 function translate(words: readonly string[], tableScale?: number): Translation {
   const given = new GivenFlags(flags, words, { tool: 'pgbench', style: 'getopt' });
   const clients = given.number('clients', 1);
@@ -100,7 +103,10 @@ function usesBuiltIns(given: Given): boolean {
   return !given.has('files') || builtInsOf(given).length > 0;
 }
 
-/** As in pgbench, the tables override `-s` whenever a built-in script runs. */
+/**
+ * Returns the scale factor. As in pgbench, the scale of the existing tables overrides `-s` if a built-in
+ * script runs.
+ */
 function scaleOf(given: Given, tableScale: number | undefined): number {
   const scale = given.number('scale', 1);
   if (tableScale === undefined && usesBuiltIns(given))

@@ -11,7 +11,10 @@ interface CommandOptions {
 }
 
 const commandsMax = 1000;
-/** `__rand_int__` gets a new number at each occurrence. `__rand_1st__` to `__rand_9th__` get one per sequence. */
+/**
+ * `__rand_int__` gets a new number at each occurrence. `__rand_1st__` to `__rand_9th__` each keep the same
+ * number throughout one command sequence.
+ */
 const placeholder = /(__rand_(?:int|1st|2nd|3rd|[4-9]th)__|__data__|\{tag\})/;
 
 /** Returns the commands with rkv's placeholders, or an error message. */
@@ -26,7 +29,7 @@ export function commandsOf(
   const placeholderOf = (written: string): string => {
     if (written === '__data__') return '{value}';
     if (written === '{tag}') return isCluster ? workerTag : literalText(written);
-    // Without -r, the tool sends the placeholder itself.
+    // Without -r, redis-benchmark sends the placeholder as literal text.
     if (keys === 0) return literalText(written);
     if (written === '__rand_int__') return `{${digits}}`;
     const name = written.slice(2, -2);

@@ -87,7 +87,10 @@ export class GivenFlags<Table extends FlagTable> {
     return (this.#given.get(name) ?? []).map(({ value }) => value);
   }
 
-  /** For each `leader` flag, returns the last value of `name` before the next `leader`. */
+  /**
+   * Returns one value for each occurrence of the flag `leader`: the last value of the flag `name` between
+   * that occurrence and the next.
+   */
   afterEach(leader: keyof Table & string, name: keyof Table & string): (string | undefined)[] {
     const leaders = this.#given.get(leader) ?? [];
     return leaders.map(({ at: from }, index) => {

@@ -1,5 +1,5 @@
-// Separates rkv's arguments from the other tool's in `rkv bench from [flags] TOOL ... [-- flags]`, because
-// the same flag can mean different things to each.
+// Separates rkv's arguments from the other tool's arguments in `rkv bench from [flags] TOOL ... [-- flags]`.
+// They are parsed separately, because the same flag can mean different things in the two programs.
 import { basename } from 'node:path';
 
 /** The names of each tool, including forks with the same flags. */
@@ -15,8 +15,8 @@ export type ToolName = keyof typeof toolNames;
 
 interface SplitWords {
   /**
-   * rkv's arguments. The tool name comes before all flags, so a flag such as `--verify` cannot take it as its
-   * value.
+   * rkv's arguments. The tool name is placed before all flags, so that a flag with an optional value, such as
+   * `--verify`, does not consume the name.
    */
   own: string[];
   /** The arguments after the tool name. */

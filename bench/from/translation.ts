@@ -11,7 +11,10 @@ export interface Translation {
    * Passwords, keyed by the environment variable that the driver reads. They must not be written to a file.
    */
   readonly secrets?: Readonly<Record<string, string>>;
-  /** Asks the store what the tool would ask before a run, and returns the translation that uses the answer. */
+  /**
+   * Queries the store for information that the original tool reads before a run, such as pgbench's scale
+   * factor. Returns a new translation that uses the answer.
+   */
   askStore?(config: BenchConfigInput): Promise<Translation>;
 }
 

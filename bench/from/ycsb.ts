@@ -288,7 +288,7 @@ class CoreWorkload {
     const digits = this.number('zeropadding', 1);
     if (this.text('insertorder', 'hashed') === 'hashed') {
       const note = 'zeropadding is ignored: rkv does not pad hashed keys, so some are shorter than in YCSB.';
-      // Nearly all hashes have more than 12 digits, so less padding changes nothing.
+      // Nearly all hashes have more than 12 digits, so padding to 12 digits or fewer needs no warning.
       if (digits > 12 && !this.notes.includes(note)) this.notes.push(note);
       return ['ycsb_key', numbers];
     }

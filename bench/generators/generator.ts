@@ -91,7 +91,10 @@ export type GeneratorFunction = (
 export type AnyDefinition = KeyGeneratorDefinition | ValueGeneratorDefinition;
 
 export interface KeyGeneratorDefinition extends Definition {
-  /** Omitted for integer keys. `converted` means the keys of the nested generator in another form. */
+  /**
+   * The type of key that the generator produces. Omitted for integer keys. `converted` means that it
+   * re-encodes the keys of a nested generator.
+   */
   readonly gives?: 'bytes' | 'converted';
   create(given: GeneratorArguments, context: GeneratorContext): KeyGenerator;
 }

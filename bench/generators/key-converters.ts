@@ -1,5 +1,5 @@
-// Generators that convert the keys of another generator to bytes, text or hashes. A converted integer key
-// keeps its integer (see key-encoding.ts).
+// Generators that convert the keys of another generator to bytes, text or hashes. An integer key remains
+// available as an integer after the conversion (see key-encoding.ts).
 import { createHash, getHashes } from 'node:crypto';
 import { fnvHalves, fnvHash } from './fnv-hash.js';
 import {

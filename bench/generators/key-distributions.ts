@@ -103,8 +103,8 @@ function paretoDraw(max: number): DrawInteger {
 }
 
 /**
- * Matches later versions of basho_bench. A fifth is rounded down, so up to four keys at the end are never
- * used.
+ * Matches the generator in later versions of basho_bench. `max / 5` is rounded down, so up to four keys at
+ * the end of the range are never used.
  */
 export const eightytwentyInt: KeyGeneratorDefinition = {
   name: 'eightytwenty_int',
@@ -191,9 +191,10 @@ const scrambledTheta = 0.99;
 export const scrambledZeta = 26.46902820178302;
 
 /**
- * Spreads the popular keys over the key space. As in YCSB, ranks among ten billion items are hashed into it,
- * so some ranks share a key. `inserts` reserves room for keys from insert_sequence. A key that the worker has
- * not inserted yet is resampled.
+ * A Zipf distribution whose popular keys are spread over the key space. As in YCSB, a rank is sampled from
+ * ten billion items and hashed to a key, so several ranks can map to the same key. `inserts` extends the key
+ * space for keys from insert_sequence. If the sampled key has not been inserted by this worker yet, another
+ * is sampled.
  */
 export const scrambledZipfianInt: KeyGeneratorDefinition = {
   name: 'scrambled_zipfian_int',
@@ -208,7 +209,8 @@ export const scrambledZipfianInt: KeyGeneratorDefinition = {
   ),
   check: (given) => {
     const inserts = given.number('inserts', 0);
-    // Keys that do not exist yet are resampled, which would never end if a steep distribution favored one of them.
+    // Keys that do not exist yet are resampled. With a very skewed distribution, resampling could go on
+    // forever if the most popular key does not exist.
     if (inserts > 0 && given.number('theta', 0) > 2) return 'with inserts, theta must be at most 2';
     return given.number('count') + inserts <= moduloMax
       ? undefined
@@ -231,8 +233,9 @@ export const scrambledZipfianInt: KeyGeneratorDefinition = {
 };
 
 /**
- * Without an exponent, this is YCSB's generator. Its hash maps many ranks to each key, which flattens the distribution, so an
- * explicit exponent uses a permutation instead and holds exactly.
+ * Without an exponent, this uses YCSB's algorithm. YCSB's hash maps many ranks to each key, which flattens
+ * the distribution. With an explicit exponent, ranks are permuted instead of hashed, so the keys follow that
+ * exponent exactly.
  */
 function scrambledDraw(space: number, exponent: number): DrawInteger {
   if (exponent === 0) {
@@ -247,9 +250,9 @@ function scrambledDraw(space: number, exponent: number): DrawInteger {
 const latestGrowth = 1 / 1000;
 
 /**
- * A Zipf distribution in which the newest key is the most popular. It covers the loaded keys and those that
- * this worker inserted with insert_sequence. YCSB counts the inserts of all threads, which makes a thread's
- * reads depend on the speed of the others.
+ * A Zipf distribution in which the newest key is the most popular. It covers the loaded keys and the keys
+ * that this worker inserted with insert_sequence. YCSB instead counts the inserts of all threads, which makes
+ * one thread's reads depend on the speed of the other threads.
  */
 export const latestInt: KeyGeneratorDefinition = {
   name: 'latest_int',

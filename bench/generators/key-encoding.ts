@@ -23,8 +23,8 @@ export interface KeyTransform {
 
 /** Creates a generator of unencoded integers. `next` may return `exhausted`. */
 export function integerKeys(keySpace: number, next: (random: Random) => number): IntegerKeys {
-  // If `kind` came first, this object would share a V8 hidden class with Node's GC entries, and those would
-  // deoptimize the hot path.
+  // Keep `keySpace` first. With `kind` first, this object would share a V8 hidden class with the garbage
+  // collection entries of Node's perf_hooks, and creating those entries would deoptimize the hot path.
   return { keySpace, kind: 'integer', next, encoding: undefined };
 }
 

@@ -83,7 +83,8 @@ export const cyclicInt: KeyGeneratorDefinition = {
  * stopped.
  */
 function sequence(first: number, count: number, { progress }: GeneratorContext): IntegerKeys {
-  // A position past the end comes from another configuration, so start over, as basho_bench does.
+  // A saved position past the end must come from a run with a different configuration. In that case the
+  // sequence starts over, as in basho_bench.
   const resumeAt = progress?.resumeAt ?? 0;
   let drawn = resumeAt < count ? resumeAt : 0;
   return integerKeys(count, () => {

@@ -1,6 +1,7 @@
-// The sequential key patterns (S and P) of memtier_benchmark. Each of its clients has one counter per command, advances it for
-// every `__key__`, and sends a fixed number of requests. rkv runs a pipelined client as several workers, which take turns at
-// the client's sequence, so together they send exactly the client's keys without sharing state.
+// Implements the sequential key patterns (S and P) of memtier_benchmark. Each memtier client has one counter
+// per command, advances the counter for every `__key__`, and sends a fixed number of requests. rkv runs a
+// pipelined client as several workers. These workers take turns through the client's key sequence, so
+// together they send exactly the client's keys without sharing state.
 import {
   exhausted,
   formsOf,

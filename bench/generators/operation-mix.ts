@@ -1,16 +1,16 @@
-// Chooses a worker's next operation: randomly by weight, in a fixed cycle, or with a Markov chain. Randomness
-// comes from the worker's operation stream.
+// Chooses a worker's next operation: randomly by weight, in a fixed cycle, or with a Markov chain. Random
+// numbers come from the stream that each worker uses for choosing operations.
 import type { Random } from '../random/index.js';
 import { GeneratorError } from './generator.js';
 import { greatestCommonDivisor } from './zipf.js';
 
 /**
  * The order of a worker's operations.
- * - random: chosen at random by weight.
- * - even: a fixed cycle that spreads operations evenly, so put 2 and get 1 give put, get, put.
- * - sequence: in list order, each repeated as often as its weight.
- * - transitions: each operation lists the weights of its successors. One without an entry ends the session,
- * and the next session starts with the normal weights.
+ * - random: operations are chosen at random by weight.
+ * - even: a fixed cycle spreads the operations evenly. Weights of 2 for put and 1 for get give put, get, put.
+ * - sequence: operations run in list order, each repeated as often as its weight.
+ * - transitions: each operation lists the weights of the operations that may follow it. An operation without
+ * such a list ends the session, and the first operation of the next session is chosen by the normal weights.
  */
 export type OperationOrder = 'random' | 'even' | 'sequence' | { transitions: Transitions };
 
@@ -103,7 +103,8 @@ export function orderedChoice({
   }
   if (order === 'even') {
     const cycle = evenCycle(wholeWeights(weights));
-    // Workers start at different positions, since in an open loop they take turns.
+    // Each worker starts at a different position in the cycle. In an open loop the workers take turns, so
+    // they would otherwise all send the same operation one after another.
     return new Cycle(
       cycle,
       Int32Array.from(workerIds, (id) => (id - 1) % cycle.length),

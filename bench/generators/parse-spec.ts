@@ -91,7 +91,8 @@ function readSpec(
 ): GeneratorSpec {
   const found = (typeof input === 'string' ? input : JSON.stringify(input)) ?? String(input);
   const report = (at: SpecPath, message: string, expected: string, known?: readonly string[]): void => {
-    // A specification in flag syntax has no parts that a path could point to.
+    // A specification in flag syntax is a single string, so errors point to the whole string instead of a
+    // part of it.
     const place = (typeof input === 'string' ? path : at).join('.');
     problems.push({ path: place, message, found, expected, ...(known && { known }) });
   };

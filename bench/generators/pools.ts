@@ -4,8 +4,8 @@ import { type Random, Xoshiro128 } from '../random/index.js';
 import type { ValueGenerator } from './generator.js';
 
 /**
- * The default pool size, as in rcl_bench. For values larger than half of it, the pool is this much larger
- * than the value.
+ * The default pool size, as in rcl_bench. If a value is larger than half of this size, the pool size is the
+ * value size plus this size.
  */
 const poolBytesDefault = 1024 * 1024;
 

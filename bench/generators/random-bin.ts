@@ -1,5 +1,5 @@
-// Values with fresh random bytes. The other generators return slices of one pool, so a store that compresses or deduplicates
-// across values shrinks them.
+// Generates new random bytes for every value. The other random value generators return slices of one shared
+// pool, so a store that compresses or deduplicates across values can shrink their output.
 import type { Random } from '../random/index.js';
 import {
   type GeneratorArguments,
@@ -27,7 +27,10 @@ export const randomBin: ValueGeneratorDefinition = {
   },
 };
 
-/** Checks the nested generator of one that replaces the pool, which would have no effect on `random_bin`. */
+/**
+ * Rejects `random_bin` as the nested generator of `compressible` or `blob_file`. Those generators replace the
+ * pool that values are sliced from, and `random_bin` does not use a pool.
+ */
 export function checkSlicesPool(given: GeneratorArguments): string | undefined {
   const [[name]] = given.rest('of') as unknown as [GeneratorSpec];
   return name === randomBin.name
@@ -64,7 +67,8 @@ class FreshValues implements ValueGenerator {
     const words = this.#words;
     const from = this.#nextWord;
     const to = from + count;
-    // Each word is the hash of a counter. Its start and its odd step come from one 53-bit sample of the worker's stream.
+    // Each 32-bit word of the value is the hash of a counter. The counter's start value and its increment,
+    // which is odd, both come from one 53-bit random number of the worker.
     const seed = random.float() * 2 ** 32;
     let counter = seed | 0;
     const step = Math.imul(((seed - Math.floor(seed)) * 2 ** 22) | 1, 0x9e37_79b1);

@@ -128,8 +128,8 @@ function exponentialSize(min: number, mean: number): (random: Random) => number 
 }
 
 /**
- * The largest exponential sample as a multiple of the mean. Random numbers have 53 bits, and this is
- * ln(2^53).
+ * The largest possible exponential sample, as a multiple of the mean. It is ln(2^53), because random numbers
+ * have 53 bits.
  */
 const exponentialDrawMax = 36.8;
 
@@ -138,8 +138,8 @@ function exponentialSizeMax(min: number, mean: number): number {
 }
 
 /**
- * The basho_bench mix of small and very large values. They alternate 4 KiB of random bytes with 4 KiB of
- * text, so they compress partly.
+ * The basho_bench mix of small and very large values. Each value alternates 4 KiB of random bytes with 4 KiB
+ * of text, so it is partly compressible.
  */
 export const semiCompressible: ValueGeneratorDefinition = {
   name: 'semi_compressible',

@@ -4,9 +4,10 @@ import type { Random } from '../random/index.js';
 export type DrawInteger = (random: Random) => number;
 
 /**
- * Samples ranks from 0 to count-1. For theta below 1 it uses YCSB's method, from Gray et al., "Quickly Generating
- * Billion-Record Synthetic Databases" (SIGMOD 1994). That method is exact only for the first two ranks: the third is up to
- * 20% too frequent, and the first ten together 5%. It is undefined from theta 1 on, where the exact sampler takes over.
+ * Samples ranks from 0 to count-1. For theta below 1 it uses YCSB's method, from Gray et al., "Quickly
+ * Generating Billion-Record Synthetic Databases" (SIGMOD 1994). That method is exact only for the first two
+ * ranks. The third rank is sampled up to 20% too often, and the first ten ranks together up to 5% too often.
+ * The method is undefined for theta of 1 or more, so the exact sampler `powerLaw` is used there.
  */
 export function zipfianRanks(count: number, theta: number, knownZeta?: number): DrawInteger {
   if (theta >= 1) {
@@ -65,7 +66,8 @@ export function powerLaw(min: number, max: number, exponent: number): DrawIntege
     for (;;) {
       const area = from + random.float() * width;
       const k = Math.min(max, Math.max(min, Math.round(inverse(area))));
-      // Far out, the rejected part of an interval is smaller than the rounding error of the comparison.
+      // Always accept a very large k, because the rejected part of its interval is smaller than the rounding
+      // error of the comparison.
       if (k > 2 ** 30 || area >= integral(k + 0.5) - weight(k)) return k;
     }
   };

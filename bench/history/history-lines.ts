@@ -3,11 +3,11 @@ import { clientName, type History, isEarlierValue, isNothing, kindRead, valueNam
 
 export interface RecordedRun {
   readonly history: History;
-  /** The worker number of the preload and of the final reads. */
+  /** The worker ID under which the preload and the reads after the run are recorded. */
   readonly auditor: number;
   /** Returns a key's name, or undefined to leave the key out. */
   nameOf(key: number): string | undefined;
-  /** Why the history cannot show that the run was linearizable, if it cannot. */
+  /** If set, the reason why the history is incomplete and so cannot prove that the run was linearizable. */
   readonly incomplete: string | undefined;
 }
 
@@ -36,7 +36,8 @@ export function* historyLines(run: RecordedRun): Generator<string> {
     yield JSON.stringify({ process: 'nemesis', type: 'info', f: 'incomplete', value: incomplete });
   yield* initialWrites(run, calls, processes.take(-1));
   for (let called = 0, returned = 0; called < count || returned < returns.length; ) {
-    // At equal times the call goes first, because the run's own check treats such operations as concurrent.
+    // If a call and a return have the same timestamp, the call is written first. This makes the two
+    // operations concurrent, which is how `--verify` treats them.
     const isCall =
       called < count && callUs[calls[called]!]! <= (returnUs[returns[returned] ?? -1] ?? Infinity);
     const at = isCall ? calls[called++]! : returns[returned++]!;
@@ -44,7 +45,8 @@ export function* historyLines(run: RecordedRun): Generator<string> {
     if (isCall) {
       processOf[at] = processes.take(worker[at]!);
       yield eventAt(at, 'invoke', callUs[at]!);
-      // The process is never released, because a process must not continue after `info`.
+      // An operation that never returned ends with `info` (outcome unknown). Its process number is not
+      // reused, because in Jepsen's format a process must not continue after `info`.
       if (returnUs[at] === Infinity) yield eventAt(at, 'info', callUs[at]!);
     } else {
       yield eventAt(at, 'ok', returnUs[at]!);
@@ -53,7 +55,10 @@ export function* historyLines(run: RecordedRun): Generator<string> {
   }
 }
 
-/** A register starts empty, so the first value from before the run that a key showed is written before everything else. */
+/**
+ * Yields a synthetic write for each key that already had a value before the run, because the checker assumes
+ * that keys start empty. The write has the first such value that was observed, and precedes all other events.
+ */
 function* initialWrites(
   { history, nameOf }: RecordedRun,
   calls: Int32Array,
@@ -70,7 +75,9 @@ function* initialWrites(
   }
 }
 
-/** Numbers the processes. A process belongs to one worker and has at most one operation in flight. */
+/**
+ * Assigns Jepsen process numbers. A process belongs to one worker and has at most one operation in flight.
+ */
 class Processes {
   readonly #idle = new Map<number, number[]>();
   #count = 0;

@@ -1,5 +1,5 @@
-// Parses a history in JSON Lines, one event per line, into the operations of each key. An operation's call and return are
-// its line numbers. See docs/reference/history-format.md.
+// Parses a history in JSON Lines, one event per line, into the operations of each key. Line numbers serve as
+// the call and return times of operations. See docs/reference/history-format.md.
 import { createHash } from 'node:crypto';
 import { RkvError } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
@@ -11,13 +11,16 @@ const depthMax = 32;
 /** Longer texts are kept as a digest, so that memory does not depend on the size of the values. */
 const keptLengthMax = 64;
 
-/** A JSON value in a form that `===` compares. Null is undefined, and equal large values share one object. */
+/**
+ * A JSON value in a form that can be compared with `===`. JSON null becomes undefined. Large values that are
+ * equal are represented by the same object.
+ */
 export type Token = string | number | boolean | { readonly text: string } | undefined;
 
 export interface ParsedHistory {
   /** Failed operations, and reads without a result, are left out. */
   readonly keys: ReadonlyMap<Token, readonly RegisterOperation<Token>[]>;
-  /** Why the recorder says that operations are missing, if it does. */
+  /** If the history is marked as incomplete, the reason that it gives for the missing operations. */
   readonly incomplete: string | undefined;
 }
 
@@ -112,7 +115,10 @@ export class HistoryParser {
     );
   }
 
-  /** The order of the lines decides, so times that contradict it would make the verdict meaningless. */
+  /**
+   * Rejects timestamps that go backwards. The checker orders events by line, so its verdict would be
+   * meaningless if the timestamps contradicted that order.
+   */
   #checkTime(time: unknown): void {
     if (time === undefined || time === null) return;
     if (typeof time !== 'number') this.#reject(`"time" must be a number, found ${shown(time)}`);
@@ -188,7 +194,10 @@ export class HistoryParser {
     return this.#largeValues.get(digest);
   }
 
-  /** Sorts the fields of objects, and rejects values that may have become equal while they were read. */
+  /**
+   * Sorts the fields of objects. Rejects very large numbers and invalid UTF-8, because parsing can make two
+   * such values equal when they were different in the file.
+   */
   #canonical(value: unknown, depth: number): unknown {
     if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
       this.#reject('a number is too large to compare exactly; write it as a string');

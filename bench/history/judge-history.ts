@@ -1,12 +1,18 @@
-// Checks each key of a parsed history, and sums the results up as one check.
+// Checks each key of a parsed history for linearizability, and combines the results into one check.
 import type { Check } from '../../results/checks.js';
 import { counted } from '../../results/format.js';
 import { checkRegister, type RegisterOperation, searchStepsMax } from '../verify/index.js';
 import { type ParsedHistory, type Token, tokenText } from './history-parser.js';
 
-/** A long history needs steps even if it is easy, so each operation adds this many to its key's limit. */
+/**
+ * Each operation raises its key's limit on search steps by this amount, because a long history takes many
+ * steps even when it is easy to check.
+ */
 const stepsPerOperation = 100;
-/** After this many undecided keys, the others get 1% of the limit, so that a hopeless file ends soon. */
+/**
+ * Once this many keys have reached the search limit, the remaining keys get only 1% of that limit. This keeps
+ * a history that is too hard to check from taking very long.
+ */
 const undecidedKeysMax = 5;
 
 export interface JudgedHistory {

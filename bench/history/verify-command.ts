@@ -22,7 +22,7 @@ export const verifyCommand: CommandModule<object, { file: string; json: boolean 
   handler: async ({ file, json }) => {
     const { check, violations } = judgeHistory(await readHistory(file));
     const conclusion = conclude([check]);
-    // The headline has the first violation.
+    // The headline already shows the first violation.
     const others = violations.slice(1, printedViolationsMax).map((violation) => `  ${violation}`);
     if (json) console.log(JSON.stringify({ conclusion, violations }, null, 2));
     else console.log([headlineLine(conclusion), ...others].join('\n'));

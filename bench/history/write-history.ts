@@ -1,4 +1,4 @@
-// Writes the file of `--history`.
+// Writes the history file that `--history` names.
 import {
   closeSync,
   existsSync,
@@ -27,7 +27,7 @@ export function checkHistoryFile(path: string): void {
   }
 }
 
-/** Throws the file system's error. */
+/** Writes the history to `path`. File system errors are passed on to the caller. */
 export function writeHistory(path: string, run: RecordedRun): void {
   const file = openSync(path, 'w');
   try {
@@ -40,7 +40,8 @@ export function writeHistory(path: string, run: RecordedRun): void {
     }
     writeFileSync(file, chunk);
   } catch (error) {
-    // The beginning of a history could pass a check that the whole history fails.
+    // Empty the file after a failed write, because a partial history could pass a check that the whole
+    // history fails.
     if (fstatSync(file).isFile()) ftruncateSync(file);
     throw error;
   } finally {

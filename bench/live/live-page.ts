@@ -134,7 +134,7 @@ export class LivePage implements RunWatch {
   }
 
   async #followCluster(endpoints: WatchedRun['plan']['endpoints']): Promise<void> {
-    // Only runs with a cluster load the server's code.
+    // Imported lazily, so that only runs with the bundled cluster load the server's code.
     const { ClusterWatch } = await import('./cluster-watch.js');
     this.#cluster = new ClusterWatch(endpoints, (cluster) => this.#live.change({ cluster }));
   }

@@ -1,5 +1,5 @@
-// Holds the state of a live run and broadcasts its updates to every open page. It works per window, never per
-// operation.
+// Holds the state of a live run and broadcasts updates to every open page. Metrics are updated once per
+// reporting window, never per operation.
 
 import {
   applyUpdate,
