@@ -1,4 +1,4 @@
-// Opens a page on the requested port, and in the local browser.
+// Serves a page on the requested port and opens it in the local browser.
 import { spawn } from 'node:child_process';
 import { ConfigurationError } from '../configuration-error.js';
 

@@ -21,7 +21,7 @@ interface RunControl {
 
 /** Access to completed runs. */
 export interface StoredRuns {
-  /** Lists the runs outside of sweeps, or those of one sweep. */
+  /** Lists the runs of one sweep. Without `sweepId`, lists the runs that belong to no sweep. */
   list(sweepId?: string): Promise<unknown>;
   sweeps?(): Promise<unknown>;
   /** Renders a sweep's report in its current state. Resolves with undefined if `id` is not a sweep. */
@@ -193,7 +193,10 @@ const safeHeaders = {
   'content-security-policy':
     "default-src 'none'; connect-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; script-src 'self'",
 };
-/** The report has inline styles and an inline script, and its own policy blocks any other script. */
+/**
+ * The report needs inline styles and one inline script. The Content Security Policy inside the report blocks
+ * all other scripts.
+ */
 const reportHeaders = {
   ...safeHeaders,
   'content-security-policy':

@@ -1,12 +1,16 @@
 // Busy-polls for the replies of a closed loop when that is faster than sleeping.
 
-/** Spinning for longer costs more than the sleep that it avoids. */
+/**
+ * The spin time is limited, because a longer spin would cost more than letting the thread sleep and wake up.
+ */
 const spinUsMax = 150;
 
 /** With more operations in flight than this, the thread rarely sleeps anyway. */
 const inFlightMax = 8;
 
-/** Maximum number of sends between two polling attempts. */
+/**
+ * The limit of the backoff: the maximum number of sends that are skipped between two attempts to busy-poll.
+ */
 const skippedMax = 64;
 
 interface BusyPollOptions {

@@ -1,5 +1,6 @@
-// Generates the placeholder values of commands other than key and value, such as numbers and timestamps. Each
-// value is written to a slot of its worker. Runs without such placeholders skip this entirely.
+// Generates values for command placeholders other than the key and the value, such as numbers and timestamps.
+// These placeholders are called fields. Each field has one slot (a range of bytes in a buffer) per worker.
+// Runs without fields do not use this module.
 import type { CommandField, CommandPart, StoreCommand } from '../commands/command-template.js';
 import { firstFieldSlot, keySlot } from '../commands/command-template.js';
 import { stepsOf } from '../commands/get-or-put.js';
@@ -27,13 +28,16 @@ type PrefixedKeys = ByteSlots & { readonly prefix: string };
 type DrawField = (worker: number, random: Random) => void;
 
 export class CommandFields {
-  /** The slots of all operations. Every field has its own. */
+  /** The slots of the fields of all operations, with one entry per field. */
   readonly slots: ByteSlots[] = [];
   readonly #draws: DrawField[][];
   readonly #firstSlots = new Map<string, number>();
   readonly #keyPrefix: string;
 
-  /** `contexts` has one entry per worker. Each field gets one extra slot, which skipped operations use. */
+  /**
+   * `contexts` has one entry per worker. Each field also gets a spare slot, which receives the values that
+   * `Workload.skip` generates and discards.
+   */
   constructor(
     operations: readonly PlannedOperation[],
     contexts: readonly GeneratorContext[],
@@ -53,7 +57,7 @@ export class CommandFields {
         }),
       );
     }
-    // The fields of all steps are generated together with their operation.
+    // A multi-step operation generates the fields of all its steps at once.
     this.#draws = operations.map((one) =>
       [
         one.name,
@@ -92,8 +96,8 @@ function withoutPrefix({ buffers, start, end, prefix }: PrefixedKeys): ByteSlots
 export const keyName = /^[^\s"'/][^\s"']*$/;
 
 /**
- * Puts the prefix before the whole key name: `user:{key}` becomes `test:user:42`. As `user:test:42`, a scan
- * for `test:` would miss it. In any other text, such as JSON or SQL, the prefix goes directly before the key.
+ * Puts the prefix before the whole key name, so `user:{key}` becomes `test:user:42`. A scan for `test:` would
+ * not find `user:test:42`. In any other text, such as JSON or SQL, the prefix goes directly before the key.
  */
 function withPrefix(word: readonly CommandPart[], prefix: string): readonly CommandPart[] {
   const [first = '', ...others] = word;

@@ -1,5 +1,5 @@
-// Creates the dispatch for a load thread's schedule, and counts how many operations were offered, started and
-// dropped.
+// Creates a load thread's `Dispatch`, which decides when each worker starts an operation. Also counts how
+// many operations were offered, started and dropped.
 import {
   type ArrivalSource,
   ClosedLoopDispatch,
@@ -20,7 +20,7 @@ export function isPaced({ mode, operations }: Pick<LoadPlan, 'mode' | 'operation
   return operations.some((operation) => operation.thinkTime !== undefined);
 }
 
-/** Returns undefined for a load that is not paced. */
+/** Returns undefined if operations run back to back (see `isPaced`). */
 export function createDispatch(
   plan: LoadPlan,
   workload: Workload,
@@ -55,7 +55,10 @@ export function createDispatch(
     : new PerWorkerDispatch({ source, workerIds, onDropped: drop });
 }
 
-/** Tells whether a dispatch can start another operation without a busy worker becoming free. */
+/**
+ * Returns `running` if another operation is scheduled to start, `blocked` if the next operation needs a busy
+ * worker to become free, and `done` if no operation is left.
+ */
 export function progressOf(dispatch: Dispatch): 'running' | 'blocked' | 'done' {
   if (dispatch.nextUs < Number.POSITIVE_INFINITY) return 'running';
   return dispatch.isExhausted ? 'done' : 'blocked';
@@ -114,7 +117,10 @@ export class ScheduleMeter {
     return report;
   }
 
-  /** The counter only moves forward, so a time in the past returns the current count. */
+  /**
+   * Returns the number of operations due by `untilUs`. The count never decreases, so a time that has already
+   * been counted returns the current count.
+   */
   #offeredUntil(untilUs: number): number {
     return this.#dispatch.counts(untilUs).offered;
   }

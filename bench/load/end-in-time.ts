@@ -4,7 +4,9 @@ import type { BenchPlan } from '../config/bench-plan.js';
 import { plannedMs } from './load-plan.js';
 import type { LoadThreads, ThreadEnd } from './load-threads.js';
 
-/** Extra time after the last operations have timed out. A busy machine may need it. */
+/**
+ * Extra time for a thread to finish after its last operations have timed out, in case the machine is busy.
+ */
 const graceMs = 5000;
 /** How long operations in flight may take after Ctrl-C. */
 const interruptedMsMax = 10_000;
@@ -60,8 +62,8 @@ const timerMsMax = 2 ** 31 - 1;
 const terminateMsMax = 2000;
 
 /**
- * Worker threads exit at once. A driver object runs in this thread and cannot be forced to stop, so the wait
- * is bounded.
+ * Terminates the load threads. Worker threads exit at once. A driver that was passed as an object runs in the
+ * calling thread and cannot be forced to stop, so the wait has a time limit.
  */
 export async function terminateInTime(threads: LoadThreads): Promise<void> {
   let timer: NodeJS.Timeout | undefined;

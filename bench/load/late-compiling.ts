@@ -8,7 +8,10 @@ import type { LoadPlan } from './load-plan.js';
 /** Up to this many operations per second, the load threads are mostly asleep. */
 const slowRateMax = 2000;
 
-/** At this factor, code that runs continuously is still optimized within a second. */
+/**
+ * Multiplies V8's threshold for optimizing a function. Code that runs continuously is still optimized within
+ * a second.
+ */
 const thresholdFactor = 20;
 
 /** Returns true if the target rate never exceeds `slowRateMax`. */
@@ -24,7 +27,10 @@ export function isSlowLoad({ mode }: Pick<LoadPlan, 'mode'>): boolean {
 
 let holders = 0;
 
-/** Delays optimization until the returned function is called. Calls may overlap, and the last release restores V8. */
+/**
+ * Delays optimization until the returned function is called. If calls overlap, V8's default is restored once
+ * all the returned functions have been called.
+ */
 export function compileLate(): () => void {
   if (holders++ === 0) scaleOptimizationThreshold(thresholdFactor);
   return () => {

@@ -1,14 +1,14 @@
-// The part that both load loops share: the clock, timeouts, and the end of each window and of the run. One
-// timer drives all of these, so windows are reported even if the store never replies.
+// The code that `PromiseLoop` and `TicketedLoop` share: the clock, timeouts, and the end of each window and
+// of the run. One timer drives all of these, so windows are reported even if the store never replies.
 import { hrtime } from 'node:process';
 import { counted } from '../../results/format.js';
 import { type LoadPlan, type LoopEnd, plannedMs, type StartMessage } from './load-plan.js';
 import type { WindowRecorder } from './window-recorder.js';
 
 /**
- * Operations that were due before the end but waited for a worker may still start this long after it. They
- * are the slowest part of the offered load and must not be omitted. Any that are still waiting then count as
- * backlog.
+ * An operation that was due before the end of the run, but had to wait for a worker, may start up to this
+ * long after the end. Such operations are the slowest of the run, so they must not be omitted. Operations
+ * that are still waiting after this time count as backlog.
  */
 const drainUsMax = 1_000_000;
 /** The interval between timeout checks, which is also how late a timeout can be detected. */
@@ -18,12 +18,15 @@ const timeoutCheckMs = 50;
  */
 const starvedUs = 100_000;
 
-/** A run with an operation limit waits this long for a stuck worker, or five timeouts if that is longer. */
+/**
+ * If every available worker is stuck in the driver, a run with an operation limit aborts after this time, or
+ * after five times the timeout if that is longer.
+ */
 const stuckUsMin = 10_000_000;
 
 /**
- * After an interruption, operations in flight are cancelled this late. That leaves time to cancel them at the store
- * before the thread is terminated (end-in-time.ts).
+ * Operations that are still in flight this long after an interruption are cancelled. That leaves time to
+ * cancel them at the store before end-in-time.ts terminates the thread.
  */
 const interruptedUsMax = 5_000_000;
 
@@ -48,8 +51,8 @@ interface LoadLoopHooks {
    */
   drain(): boolean;
   /**
-   * Called while workers are stuck and nothing is in flight. `done`: no operation is left to start. `blocked`: only a
-   * stuck worker could start the next one.
+   * Called while some workers are stuck and nothing is in flight. Returns `done` if no operation is left to
+   * start, and `blocked` if only a stuck worker could start the next operation.
    */
   progress(): 'running' | 'blocked' | 'done';
 }
@@ -141,7 +144,10 @@ export class LoadLoop {
     this.#timedOutUs = this.nowUs;
   }
 
-  /** Stops on request from outside, and does not wait out a long timeout for the operations in flight. */
+  /**
+   * Stops the run on an external request, such as Ctrl-C. Operations in flight get at most `interruptedUsMax`
+   * to finish, even if their timeout is longer.
+   */
   interrupt(): void {
     this.#cancelAllUs = Math.min(this.#cancelAllUs, this.#options.clock.nowUs() + interruptedUsMax);
     this.stop('completed');
@@ -181,7 +187,8 @@ export class LoadLoop {
   #arm(): void {
     const boundaryUs = Math.min(this.#options.recorder.boundaryUs, this.isEnding ? Infinity : this.endUs);
     const untilBoundaryMs = (boundaryUs - this.#options.clock.nowUs()) / 1000;
-    // Round up: a timer may fire slightly early, and waking just before the boundary would cost another turn.
+    // Round up, because a timer may fire slightly early. If it fired just before the boundary, it would have
+    // to be set again.
     const waitMs = Math.min(timeoutCheckMs, Math.max(1, Math.ceil(untilBoundaryMs)));
     this.#timer = setTimeout(() => this.#tick(), waitMs);
   }
@@ -204,7 +211,10 @@ export class LoadLoop {
     if (!this.#isEnded) this.#arm();
   }
 
-  /** A stuck worker may never return, so a run with an operation limit must not depend on it. */
+  /**
+   * Ends the run if it is only waiting for stuck workers. The driver may never return, so a run with an
+   * operation limit could otherwise wait forever.
+   */
   #endIfStuck(): void {
     const { operationsMax, timeoutMs } = this.#options.plan;
     const progress = this.#hooks.progress();

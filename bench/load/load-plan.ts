@@ -63,7 +63,7 @@ export interface LoadPlan {
   countsSlices?: boolean;
   /** If set, operations come from this trace instead of generators. */
   trace?: PlannedTrace | undefined;
-  /** If set, this load is the audit that follows a verified run, and reads each listed key once. */
+  /** If set, this load is an audit: it runs after a verified run and reads each listed key once. */
   audit?: AuditPlan;
 }
 
@@ -122,7 +122,10 @@ export type FromLoadThread =
       reason?: string | undefined;
       /** How much later than planned the thread started. */
       startLateMs: number;
-      /** The p99 of how late the machine woke a sleeping thread. Only paced loads measure it. */
+      /**
+       * The 99th percentile of how late the machine woke a sleeping thread. It is measured only if operations
+       * start at set times.
+       */
       wakeLateMs?: number | undefined;
       /** The number of workers that ran out of keys. */
       keylessWorkers?: number;
@@ -142,7 +145,7 @@ export interface WindowReport {
   outside: PhaseReport | null;
   /** Null in a closed loop. */
   schedule: ScheduleReport | null;
-  /** The output of `SliceCounts`, or null if the run cannot have faults. */
+  /** The operation counts per 100 ms from `SliceCounts`, or null if the run cannot have faults. */
   slices: Float64Array | null;
   thread: ThreadReport;
 }
@@ -151,7 +154,8 @@ export interface PhaseReport {
   operations: OperationWindow[];
   errors: { operation: number; code: string; definite: boolean; example: string; count: number }[];
   /**
-   * A histogram of how long after its earliest possible time each operation started. Null in a closed loop.
+   * A histogram of schedule lag: the time between when an operation could have started and when it did. Null
+   * in a closed loop.
    */
   lags: Float64Array | null;
 }
@@ -177,7 +181,8 @@ export interface OperationWindow {
 }
 
 /**
- * The schedule's counts for one window. `backlog` is the number of operations that were overdue at its end.
+ * The schedule's counts for one window. `backlog` is the number of operations that were overdue at the end of
+ * the window.
  */
 export interface ScheduleReport {
   offered: number;
@@ -238,8 +243,8 @@ export const valueDefects: readonly ValueDefect[] = [
 ];
 
 /**
- * If one thread ends in one of these ways, the whole run stops. `agent-lost` means that its machine became
- * unreachable.
+ * The whole run stops if any thread ends for one of these reasons. `agent-lost` means that the thread's
+ * machine became unreachable.
  */
 export const endsOfAll = ['agent-lost', 'aborted', 'crashed', 'shutdown-on-error'] as const;
 

@@ -23,7 +23,7 @@ import { openWorker } from './load-worker.js';
 import { type TimerLine, timerThread } from './precise-timer.js';
 import { ResourceProbe, type ResourceProbeOptions, type ResourceTotals } from './resource-probe.js';
 
-/** A place where load threads run, which may be other machines. */
+/** Runs load threads, either on this machine or on remote ones. */
 export interface LoadHost {
   /** The start is scheduled this far ahead, so that the start message reaches every thread in time. */
   readonly startDelayMs: number;
@@ -64,7 +64,7 @@ interface LoadThreadsOptions {
   plan: BenchPlan;
   driver: LoadPlan['driver'];
   events: LoadThreadsEvents;
-  /** The audit's keys are divided among the threads. */
+  /** The keys to read back after a verified run. They are divided among the threads. */
   audit?: AuditPlan;
   /** Where the threads run; the default is this process. */
   host?: LoadHost | undefined;
@@ -115,8 +115,8 @@ export class LoadThreads {
   start(): number {
     const inMs = this.#host.startDelayMs;
     const atUs = monotonicUs() + inMs * 1000;
-    // `Date.now()` reflects clock adjustments since the process started. `performance.now()` only supplies
-    // the fraction.
+    // `Date.now()` is used because it reflects clock adjustments since the process started.
+    // `performance.now()` only supplies the fraction of a millisecond.
     const atEpochMs = Date.now() + (performance.now() % 1) + inMs;
     this.#post({ kind: 'start', atUs, atEpochMs });
     return atEpochMs;
@@ -216,8 +216,8 @@ export const localHost: LoadHost = {
 };
 
 /**
- * Runs the load in the current thread, behind the same interface, because a driver object cannot be sent to
- * another thread.
+ * Runs the load in the current thread, behind the same `LoadThread` interface as a worker thread. This is
+ * needed for a driver object, which cannot be sent to another thread.
  */
 function openInThisThread(plan: LoadPlan, line: TimerLine | undefined): LoadThread {
   const { port1: port, port2: loadPort } = new MessageChannel();

@@ -42,7 +42,8 @@ export function openWorker(plan: LoadPlan, line: TimerLine | undefined): Worker 
     void worker.terminate();
     throw error;
   }
-  // This listener must come first, because the others forward only the error's message.
+  // This listener adds the source location to the error's message. It must be registered first, because the
+  // other error listeners forward only the message.
   return worker.once('error', (error) => {
     const place = thrownAt(error);
     // A plain assignment would throw if the message is read-only.

@@ -24,7 +24,8 @@ export interface OpenLoad {
   flush(): void;
   close(): Promise<void>;
   /**
-   * Returns the p99 of how late this machine wakes a sleeping thread, or undefined if the load is not paced.
+   * Returns the 99th percentile of how late this machine wakes a sleeping thread, or undefined if operations
+   * run back to back.
    */
   wakeLateMs(): number | undefined;
   /** Returns the number of workers that ran out of keys. */
@@ -108,7 +109,7 @@ interface OpenLoop {
   close(): Promise<void>;
 }
 
-/** Opens the driver's sessions, and the ticketed or promise loop to go with them. */
+/** Opens the driver's sessions and creates the matching loop, a `TicketedLoop` or a `PromiseLoop`. */
 async function openLoop(
   driver: Driver,
   parts: PromiseLoopOptions & Pick<LoadParts, 'ownsThread'>,
@@ -133,8 +134,8 @@ async function openLoop(
 }
 
 /**
- * Rotates the endpoints. Drivers assign them to workers round-robin, so each thread must start at a different
- * one.
+ * Rotates the list so that it starts at index `first`. Drivers assign endpoints to workers round-robin, so
+ * each thread must start at a different endpoint to spread the load.
  */
 export function startingAt<T>(first: number, endpoints: readonly T[]): T[] {
   return endpoints.map((_, index) => endpoints[(first + index) % endpoints.length]!);
@@ -183,7 +184,10 @@ interface SessionParts {
   verifier?: OperationRecorder | undefined;
 }
 
-/** Opens a session per worker. If one fails, closes the others and throws its error. */
+/**
+ * Opens one session per worker. If any session fails to open, closes the opened sessions and throws the first
+ * error.
+ */
 export async function openSessions(
   driver: Driver,
   { plan, options, workload, verifier }: SessionParts,
@@ -210,8 +214,8 @@ export async function openSessions(
 }
 
 /**
- * Returns the session options for a worker, given by its index in this thread, including access to its own
- * puts.
+ * Returns the session options for the worker with this index in the thread. `ownPuts` lets the driver
+ * remember the keys that the worker has written, and pick one to read back.
  */
 export function workerOptions(
   options: DriverOptions,

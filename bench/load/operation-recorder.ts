@@ -31,7 +31,7 @@ import type { Workload } from './workload.js';
 
 /** Marks a record of a corrupt value. Its value field is an index into `valueDefects`. */
 export const kindBadValue = 3;
-/** The audit uses this worker number, which no real worker has. */
+/** The worker number for the final reads after a verified run (the audit). No real worker has this number. */
 export const auditorNumber = 0xffff;
 
 const recordsPerMessage = 4096;
@@ -69,7 +69,7 @@ export class OperationRecorder {
   #end = 0;
   #unseenReads = 0;
   readonly #keysAreBytes: boolean;
-  /** For each worker: the key that the driver picked from its own puts instead of the generated one. */
+  /** For each worker: the previously written key that the driver picked in place of the generated key. */
   readonly #pickedKeys: (Buffer | undefined)[] = [];
   #keyBytes = Buffer.alloc(0);
   #keyBytesEnd = 0;
@@ -126,7 +126,7 @@ export class OperationRecorder {
     values.end[worker] = at + length;
   }
 
-  /** Records that the driver is using one of the worker's own keys instead of the generated one. */
+  /** Records that the driver is using a key that the worker wrote earlier, in place of the generated key. */
   picked(worker: number, key: number): void {
     if (!this.#keysAreBytes) {
       this.#key[worker] = key;
@@ -142,7 +142,8 @@ export class OperationRecorder {
     const codec = this.#codec;
     const mistake = codec.decode(source, start, end, keyHashOf(this.#key[worker]!));
     if (mistake === 'foreign') {
-      // The value probably predates the run, which the checker decides. Its checksum serves as its ID.
+      // The value has no rkv header, so it probably predates the run. The checker decides whether that is
+      // allowed. The value's checksum serves as its ID.
       this.#seen[worker] = foreignValueId(crc32(source.subarray(start, end)));
       return;
     }
@@ -154,7 +155,10 @@ export class OperationRecorder {
     else this.#seen[worker] = valueId(codec.writer, codec.sequence);
   }
 
-  /** Records the ID of the delete that `worker` performed, or of the one that removed the key it read. */
+  /**
+   * Records the ID of a delete. This is either the delete that `worker` performed, or the delete that removed
+   * the key that `worker` tried to read.
+   */
   sawNamedDeletion(worker: number, source: Buffer, start: number, end: number): void {
     this.#deletion[worker] = namedDeleteId(hashKey(source, start, end));
   }

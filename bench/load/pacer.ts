@@ -18,8 +18,8 @@ interface Idling {
   /** Returns true if the thread is waiting only for the next operation to become due. */
   isIdle(): boolean;
   /**
-   * Calls back once, a millisecond after the latest call. A reply in that time can delay it by another
-   * millisecond.
+   * Calls `callback` once, a millisecond after the latest call to `onLater`. A reply that arrives in that
+   * time can delay the callback by another millisecond.
    */
   onLater(callback: () => void): void;
 }
@@ -32,7 +32,8 @@ interface PacerOptions {
   /** Called at or just after the time passed to `arm`. */
   onDue(): void;
   /**
-   * Minimum time between wake-ups, 0 by default. Operations that become due in between wait for the next one.
+   * Minimum time between wake-ups, 0 by default. Operations that become due in between wait for the next
+   * wake-up.
    */
   restUs?: number;
   /** Set only if the thread may be blocked while nothing is in flight. */
@@ -40,12 +41,16 @@ interface PacerOptions {
 }
 
 /**
- * The timer is set at least this much early. Linux ends a sleep up to 50 µs late and two threads have to
- * wake, so after a short sleep the load thread is still rarely early.
+ * The minimum lead time, which is how long before a deadline the timer is set to fire. Linux ends a sleep up
+ * to 50 µs late, and both the timer thread and the load thread have to wake. After a short sleep, the load
+ * thread therefore rarely wakes before the deadline, even with this lead.
  */
 const leadUsMin = 60;
 
-/** Waking takes longer after a long sleep, because other programs have filled the CPU caches. */
+/**
+ * The lead time grows with the gap between deadlines, by this fraction and up to `leadUsMax`. Waking takes
+ * longer after a long sleep, because other programs have filled the CPU caches.
+ */
 const leadShare = 0.02;
 const leadUsMax = 500;
 
@@ -56,21 +61,23 @@ const leadUsMax = 500;
 const restUsWithLocalStore = 100;
 
 /**
- * An idle thread blocks itself instead of using the timer thread, which is faster because only one thread has
- * to wake. That is not worth it for short waits. The maximum bounds how long messages and the thread's own
- * timers are delayed.
+ * An idle load thread blocks itself instead of using the timer thread. That is faster, because only one
+ * thread has to wake. Waits below the minimum are too short to be worth blocking for. The maximum limits how
+ * long blocking delays the thread's messages and timers.
  */
 const sleepUsMin = 200;
 const sleepUsMax = 3000;
 /**
- * The lead time of such a sleep adapts to how late the machine wakes the thread. With these step sizes, the
- * thread is awake in time for five out of six operations.
+ * When the thread blocks itself, its lead time grows by `stepUsLate` after a late wake-up and shrinks by
+ * `stepUsEarly` after an early one. With these step sizes, the thread is awake in time for five out of six
+ * operations.
  */
 const stepUsLate = 5;
 const stepUsEarly = 1;
 /**
- * If the next operation is further away than this, replies in flight get a millisecond to arrive before the
- * timer thread is involved. Most stores reply within that time.
+ * If the next operation is further away than this, the pacer waits a millisecond for outstanding replies
+ * before it uses the timer thread. Most stores reply within that time, and the idle thread can then block
+ * itself.
  */
 const graceUsMin = 1500;
 
@@ -120,8 +127,8 @@ export class Pacer {
   }
 
   /**
-   * Schedules `onDue` for `dueUs`, replacing any earlier deadline. Infinity cancels it. `laterUs` hints at
-   * the next one.
+   * Schedules `onDue` for `dueUs`, replacing the previous deadline. Infinity cancels the call. `laterUs` is a
+   * hint for the deadline after `dueUs`.
    */
   arm(dueUs: number, laterUs: number): void {
     const isSet = dueUs === this.#dueUs && !this.#isInGrace;
@@ -238,5 +245,8 @@ export function createPacer(
   });
 }
 
-/** A store without an address runs in the load thread itself, so it does not compete for a core. */
+/**
+ * Matches Unix sockets and loopback addresses. A store without any endpoint does not count as local, because
+ * it runs in the load thread itself and does not compete for a core.
+ */
 const localHostPattern = /^(?:\/|127\.|::1$|localhost$)/;

@@ -11,13 +11,16 @@ import type { LoadClock } from './load-loop.js';
 import type { WakeTimer } from './pacer.js';
 
 /**
- * Cells shared by all lines: a counter of notifications to the timer thread, and the time at which it will
- * wake.
+ * Indexes into `TimerLine.timer`, the array that all load threads share. It holds a counter of notifications
+ * to the timer thread, and the time at which the timer thread will wake.
  */
 export const calls = 0;
 const sleepsUntil = 1;
 
-/** Cells of one line: the next two deadlines (0 for none), the last two that fired, and two flags. */
+/**
+ * Indexes into `TimerLine.cells`, the array of one load thread. It holds the next two deadlines (0 for none),
+ * the last two deadlines that fired, and flags for a pending wake-up message and for a closed connection.
+ */
 const next = 0;
 const later = 1;
 const came = 2;
@@ -71,7 +74,8 @@ export class PreciseTimer implements WakeTimer {
     const at = this.#cellOf(nextUs);
     Atomics.store(cells, next, at);
     Atomics.store(cells, later, this.#cellOf(laterUs));
-    // A wake-up message is in flight or was already handled.
+    // If the deadline has already fired, a callback follows only if the wake-up message has not been handled
+    // yet.
     if (hasFired(cells, at)) return Atomics.load(cells, isCalled) === 1;
     if (((Atomics.load(timer, sleepsUntil) - at) | 0) > 0) {
       Atomics.add(timer, calls, 1);
@@ -84,7 +88,7 @@ export class PreciseTimer implements WakeTimer {
     const { cells } = this.#line;
     Atomics.store(cells, next, 0);
     Atomics.store(cells, later, 0);
-    // This cell changes only when the thread is closed, so the wait ends by timeout.
+    // `isClosed` changes only when the connection is closed, so this wait ends by timing out.
     Atomics.wait(cells, isClosed, 0, (us - this.#clock.nowUs()) / 1000);
     this.#lateness.record(Math.max(0, Math.round(this.#clock.nowUs() - us)));
   }
@@ -119,8 +123,8 @@ export class SharedTimer {
 
   /** Wakes the load threads whose deadline has passed. Returns the number of microseconds to sleep. */
   check(): number {
-    // Store this before reading the deadlines. A thread that sets one from now on sees that it may be missed,
-    // and notifies.
+    // Publish a distant wake-up time before reading the deadlines. A load thread that sets a deadline during
+    // this check then sends a notification, so its deadline is not missed.
     Atomics.store(this.#timer, sleepsUntil, (this.#nowUs() + waitUsMax) | 0);
     this.called = Atomics.load(this.#timer, calls);
     const nowUs = this.#nowUs() | 0;
@@ -131,7 +135,7 @@ export class SharedTimer {
   }
 }
 
-/** The deadlines of one line. */
+/** Tracks the deadlines of one load thread. */
 class SetTimes {
   #lateUs = 0;
   readonly #line: Pick<TimerLine, 'cells' | 'port'>;
@@ -168,7 +172,7 @@ class SetTimes {
   }
 }
 
-/** The main thread's handle on the timer thread, which runs as long as any line is open. */
+/** The main thread's handle on the timer thread, which runs as long as any `TimerLine` is open. */
 class TimerThread {
   #worker: Worker | undefined;
   #timer: Int32Array = new Int32Array(0);

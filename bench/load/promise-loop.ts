@@ -1,6 +1,6 @@
 // The load loop for drivers that implement `open`. Each worker awaits its operation, then starts the next one
-// immediately or when the dispatch says so. If the driver throws or returns an invalid outcome, the operation
-// counts as failed and the run continues.
+// immediately or at the time that the `Dispatch` sets. If the driver throws or returns an invalid outcome,
+// the operation counts as failed and the run continues.
 import type { DrawKey, DrawValue, Session } from '../driver.js';
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
@@ -59,7 +59,10 @@ export class PromiseLoop {
   readonly #attempts: Int32Array;
   /** For each worker, the worker whose random streams generated its current operation. */
   readonly #owner: Int32Array;
-  /** The number of operations that this thread may still start. A dispatch enforces the limit itself. */
+  /**
+   * The number of operations that this thread may still start. It is not used with a `Dispatch`, which
+   * enforces the operation limit itself.
+   */
   #toStart: number;
   readonly #verifier: PromiseVerifier | undefined;
   #sessions: readonly Session[] = [];
@@ -286,8 +289,9 @@ export class PromiseLoop {
   }
 
   /**
-   * Runs the steps of one operation on one key. A failed step ends the operation, and so does a timeout; a read that
-   * finds nothing does not. A `get_or_put` ends after a hit, and otherwise counts as its read did.
+   * Runs the steps of one operation on one key. A failed step or a timeout ends the operation, but a read
+   * that finds nothing does not. A `get_or_put` ends after a hit. After a miss and a successful put, it
+   * returns the outcome of the read.
    */
   async #runSteps(
     worker: number,
@@ -312,9 +316,11 @@ export class PromiseLoop {
       const reply = await (this.#verifier?.step(worker, step.operation, run, isExpired) ?? run());
       outcome = applyOutcomes(reply, outcomes);
       if (!isOutcome(outcome)) return outcome;
-      // The earlier steps have taken effect, so a retry would repeat them.
+      // The earlier steps have taken effect and a retry would repeat them, so the failure is marked as
+      // indefinite.
       if (outcome.kind === 'failed' && !position!.isFirst) return { ...outcome, definite: false };
-      // The driver's own timing covers one step, and would hide the other steps and the waits.
+      // Discard the latency that the driver measured, because it covers only this step and omits the other
+      // steps and the waits.
       if (outcome.kind === 'ok') outcome = { ...outcome, elapsedUs: undefined };
       else if (outcome.kind !== 'missing') return outcome;
       if (isGetOrPut && miss === undefined) {
@@ -386,7 +392,7 @@ export class PromiseLoop {
     }
   }
 
-  /** Decides what follows an outcome that is not counted. */
+  /** Decides whether the worker continues after an outcome that is not counted in the statistics. */
   #followingOf(returned: unknown): Following {
     if (!isOutcome(returned)) return 'next';
     if (returned.kind === 'abort') this.#loop.stop('aborted', returned.reason);
@@ -413,14 +419,15 @@ export class PromiseLoop {
     try {
       this.#sessions[worker]!.cancel?.();
     } catch {
-      // The operation already counts as failed, and a driver's error must not end the run.
+      // Ignore the error. The operation already counts as failed, and an error in the driver must not end the
+      // run.
     }
     loop.failed(false);
   }
 
   /**
-   * The first key and value were generated before the operation's clock started. Further ones are generated
-   * on demand.
+   * Returns the functions through which the driver gets keys and values. The first key and value were
+   * generated before timing of the operation started. Further ones are generated on demand.
    */
   #draws(worker: number): { drawKey: () => number | Buffer; drawValue: () => Buffer } {
     const workload = this.#workload;

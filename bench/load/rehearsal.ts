@@ -6,7 +6,7 @@ import { LoadClock, monotonicUs } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';
 
-/** One no-op driver for each load loop. */
+/** One no-op driver for `TicketedLoop` and one for `PromiseLoop`. */
 const noOpDrivers = {
   ticketed: nullDriver,
   plain: { name: 'null', open: () => ({ run: async () => ({ kind: 'ok' }) }) } satisfies Driver,

@@ -3,7 +3,10 @@
 // once per request. When the store is the bottleneck, replies arrive one by one and a batch only adds a
 // callback.
 
-/** With this few operations in flight, the store could run out of work while a batch is collected. */
+/**
+ * With this many operations in flight or fewer, requests are not batched, because the store could run out of
+ * work while a batch is collected.
+ */
 const fewInFlight = 8;
 /** Batching pauses when the mean size of this many batches is below `meanSizeMin`. */
 const judgedBatches = 64;
@@ -24,8 +27,8 @@ export class ReplyBatching {
   }
 
   /**
-   * Call this when a delayed batch is sent, with the number of operations that completed while it was
-   * collected.
+   * Call this when a delayed batch is sent. `operations` is the number of operations that completed while the
+   * batch was being collected.
    */
   sent(operations: number): void {
     this.#operations += operations;

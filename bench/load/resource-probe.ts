@@ -142,8 +142,9 @@ const resolutionMs = 10;
 const delayMsMin = 1;
 
 /**
- * Reading each delay takes a few microseconds. This many cover more than 1% of any window of up to 17
- * minutes.
+ * The maximum number of event loop delays reported per window, because reading each one takes a few
+ * microseconds. In a window of up to 17 minutes, this is more than 1% of the samples, which is enough for the
+ * 99th percentile.
  */
 const delaysMax = 1024;
 
@@ -224,8 +225,8 @@ export class ThreadProbe {
   }
 
   /**
-   * Node.js reports the time between two samples, which includes the resolution. Intentional sleeps are not
-   * delays.
+   * Converts a sample to a delay. Node.js reports the time between two samples, so the sampling interval is
+   * subtracted. A delay no longer than the thread's longest intentional sleep counts as 0.
    */
   #delayMs(distanceNs: number): number {
     const delayMs = this.#delay.count === 0 ? 0 : Math.max(0, distanceNs / 1e6 - resolutionMs);
@@ -236,8 +237,9 @@ export class ThreadProbe {
 type LoopReport = Pick<ThreadReport, 'loopDelaysMs' | 'loopDelayMaxMs'>;
 
 /**
- * Weighs event loop delays against the total time, because a delayed loop neither sends nor reads. A
- * per-window percentile would just be the worst of its hundred samples. Delays are rounded to milliseconds.
+ * Computes the 99th percentile of event loop delay as a share of the total time, because a delayed loop
+ * neither sends nor reads for the whole delay. A window has only about a hundred samples, so a per-window
+ * percentile would just be its worst sample. Delays are rounded to milliseconds.
  */
 export class LoopDelays {
   readonly #counts = new Map<number, number>();
@@ -290,7 +292,7 @@ export class BusyShares {
 
 /**
  * Returns the fraction of a window that is in the measured phase. Without a cool-down, that phase includes
- * the final drain.
+ * the wait for the last operations to finish.
  */
 export function measuredShare(
   { warmUpMs, durationMs, coolDownMs }: Pick<LoadPlan, 'warmUpMs' | 'durationMs' | 'coolDownMs'>,

@@ -18,7 +18,7 @@ const closeTimeoutMs = 2000;
 export interface ServedLoad {
   plan: LoadPlan;
   port: MessagePort;
-  /** The connection to the timer thread. Only paced loads need one. */
+  /** The connection to the timer thread. It is needed only if operations start at set times. */
   line: TimerLine | undefined;
   /** Whether the load has the thread to itself. */
   ownsThread: boolean;
@@ -60,7 +60,8 @@ export async function serveLoad({ plan, port, line, ownsThread, abandon }: Serve
     }
     isBegun = true;
     clock.startAt(message);
-    // In an open loop, the pacer waits for the first operation, and is more precise than this timer.
+    // An open loop starts at once, because its `Pacer` waits for the first operation more precisely than
+    // `setTimeout` can.
     const waitMs = plan.mode.kind === 'rate' ? 0 : Math.max(0, -clock.nowUs() / 1000);
     setTimeout(() => {
       probe.start();

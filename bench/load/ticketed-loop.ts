@@ -1,7 +1,8 @@
 // The load loop for drivers that implement `openTicketed`. It allocates no promise, closure or object per
-// operation: a ticket is a worker's index into arrays that hold the state of its operation. The clock is read
-// once when replies arrive and once before the next requests are sent. A worker starts its next operation
-// immediately, with the next batch, or when the dispatch says so.
+// operation. Instead, an operation is identified by a ticket: the worker's index into the arrays that hold
+// the operation's state. The clock is read once when replies arrive and once before the next requests are
+// sent. A worker starts its next operation immediately, with the next batch, or at the time that the
+// `Dispatch` sets.
 import { missingFailure, missingReply } from '../commands/outcomes.js';
 import {
   type DriverOptions,
@@ -25,18 +26,23 @@ import type { WindowRecorder } from './window-recorder.js';
 import type { Workload, WorkloadStep } from './workload.js';
 
 /**
- * Minimum size of a batch that is sent before all replies have been read. Such a batch must also cover half
- * of the workers. Without early batches, the store and the generator would take turns, each idle while the
- * other works. Small batches are not worth two system calls plus a sleep and a wake-up on each side. On
- * Redis, 64 uses a sixth less CPU time per operation than 32, and costs a run with 64 workers about as much
- * throughput.
+ * A batch is sent early, before all replies have been read, once it has this many requests and covers half of
+ * the workers. Without early batches, the store and the generator would take turns, each idle while the other
+ * works. A smaller batch is not worth two system calls plus a sleep and a wake-up on each side. On Redis, a
+ * minimum of 64 uses a sixth less CPU time per operation than 32, but lowers the throughput of a run with 64
+ * workers by about a sixth.
  */
 const batchMin = 64;
 
-/** How long a session may take to cancel a request before the loop counts the timeout without it. */
+/**
+ * How long a session may take to cancel a request. After that, the loop counts the timeout and stops waiting.
+ */
 const cancelUsMax = 2_000_000;
 
-/** These are the states of a ticket with respect to its timeout. */
+/**
+ * The timeout states of an operation: not timed out, being cancelled, or counted as a timeout because
+ * cancelling took too long.
+ */
 const inTime = 0;
 const cancelling = 1;
 const givenUp = 2;
@@ -95,7 +101,7 @@ export class TicketedLoop implements TicketedContext {
   readonly #unsent: Int32Array;
   #unsentCount = 0;
   #batching: ReplyBatching | undefined;
-  /** Tickets whose next operation will start with the next batch. */
+  /** The workers whose next operation will start with the next batch. */
   readonly #idle: Int32Array;
   #idleCount = 0;
   #isBatchScheduled = false;
@@ -109,7 +115,10 @@ export class TicketedLoop implements TicketedContext {
   /** The current step of each multi-step operation, and its timer if that step is a wait. */
   readonly #step: Uint8Array;
   readonly #waits = new Map<number, NodeJS.Timeout>();
-  /** What the miss of a `get_or_put` counts as. It becomes the operation's result once the put has succeeded. */
+  /**
+   * The result of the read in a `get_or_put` that missed. It becomes the operation's result once the put has
+   * succeeded.
+   */
   readonly #readResult: Uint8Array;
   /** When the current step started. Only verified runs record it. */
   readonly #stepCallUs: Float64Array;
@@ -174,7 +183,7 @@ export class TicketedLoop implements TicketedContext {
     this.#eligibleUs = new Float64Array(this.workers);
     this.#attempts = new Int32Array(this.workers);
     this.#owner = Int32Array.from({ length: this.workers }, (_, ticket) => ticket);
-    // A dispatch enforces the operation limit itself.
+    // A `Dispatch` enforces the operation limit itself.
     this.#toStart = dispatch === undefined ? threadOperationsMax(plan) : Number.POSITIVE_INFINITY;
     this.#expiry = new Uint8Array(this.workers);
     this.#step = new Uint8Array(this.workers);
@@ -191,7 +200,10 @@ export class TicketedLoop implements TicketedContext {
     this.#timedOut = this.failure('timeout', false, `no reply within ${plan.timeoutMs} ms`);
   }
 
-  /** A worker must find the keys that it has put, unless they may have expired. */
+  /**
+   * Returns the result to count when a worker does not find a key that it has written. That is a failure,
+   * unless keys have a TTL and may have expired.
+   */
   #ownMissingResult(): number {
     if (this.options.ttlMs !== undefined) return ticketMissing;
     return this.failure('own_put_missing', true, 'a worker did not find a key that it had put');
@@ -263,7 +275,7 @@ export class TicketedLoop implements TicketedContext {
       }
       result = this.#timedOut;
     }
-    // The verifier needs what the store replied, whatever the user wants that reply to count as.
+    // The verifier needs the store's actual reply, so it runs before the user's `outcomes` rules are applied.
     if (this.#verifier !== undefined) this.#verify(ticket, operation, result);
     if (this.#hasOutcomes && result !== ticketOk && expiry === inTime)
       result = this.#applyOutcomes(ticket, operation, result);
@@ -312,7 +324,10 @@ export class TicketedLoop implements TicketedContext {
     }
   }
 
-  /** Ends a multi-step operation early. Its failure is definite only if no earlier step has run. */
+  /**
+   * Ends a multi-step operation early. The failure can be definite (known to have had no effect) only if no
+   * earlier step has run.
+   */
   #failSteps(ticket: number, operation: number, result: number): number {
     const steps = this.#workload.steps[operation];
     if (steps === undefined) return result;
@@ -426,7 +441,7 @@ export class TicketedLoop implements TicketedContext {
     this.#submit(ticket, operation);
   }
 
-  /** Called when the owner of the ticket's next operation has run out of keys. */
+  /** Called when the worker whose random streams supply this ticket's next operation has run out of keys. */
   #retire(ticket: number): void {
     this.#dispatch?.giveBack(ticket, this.#loop.nowUs);
     const owner = this.#owner[ticket]!;
@@ -485,7 +500,7 @@ export class TicketedLoop implements TicketedContext {
     }
     const timer = setTimeout(() => {
       this.#waits.delete(ticket);
-      // A wait is never the last step.
+      // A wait is never the last step, so there is always a next step to start.
       this.#startNextStep(ticket, this.#workload.operation[ticket]!);
       this.settled();
     }, step.waitMs);

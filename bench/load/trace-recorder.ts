@@ -52,7 +52,7 @@ export class TraceRecorder {
       this.#writer.addInteger(startUs, operation, valueBytes, integer);
     else {
       this.#workload.encodeKey(worker);
-      // The prefix is left out, because a replay applies its own.
+      // The key prefix is left out, because a replay adds the prefix that it is configured with.
       const start = keys.start[worker]! + this.#workload.keyPrefixBytes;
       const key = keys.buffers[worker]!.subarray(start, keys.end[worker]!);
       this.#writer.addBytes(startUs, operation, valueBytes, key);

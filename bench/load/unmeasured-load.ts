@@ -8,7 +8,7 @@ import { type LoadHost, LoadThreads } from './load-threads.js';
 
 /** An unmeasured load ends when its keys or operations run out, long before this duration. */
 const durationMs = 7 * 24 * 3_600_000;
-/** More workers get through the keys faster. */
+/** A minimum number of workers, so that a large number of keys is processed quickly. */
 const workersMin = 64;
 
 export interface LoadContext {

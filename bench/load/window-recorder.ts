@@ -1,8 +1,8 @@
 // Counts the operations of a load thread and reports them once per window. Recording an operation touches
 // only typed arrays. Windows are contiguous: each ends at the first clock reading at or after its boundary,
-// and holds the operations that completed in it. The run's statistics instead hold the operations that were
-// due in the measured phase, whenever they completed, so a stall at the end of that phase is not lost to the
-// cool-down.
+// and holds the operations that completed in it. The statistics of the whole run use a different rule. They
+// include every operation that was due in the measured phase, even if it completed later, so a stall at the
+// end of that phase is not attributed to the cool-down.
 import { failureClasses } from '../../results/tables.js';
 import type { SliceCounts } from '../faults/index.js';
 import { LatencyHistogram } from '../statistics/index.js';
@@ -54,7 +54,8 @@ export class WindowRecorder {
   readonly #measuredFromUs: number;
   readonly #measuredToUs: number;
   /**
-   * NaN makes V8 store this field as a double. Changing from an integer later would deoptimize the load loop.
+   * Starting with NaN makes V8 store this field as a double. If the field started as an integer, the later
+   * change to a double would deoptimize the load loop.
    */
   #fromUs = Number.NaN;
   #samples: Float64Array;
@@ -76,8 +77,8 @@ export class WindowRecorder {
   }
 
   /**
-   * Returns the index of a kind of failure, and registers it if it is new. `example` is used for the next
-   * such failure.
+   * Returns the index of a kind of failure, and registers the kind if it is new. `example` is the message to
+   * report for the next failure of this kind.
    */
   failure(code: string, definite: boolean, example: string): number {
     const known = this.#failures.findIndex((one) => one.code === code && one.definite === definite);
@@ -90,7 +91,10 @@ export class WindowRecorder {
     return failuresMax - 1;
   }
 
-  /** Returns the index of the same failure with an unknown effect. */
+  /**
+   * Returns the index of the failure with the same code, but marked as indefinite: the operation may have
+   * taken effect.
+   */
   indefinite(failure: number): number {
     const { code, example } = this.#failures[failure]!;
     return this.failure(code, false, example);
@@ -143,7 +147,8 @@ export class WindowRecorder {
   /** Ends the current window at `nowUs` and starts the next one. */
   close(nowUs: number, isLast: boolean): void {
     const intervalUs = this.#options.reportIntervalMs * 1000;
-    // The last window ends late, after the operations in flight, but keeps its index.
+    // The last window ends late, because it waits for the operations in flight. Its index still comes from
+    // its planned boundary.
     const index = isLast ? Math.round(this.boundaryUs / intervalUs) : Math.floor(nowUs / intervalUs);
     this.#options.report({
       kind: 'window',
@@ -201,7 +206,7 @@ interface PhaseCountersOptions {
   hasService: boolean;
   hasLag: boolean;
   classes: readonly FailureClass[];
-  /** Shared with the recorder, which adds to it. */
+  /** The list of failure kinds. `WindowRecorder` appends to this same array. */
   failures: readonly Failure[];
 }
 
@@ -217,11 +222,11 @@ export class PhaseCounters {
   readonly retried: Float64Array;
   readonly dropped: Float64Array;
   readonly response: readonly LatencyHistogram[];
-  /** Empty unless service times differ. */
+  /** Empty unless service times can differ from response times. */
   readonly service: readonly LatencyHistogram[];
   readonly lag: LatencyHistogram | undefined;
   readonly #options: PhaseCountersOptions;
-  /** The first example of each failure counter in the window. */
+  /** The first error message in the window for each failure counter. */
   readonly #examples = new Map<number, string>();
   /** Indexed by operation and kind of failure. */
   readonly #failureCounts: Float64Array;

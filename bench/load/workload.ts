@@ -1,6 +1,6 @@
-// Generates each worker's operations, keys and values before the operation's clock starts. Every worker has
-// its own random streams, so its data depend only on the seed, the worker and the operation's position, not
-// on the driver or its speed.
+// Generates each worker's operations, keys and values before timing of the operation starts. Every worker has
+// its own random streams, so the generated data depend only on the seed, the worker and the operation's
+// position in the sequence. They do not depend on the driver or its speed.
 import assert from 'node:assert/strict';
 import { isGetOrPut, stepsOf } from '../commands/get-or-put.js';
 import type { Outcomes } from '../commands/outcomes.js';
@@ -36,7 +36,10 @@ const ownPutsMax = 1_000_000;
 export type WorkloadStep = { operation: number } | { waitMs: number };
 
 export class Workload {
-  /** The operations of the mix, followed by those that only steps use. */
+  /**
+   * The operations of the weighted mix, followed by the operations that occur only as steps of other
+   * operations.
+   */
   readonly operations: readonly TicketedOperation[];
   /** The steps of each operation in the mix, or undefined if it has none. */
   readonly steps: readonly (readonly WorkloadStep[] | undefined)[];
@@ -48,7 +51,10 @@ export class Workload {
   readonly keyIntegers: Float64Array;
   readonly keys: ByteSlots;
   readonly values: ByteSlots;
-  /** The placeholder values of commands other than key and value. Undefined if no operation has a command. */
+  /**
+   * The values of command placeholders other than the key and the value. Undefined if no operation has a
+   * command.
+   */
   readonly fields: CommandFields | undefined;
   /** The arguments of the commands in a trace. If present, its slots replace those of `fields`. */
   readonly traced: TraceCommandSlots | undefined;
@@ -65,7 +71,7 @@ export class Workload {
   readonly #isGetOrPut: Uint8Array;
   readonly #keyless = new Set<number>();
   readonly #mix: OperationMix;
-  /** Replaces the mix if the next operation depends on earlier ones. */
+  /** Chooses operations in place of `#mix` if the next operation depends on earlier ones. */
   readonly #ordered: OrderedChoice | undefined;
   /** The generator of worker w for operation o is at index w * operations + o. */
   readonly #keyGenerators: KeyGenerator[];
@@ -80,8 +86,8 @@ export class Workload {
   /** The operations of a trace, or undefined if operations are generated. */
   readonly #listed: TraceDraws | undefined;
   /**
-   * The source of a trace's values. It is the plan's own pool if that is large enough, so that values
-   * compress equally well.
+   * The bytes from which a trace's values are sliced. The plan's value pool is used if it is large enough, so
+   * that trace values are as compressible as generated values.
    */
   readonly #listedPool: Buffer;
 
@@ -109,7 +115,7 @@ export class Workload {
       this.#listed?.keyBytesMax ?? 0,
       ...this.#keyGenerators.map(keyBytesMax),
     );
-    // The extra slot is for skipped operations.
+    // The extra slot receives the keys that `skip` generates and discards.
     this.keys = keySlots(workers + 1, prefix, keyBytes);
     this.#keyBuffer = this.keys.buffers[0]!;
     this.#keySlotBytes = prefix.length + keyBytes;
@@ -143,8 +149,8 @@ export class Workload {
   }
 
   /**
-   * Like `draw`, but also encodes the key and resolves `get_own_puts`. Until the worker has put a key, reads
-   * of its own puts are skipped and not counted.
+   * Like `draw`, but also encodes the key, and picks a previously written key for `get_own_puts`. Until the
+   * worker has written a key, `get_own_puts` operations are skipped and not counted.
    */
   drawTicket(worker: number, owner = worker): number {
     let operation = this.draw(worker, owner);
@@ -162,8 +168,8 @@ export class Workload {
   }
 
   /**
-   * Generates the next operation, key and value of `worker` from the streams of `owner`. Returns `exhausted`
-   * if no key is left.
+   * Generates the next operation, key and value of `worker`, using the random streams of the worker `owner`.
+   * Returns `exhausted` if no key is left.
    */
   draw(worker: number, owner = worker): number {
     if (this.#listed !== undefined) return this.#drawListed(worker, owner, this.#listed);
@@ -187,7 +193,8 @@ export class Workload {
     }
     const values = this.#valueGenerators[place]!;
     values.draw(streams.value);
-    // Storing an object costs a write barrier, and the pool rarely changes.
+    // Assign only on a change, because storing an object reference costs a garbage collector write barrier
+    // and the pool rarely changes.
     if (this.values.buffers[worker] !== values.pool) this.values.buffers[worker] = values.pool;
     this.values.start[worker] = values.start;
     this.values.end[worker] = values.end;
@@ -215,7 +222,8 @@ export class Workload {
     const first = steps?.findIndex((step) => 'operation' in step);
     return steps?.map((step, index) => {
       if ('waitMs' in step) return step;
-      // The two requests of a get_or_put share no session state, and the read has no effect that a retry could repeat.
+      // Each request of a `get_or_put` is marked as both the first and the last step. The two requests share
+      // no session state, and the read has no side effect that a retry could repeat.
       const isAlone = isGetOrPut(planned);
       const position = {
         isFirst: isAlone || index === first,
@@ -283,7 +291,10 @@ export class Workload {
     return Math.max(listed, ...this.#valueGenerators.map(({ sizeBytesMax }) => sizeBytesMax));
   }
 
-  /** Random bytes that depend only on the seed, so that an audit has the same bytes as the run. */
+  /**
+   * Returns random bytes for the bodies of verified values. They depend only on the seed, so the final reads
+   * after a run can check values against the same bytes.
+   */
   bodyPool(): Buffer {
     return this.#pools.pool(0);
   }
@@ -308,8 +319,8 @@ export class Workload {
   }
 
   /**
-   * Picks one of the worker's own keys. Picks use a separate random stream, because they depend on which puts
-   * succeeded.
+   * Picks one of the keys that the worker has written. Picks use a separate random stream, because they
+   * depend on which puts succeeded.
    */
   pickOwn(worker: number): number | undefined {
     return this.#ownPuts[worker]!.pick(this.#streams[worker]!.own);
@@ -397,7 +408,10 @@ function contextsOf(plan: LoadPlan, pools: RandomPools, resources: LoadedResourc
   }));
 }
 
-/** Creates a generator per worker and operation. Operations without their own generator share the run's. */
+/**
+ * Creates a generator per worker and operation. Operations that do not define a generator share the run's
+ * default generator.
+ */
 function generatorsOf(
   plan: LoadPlan,
   contexts: readonly GeneratorContext[],
@@ -415,13 +429,13 @@ function generatorsOf(
 }
 
 /**
- * Serves the listed keys of an audit to all workers of a thread. Integers are encoded as the run's generator
- * would encode them. Byte keys are listed with the run's prefix, which is stripped because the slots already
- * contain it.
+ * Serves the keys of an audit (the final reads after a verified run) to all workers of a thread. Integers are
+ * encoded as the run's generator would encode them. Byte keys are listed with the run's key prefix, which is
+ * stripped because the key slots already contain it.
  */
 function listOf({ keys: listed }: AuditPlan, prefixBytes: number): (keys: KeyGenerator) => KeyGenerator {
   const list: Iterator<number | Uint8Array> = listed.values();
-  // A loop, because spreading a million keys into Math.max overflows the stack.
+  // Use a loop, because spreading a million keys into Math.max overflows the stack.
   let sizeBytesMax = 0;
   for (const key of listed) if (typeof key !== 'number') sizeBytesMax = Math.max(sizeBytesMax, key.length);
   const keySpace = listed.length;
@@ -452,16 +466,16 @@ function operationName({ name, operation }: PlannedOperation): string {
   return operation ?? name;
 }
 
-/** Operations with any other name count as reads. */
+/** Every operation other than `put` and `delete` counts as a read. */
 function kindOf(name: string): TicketedOperation['kind'] {
   if (name === 'put' || name === 'delete') return name;
   return 'get';
 }
 
 /**
- * Reads the trace entries of one load thread. Entry k belongs to the same thread as arrival k of the
- * schedule, so the two stay in step. Values are random bytes of the traced size, and are the same in every
- * run.
+ * Reads the trace entries of one load thread. Entry k goes to the thread that gets the schedule's k-th start
+ * time, so each entry runs at its own time. Values are random bytes of the traced size, and are the same in
+ * every run.
  */
 class TraceDraws {
   readonly keyBytesMax: number;

@@ -11,7 +11,7 @@ const rowBytesMax = 4096;
 
 export class AppendedFile {
   readonly name: string;
-  /** The file's length, which is always on a chunk boundary. */
+  /** The length of the file. A partly written `append` is rolled back, so it is never included. */
   bytes = 0;
   /** Why the file is incomplete, or undefined while it is complete. */
   problem: string | undefined;
@@ -70,8 +70,8 @@ export class AppendedFile {
   }
 
   /**
-   * Rows appended after this are ignored, because an agent may send some before it learns that the run has
-   * ended.
+   * Rows appended after closing are ignored, because a remote agent may send rows before it learns that the
+   * run has ended.
    */
   close(): void {
     this.flush();
@@ -86,7 +86,10 @@ export class AppendedFile {
   }
 }
 
-/** Returns how much of a large file to keep when other files need space. It frees half, up to 16 MiB. */
+/**
+ * Returns how many bytes of a large file to keep when other files need space. Half of the file is freed, but
+ * at most 16 MiB.
+ */
 export function keptBytes(bytes: number): number {
   return Math.max(Math.floor(bytes / 2), bytes - 16 * 2 ** 20);
 }

@@ -7,9 +7,12 @@ const plainCookie = 0x1c84_9313;
 const compressedCookie = 0x1c84_9314;
 const headBytes = 40;
 const significantDigits = 3;
-/** The maximum encoded size of one gap and one count. */
+/** The maximum encoded size of one run of empty counters plus one count. */
 const counterBytesMax = 3 + 8;
-/** With its default settings, zlib clears 256 KiB to compress a few hundred bytes. */
+/**
+ * Small zlib buffers. With its default settings, zlib would clear 256 KiB of memory to compress a few hundred
+ * bytes.
+ */
 const smallInput = { windowBits: 11, memLevel: 4, chunkSize: 2048 };
 
 export function encodeHistogram(histogram: LatencyHistogram): string {
@@ -65,8 +68,8 @@ export function visitCounters(encoded: string, visit: (index: number, count: num
 }
 
 /**
- * Returns the highest value in a counter. The first 2048 counters are exact; after that, the width doubles
- * every 1024.
+ * Returns the highest value that falls into the counter at `index`. The first 2048 counters hold one value
+ * each. After that, the range of a counter doubles every 1024 counters.
  */
 export function highestOfCounter(index: number): number {
   return index < 2048 ? index : ((index % 1024) + 1025) * (1 << ((index >> 10) - 1)) - 1;
