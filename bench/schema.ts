@@ -1,5 +1,5 @@
-// The schema of a benchmark configuration, shared by configuration files, driver defaults and flags. A
-// setting is accepted under both its own name and its flag's name; flags.ts defines the mapping.
+// The schema of a benchmark configuration, shared by configuration files, driver defaults and flags. Each
+// setting can also be written under the name of its command-line flag. flags.ts defines the mapping.
 import * as z from 'zod';
 import { outcomeKinds } from './commands/outcomes.js';
 import { faultKinds, parseFaultText } from './faults/index.js';
@@ -115,7 +115,7 @@ const faultText = z.string().transform((text, context): z.input<typeof fault> =>
   return z.NEVER;
 });
 
-/** More faults could not be told apart in reports and charts. */
+/** The number of faults is limited, because reports and charts would become unreadable with more. */
 const faultsMax = 100;
 /** These repeat the server's definitions, so that load threads do not have to import the server. */
 export const consistencies = ['sloppy', 'strict', 'atomic'] as const;
@@ -204,15 +204,18 @@ const settings = {
    */
   sinks: z.array(z.string()).max(16).optional(),
   concurrentWorkers: count.max(65_536).optional(),
-  /** The length of the measured phase. With `infinity`, only the operation count or the keys end it. */
+  /**
+   * The length of the measured phase. With `infinity`, the phase ends only when the operation limit is
+   * reached or the keys run out.
+   */
   duration: z.union([z.literal('infinity').transform(() => Number.POSITIVE_INFINITY), durationMs]).optional(),
   /**
    * A predefined workload such as `ycsb-a`, or `ycsb-a:1000000` with a record count. Other keys override it.
    */
   workload: z.string().min(1).optional(),
   /**
-   * Records to write before the measurement: one per key of the generator, or with `true`, one per key that
-   * the run can read. A custom `command` can replace the put.
+   * Records to write before the measurement. A generator writes one record per key that it produces, and
+   * `true` writes one per key that the run can read. A custom `command` can replace the put.
    */
   preload: z
     .union([
@@ -314,8 +317,8 @@ const settings = {
       z.boolean(),
       z.strictObject({
         /**
-         * The maximum size of the history (default 10,000,000 operations). Beyond it, keys are sampled and no
-         * guarantee passes.
+         * The maximum number of operations in the history (default 10,000,000). Beyond this limit, only a
+         * sample of the keys is checked, and no guarantee can be reported as passed.
          */
         operationsMax: count.min(1000).max(20_000_000).optional(),
         /** The share of reads whose whole value is compared (default 1). The header is always checked. */

@@ -1,5 +1,5 @@
-// Writes the checks of a command as JUnit XML, one test case each. A required check that failed or is inconclusive is a
-// failure; one that is not required is skipped.
+// Writes the checks of a command as JUnit XML, with one test case per check. A check that failed or is
+// inconclusive is reported as a failure if it is required, and as skipped otherwise.
 import { existsSync } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
 import { RkvError } from '../../platform/rkv-error.js';
@@ -15,7 +15,10 @@ export interface JunitSuite {
   conclusion: Conclusion;
 }
 
-/** Checks before a long run that the file can be written, without leaving it behind. */
+/**
+ * Checks before a long run that the file can be written. A file that is created for this check is removed
+ * again.
+ */
 export async function checkJunit(path: string): Promise<void> {
   const isThere = existsSync(path);
   const file = await open(path, 'a').catch((error: Error) => refuse(path, error));

@@ -1,5 +1,5 @@
-// The writers of a run's result files, one per format. Files that grow during the run are classes around an
-// `AppendedFile`, and the others are written at once. results/tables.ts defines the columns, and
+// The writers of a run's result files, one per format. Files that grow during the run have a class that wraps
+// an `AppendedFile`. All other files are written in one call. results/tables.ts defines the columns, and
 // bench/run/run-files.ts decides when each file is written.
 
 import { renameSync, writeFileSync } from 'node:fs';
@@ -44,7 +44,8 @@ export function collidingOperations(operations: readonly string[]): [string, str
 
 /**
  * Writes summary.csv and <op>_latencies.csv with one row per window, in exactly basho_bench's format. If
- * service times differ from response times, <op>_service.csv has them in the same columns.
+ * service times differ from response times, the service times go to <op>_service.csv, which has the same
+ * columns.
  */
 export class WindowTables {
   readonly #summary: CsvFile;
@@ -88,8 +89,8 @@ export class WindowTables {
 function latencyCells(row: LatencyRow): (string | number)[] {
   const { elapsedSeconds, windowSeconds, n, minUs, meanUs, medianUs, p95Us, p99Us, p999Us, maxUs, errors } =
     row;
-  // basho_bench writes an integer 0 when there are no samples. `n` alone cannot tell, because a success may
-  // count for zero units.
+  // basho_bench writes the mean as an integer 0 when there are no samples. `n` alone does not show that,
+  // because `n` counts units of work and a driver may report zero units for a success.
   const mean = n === 0 && meanUs === 0 ? 0 : meanUs.toFixed(1);
   const latencies = [Math.round(minUs), mean, medianUs, p95Us, p99Us, p999Us, Math.round(maxUs)];
   return [seconds(elapsedSeconds), seconds(windowSeconds), n, ...latencies, errors];
@@ -215,8 +216,8 @@ export class MeasurementsFile {
 }
 
 /**
- * Keeps six decimals, or six significant digits below 1. Six significant digits everywhere would hide
- * increments of large counters.
+ * Keeps six decimals, or six significant digits for values below 1. Rounding every value to six significant
+ * digits would hide small increments of large counters.
  */
 function measuredText(value: number): string {
   return String(Number(Math.abs(value) < 1 ? value.toPrecision(6) : value.toFixed(6)));
@@ -225,8 +226,8 @@ function measuredText(value: number): string {
 const sampleColumns = ['timestamp', 'unit', 'microseconds'];
 
 /**
- * Writes <op>_single.csv with one row per successful operation. This costs more than all other files
- * together.
+ * Writes <op>_single.csv with one row per successful operation. These files cost more to write than all other
+ * result files together.
  */
 export class SamplesFiles {
   readonly #files: CsvFile[];

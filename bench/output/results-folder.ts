@@ -93,7 +93,8 @@ export function unwritableFolder(folder: string, reason: string): ResultsFolderE
 }
 
 /**
- * Does not follow links, so a dangling link counts as existing and is then reported as not being a folder.
+ * Returns `path` or its nearest ancestor that exists. Links are not followed, so a dangling link counts as
+ * existing and is later reported as not being a folder.
  */
 async function nearestExisting(path: string): Promise<string> {
   const found = await lstat(path).then(

@@ -33,8 +33,8 @@ const leads = [
   // SQL: PASSWORD 'password', IDENTIFIED BY 'password'
   `\\b(?:password|identified\\s+(?:with\\s+\\S+\\s+)?by)\\s+(?=')`,
 ].join('|');
-// Test for a non-space first: running the lookbehind from every space in a long run of them would take
-// seconds.
+// Test for a non-space character first, because running the lookbehind at every position in a long sequence
+// of spaces would take seconds.
 const behindLead = `(?=\\S)(?<=${leads})${noPlaceholder}`;
 
 const patterns: readonly (readonly [RegExp, string])[] = [
@@ -53,7 +53,8 @@ const patterns: readonly (readonly [RegExp, string])[] = [
     `$1${redactedMarker}`,
   ],
   [new RegExp(`${behindLead}(?<!\\(not )(?:\\(not kept\\)|${word})`, 'gi'), redactedMarker],
-  // Self-evident tokens: JWTs, and long strings that mix upper case, lower case and digits.
+  // Tokens that are recognizable by their form: JWTs, and long strings that mix upper case, lower case and
+  // digits.
   [/\beyJ[\w-]+(?:\.[\w-]+)*/g, redactedMarker],
   [/(?<![\w-])(?=[\w-]*[a-z])(?=[\w-]*[A-Z])(?=[\w-]*\d)[\w-]{20,}/g, redactedMarker],
 ];

@@ -1,5 +1,6 @@
-// Adapts drivers ported line by line from basho_bench or rcl_bench. They keep their functions, and tuples
-// become arrays: `{ok, State}` is `['ok', state]`, and `{{ok, Units}, State}` is `[['ok', units], state]`.
+// Adapts drivers ported line by line from basho_bench or rcl_bench. A ported driver keeps the original
+// function names, and Erlang tuples become arrays: `{ok, State}` is `['ok', state]`, and `{{ok, Units},
+// State}` is `[['ok', units], state]`.
 
 import type { DrawKey, DrawValue, Driver, Outcome, WorkerOptions } from '../driver.js';
 import { type PortedSettings, withPortedSettings } from './ported-settings.js';
@@ -73,7 +74,7 @@ export function portedDriver<State>(ported: PortedDriver<State>): Driver {
             returned = thrown;
           }
           const outcome = outcomeOf(returned);
-          // The load loop reports anything else as a driver bug.
+          // Pass an unrecognized result on unchanged, so that the load loop reports it as a driver bug.
           if (outcome === undefined) return returned as Outcome;
           const list = returned as readonly unknown[];
           if (hasState(list)) state = list.at(-1) as State;

@@ -1,6 +1,6 @@
 // Samples the machine during a run, so that the verdict can tell a change in the store from a change in the
-// machine. It records CPU usage and who caused it, steal time, CPU pressure, and the speed of a fixed
-// calculation. A sample takes well under a millisecond, and there is about one per second.
+// machine. It records CPU usage by the benchmark and by other programs, steal time, CPU pressure, and the
+// speed of a fixed calculation. A sample takes well under a millisecond, and there is about one per second.
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import type { MachineLoad } from '../../results/schema.js';
@@ -39,7 +39,10 @@ const readingsMax = 1024;
 
 export class MachineWatch {
   readonly #options: MachineWatchOptions;
-  /** The longer pause puts this work after that of the resource probe, which starts at the same time. */
+  /**
+   * `ResourceProbe` starts sampling at the same time. This pause is longer than the probe's, so the probe's
+   * work runs first.
+   */
   readonly #work = new SlicedWork({ pauseMs: 6 });
   #readings: MachineReading[] = [];
   #stride = 1;
@@ -119,8 +122,9 @@ function medianWorkMs(readings: readonly MachineReading[]): number {
 
 /**
  * Returns the CPU capacity available to the run between consecutive readings, relative to the machine's
- * initial speed. A CPU at half speed and another program using half of the machine both give 0.5. Set
- * `countsOthers` only if the store is not one of those other programs.
+ * initial speed. For example, the result is 0.5 if the CPU runs at half speed, or if other programs use half
+ * of the machine. `countsOthers` includes the CPU usage of other programs. Set it only if the store's CPU
+ * time can be told apart from theirs.
  */
 export function capacities(
   readings: readonly MachineReading[],
@@ -254,8 +258,8 @@ function timeWork(): number {
 }
 
 /**
- * This is a separate function because V8 would otherwise compile the loop before the code after it has run,
- * and deoptimize it after every round.
+ * The loop is in a separate function. Otherwise V8 would optimize it before the code that follows the loop
+ * has ever run, and would deoptimize it after every round.
  */
 function work(seed: number): number {
   let state = seed;

@@ -17,11 +17,14 @@ export function processTree(pid: number): number[] {
   return [pid, ...children.flatMap((child) => processTree(Number(child)))];
 }
 
-/** Sums the usage of servers. The CPU time of a server that has exited stays in the sum. */
+/**
+ * Adds up the CPU time and memory of several servers. The CPU time of a server that has exited stays in the
+ * total.
+ */
 export class ServerUsage {
   readonly #cpuUs = new Map<number, number>();
 
-  /** Returns undefined if the system does not report it. */
+  /** Returns undefined if the system does not report process usage. */
   read(pids: readonly number[]): ProcessUsage | undefined {
     let rssBytes = 0;
     for (const pid of pids) {
@@ -41,7 +44,8 @@ function treeUsage(root: number): ProcessUsage | undefined {
     if (before === undefined) return undefined;
     const pids = processTree(root);
     const cpuUs = pids.reduce((sum, pid) => sum + cpuUsOf(pid), 0);
-    // A child that exits meanwhile moves its time to its parent, and would be counted twice or not at all.
+    // Retry if a child exited during the scan. Its CPU time moves to its parent, so it could be counted twice
+    // or not at all.
     if (timesOf(root)?.childrenUs !== before.childrenUs && attempt < attemptsMax) continue;
     const memory = pids.map(memoryOf);
     const shared = Math.max(...memory.map(({ sharedBytes }) => sharedBytes));
@@ -49,7 +53,10 @@ function treeUsage(root: number): ProcessUsage | undefined {
   }
 }
 
-/** The scheduler's times are exact but omit threads that have exited. The process's total is rounded down to a tick. */
+/**
+ * Uses the larger of two readings, because both can be too low. The scheduler's per-thread times are exact
+ * but omit threads that have exited, and the process's total is rounded down to a clock tick.
+ */
 function cpuUsOf(pid: number): number {
   const { ownUs = 0, childrenUs = 0 } = timesOf(pid) ?? {};
   const threadsNs = ofThreads(pid, 'schedstat').reduce(

@@ -68,8 +68,8 @@ function readSample(line: string, types: ReadonlyMap<string, string>): Prometheu
 }
 
 /**
- * A gauge's name can also end in `_bucket`, so the family's type decides, or the `le` label if there is no
- * type.
+ * A gauge's name can also end in `_bucket`, so the name is not enough. A sample is identified as a bucket by
+ * the declared type of its metric family, or by an `le` label if no type is declared.
  */
 function isBucket(named: string, labels: readonly string[], types: ReadonlyMap<string, string>): boolean {
   const [, family, quote = ''] = /^(.*)_bucket("?)$/.exec(named) ?? [];

@@ -1,6 +1,6 @@
-// Records what the store is and what it spends: CPU time and memory from its process if rkv started it, and everything
-// else from its own statistics. Nothing here can fail a run, and the load never waits for it. A store that denies the
-// first query gets no more.
+// Records the store's product, settings and resource usage. CPU time and memory come from the store's process
+// if rkv started it. Everything else comes from the statistics that the store reports. The probe never fails
+// a run, and the load never waits for it. If the store rejects the first query, no further queries are sent.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
@@ -31,9 +31,15 @@ type Edge = 'start' | 'end';
 const intervalMsMin = 250;
 /** How long the run waits for the store's statistics before and after the load. */
 const waitMsMax = { running: 1500, started: 10_000 };
-/** A reading that comes later than this, or than 5% of the measured phase, does not mark the edge of the phase. */
+/**
+ * A reading counts as the start or end of the measured phase only if it is late by at most this much, or by
+ * 5% of the phase if that is longer.
+ */
 const lateMsMin = 100;
-/** The time for the store to free the buffers of the load's connections, or to commit its last batch. */
+/**
+ * How long to wait before the final size measurement, so that the store can free the buffers of closed
+ * connections or commit its last batch.
+ */
 const settleMs = 120;
 
 export class StoreProbe {
@@ -51,7 +57,7 @@ export class StoreProbe {
   #hasProcess = false;
   #before: StoreReading | undefined;
   #sizes: Pick<StoreTotals, 'keys' | 'dataBytes' | 'freshDataBytes'> = {};
-  /** Queries run one at a time, in this chain. */
+  /** Queries are chained onto this promise, so that they run one at a time. */
   #queue: Promise<void> = Promise.resolve();
   #queued = 0;
   #askedMs = 0;
@@ -98,7 +104,7 @@ export class StoreProbe {
     if (this.#before !== undefined) this.#ofStore.add({ ...this.#before, atMs: 0 }, edge);
     const at = (atMs: number, which: Edge): void => {
       const delayMs = startedMs + atMs - performance.now();
-      // Node.js fires a longer timer at once.
+      // Skip delays of 2^31 ms or more, because Node.js would fire such a timer at once.
       if (delayMs < 2 ** 31) this.#timers.push(setTimeout(() => this.#read(which, atMs), delayMs));
     };
     if (warmUpMs > 0) at(warmUpMs, 'start');
@@ -129,7 +135,7 @@ export class StoreProbe {
     await this.#release(inspector);
   }
 
-  /** Returns undefined if nothing can be said about the store. */
+  /** Returns undefined if there is no information about the store. */
   report(rkvVersion: string): StoreReport | undefined {
     const { plan, started } = this.#options;
     if (this.#openInspector === undefined && started === undefined && plan.store === undefined)
@@ -155,7 +161,10 @@ export class StoreProbe {
     });
   }
 
-  /** `dueMs` is when an edge was due, unless the load has already ended. */
+  /**
+   * Takes a reading. `edge` is set if the reading marks the start or end of the measured phase. `dueMs` is
+   * when that reading was scheduled, and is omitted if the load has already ended.
+   */
   #read(edge?: Edge, dueMs?: number): void {
     if (edge === 'end') this.#hasEnded = true;
     const lateMs = Math.max(lateMsMin, this.#options.plan.durationMs / 20);
@@ -191,7 +200,8 @@ export class StoreProbe {
     if (this.#options.started === undefined) return undefined;
     let size: StoreReading | undefined;
     const inspector = await this.#connect(async (opened) => {
-      // Redis allocates 25 kB of statistics at the first use of each command, which must not count as growth.
+      // Call `describe` first. Redis allocates 25 kB of statistics at the first use of each command, and that
+      // memory must not count as data growth.
       await opened.describe(undefined);
       size = await (opened.measureSize ?? opened.read)?.();
     });
@@ -217,7 +227,7 @@ export class StoreProbe {
     }
   }
 
-  /** A store that has stalled may never confirm the close. */
+  /** Closes the inspector with a time limit, because a store that has stalled may never confirm the close. */
   async #release(inspector: StoreInspector | undefined): Promise<void> {
     await this.#inTime((async () => inspector?.close())()).catch(() => {});
   }
@@ -247,7 +257,7 @@ function bundledFacts(
   return { product: 'rkv', version, settings: { persistence } };
 }
 
-/** Text from the store may hold anything. */
+/** Reduces text from the store to one line and redacts secrets, because the text may contain anything. */
 function shown(text: string): string {
   return redactText(oneLine(text));
 }

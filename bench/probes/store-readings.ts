@@ -11,7 +11,9 @@ export interface TimedReading extends StoreReading {
 const counters = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions'] as const;
 type Counter = (typeof counters)[number];
 
-/** Follows one source of readings: the store's process, or its own statistics. */
+/**
+ * Tracks the readings from one source: either the store's process or the statistics that the store reports.
+ */
 export class StoreReadings {
   #last: TimedReading | undefined;
   #from: TimedReading | undefined;
@@ -32,7 +34,7 @@ export class StoreReadings {
     return last === undefined ? [] : rowsOf(last, reading);
   }
 
-  /** Returns undefined unless both edges of the measured phase were read. */
+  /** Returns undefined unless there are readings for both the start and the end of the measured phase. */
   totals(): StoreTotals | undefined {
     const [from, to] = [this.#from, this.#to];
     if (from === undefined || to === undefined) return undefined;

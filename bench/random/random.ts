@@ -13,7 +13,7 @@ const wordSpan = 1n << 58n;
 
 export class Random {
   readonly #generator: Generator58;
-  /** The last small limit is cached, because a stream usually repeats the same one. */
+  /** The last limit up to `smallLimit` is cached, because a stream usually uses the same limit repeatedly. */
   #limit = 1;
   /** Holds 2^29 modulo the cached limit. */
   #limbRest = 0;

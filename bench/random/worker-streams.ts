@@ -1,17 +1,17 @@
-// Each worker has one random stream per purpose, so changing the values never changes the keys or the
-// operations. As in rcl_bench, worker i is seeded with {A+i, B+i, C+i} and uses that generator for its
-// operations. Each further stream is the same generator after one more jump.
+// Each worker has one random stream per purpose, so changing the value generator never changes the keys or
+// the operations. As in rcl_bench, worker i is seeded with {A+i, B+i, C+i} and uses that generator for its
+// operations. Each further stream is a copy of the previous stream, advanced as by Erlang's `rand:jump`.
 import { type Generator58, seedExro928ss, seedExrop, seedExsp, seedExsss } from './erlang-random.js';
 import { Random } from './random.js';
 
-/** The streams are listed in jump order: none for `operation`, four for `own`. */
+/** The streams are listed by their number of jumps, from none for `operation` to four for `own`. */
 export interface WorkerStreams {
   readonly operation: Random;
   readonly key: Random;
   readonly value: Random;
   /** Used for open-loop arrival times and think times. */
   readonly arrival: Random;
-  /** Used to pick one of the worker's own puts. */
+  /** Used to pick one of the keys that the worker has written. */
   readonly own: Random;
 }
 

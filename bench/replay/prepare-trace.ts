@@ -89,8 +89,8 @@ export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): P
   };
   const prepared = await prepareRun({ ...own.config, ...decidedByTrace }, flags, {
     ...recorded?.settings,
-    // A closed loop kept all its workers busy, so without spare workers every slow reply would delay the next
-    // operation.
+    // Use twice the recorded number of workers. A recorded closed loop kept all its workers busy, so without
+    // spare workers every slow reply would delay the next operation.
     concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
   });
   const { verify } = prepared.plan;

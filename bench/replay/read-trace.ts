@@ -27,7 +27,10 @@ interface ReadTrace {
   entries: Trace;
   sha256: string;
   notes: string[];
-  /** Returns the trace as driver operations, without captured commands, or undefined if none can be expressed that way. */
+  /**
+   * Returns the trace as driver operations instead of captured commands. Returns undefined if no command can
+   * be expressed as a driver operation.
+   */
   asOperations(): Trace | undefined;
 }
 
@@ -63,7 +66,8 @@ async function readBytes(path: string): Promise<Buffer> {
     const file = await open(path);
     try {
       const stats = await file.stat();
-      // A pipe has no size, and reading its start would consume it.
+      // Only regular files are checked in advance. A pipe has no size, and reading its first bytes would
+      // consume them.
       if (stats.isFile() && stats.size > constants.MAX_STRING_LENGTH) {
         const { buffer } = await file.read({ position: 0 });
         if (!isRecording(buffer)) checkTextSize(stats.size);

@@ -188,7 +188,8 @@ function configOf(results: Results, flags: BenchFlags): BenchConfigInput {
  */
 function settingsOf(results: Results, flags: BenchFlags): BenchConfigInput {
   const { config, store } = results;
-  // A result file must not choose a program to run, and the driver's default endpoint may hold somebody's data.
+  // The user must name the store. Starting the command from results.json would let a result file run any
+  // program, and the driver's default endpoint may hold real data.
   if (store?.command !== undefined && (flags.store ?? flags.endpoint ?? flags.driver) === undefined)
     throw new ConfigurationError(
       `this run used a store that rkv started; add ${oneLine(endpointFlags(results), 1000)}, or name another store`,

@@ -1,5 +1,5 @@
-// Collects every check of a run and concludes it. This is a pure function of results.json, so the exit code, the report,
-// JUnit, Markdown and the pages all agree.
+// Collects every check of a run and derives the overall outcome. This is a pure function of results.json, so
+// the exit code, the report, JUnit, Markdown and the pages all agree.
 
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
@@ -8,7 +8,9 @@ import type { Results, RunEnd } from '../../results/schema.js';
 import { recoveryChecks } from '../faults/recovery-checks.js';
 import { guaranteeChecks } from '../verify/index.js';
 
-/** Returns the stored conclusion. Results of version 0.1 have none, so theirs is derived. */
+/**
+ * Returns the stored conclusion. Results from version 0.1 have none, so the conclusion is computed for them.
+ */
 export function conclusionOf(results: Results): Conclusion {
   return results.conclusion ?? concludeRun(results);
 }
@@ -63,7 +65,10 @@ function thresholdChecks({ thresholds = [] }: Results): Check[] {
   }));
 }
 
-/** A verdict other than VALID questions the measurement, not the store, so it is inconclusive rather than failed. */
+/**
+ * A verdict other than VALID means a problem with the measurement, not with the store, so the check is
+ * inconclusive rather than failed.
+ */
 function verdictCheck({ verdict: { kind, reasons }, config }: Results): Check {
   return {
     kind: 'verdict',

@@ -46,7 +46,7 @@ export interface RunOptions {
   live: LiveView | undefined;
   /** Makes a VALID verdict a required check. */
   strict?: boolean | undefined;
-  /** Sinks that receive each window in addition to the plan's own. */
+  /** Sinks that receive each window, in addition to the sinks configured in the plan. */
   sinks?: readonly Sink[];
   /** The file to which a verified run writes its history. */
   history?: string | undefined;
@@ -140,8 +140,8 @@ export class MeasuredRun {
     const versions = versionFacts();
     const intervalMs = plan.reportIntervalMs;
     const onSample = (measurements: readonly Measurement[]): void => parts.files!.measurements(measurements);
-    // Create this first, so that its calculation is compiled before a slow load delays the optimizing
-    // compiler.
+    // Create the `MachineWatch` before the load threads are ready, so that V8 optimizes its timed calculation
+    // first. A low-rate load delays the optimizing compiler (see late-compiling.ts).
     const machine = new MachineWatch({
       intervalMs: Math.min(Math.max(intervalMs, machineMsMin), machineMsMax),
       serversCpuMs: () => storeProbe.serversCpuMs(),
@@ -235,7 +235,7 @@ export class MeasuredRun {
       note('Verifying: reading the written keys again ...');
       await this.#verification.audit({ plan, found, host, signal, note });
     }
-    // Any other store must keep running for the teardown.
+    // Only the bundled cluster stops here. Any other store must keep running for the teardown.
     if (plan.cluster !== undefined) await store?.stop();
     servers.stop();
     if (this.#verification === undefined) return undefined;

@@ -52,7 +52,7 @@ export async function prepareRun(
   );
   const given = [base, named, fromFile.config, fromFlags.config, above];
   const selected = await collect(() => selectStore(given), problems);
-  // Without its store, the rest would be checked against the wrong driver.
+  // Stop if the store is invalid, because the remaining settings would be checked against the wrong driver.
   if (selected === undefined) throw new ConfigurationError(problems);
   const { store, layers } = selected;
   const found = await collect(() => findDriver(driver ?? driverNameOf(...layers)), problems);
@@ -84,7 +84,7 @@ function endpointProblems(
   return [{ path: 'endpoints', message }];
 }
 
-/** Partitions need a network namespace, which some systems do not allow. */
+/** Network partition faults need a network namespace, which some systems do not allow. */
 function networkProblems({ faults }: BenchPlan): ConfigurationProblem[] {
   const missing = needOwnNetwork(faults) ? ownNetworkMissing() : undefined;
   if (missing === undefined) return [];

@@ -1,5 +1,5 @@
-// The final reads of a verified run. They go in rounds, each with new connections and only the keys that are still unread,
-// so a store that is recovering or has lost an endpoint still gets checked.
+// The final reads of a verified run. They run in rounds. Each round opens new connections and reads only the
+// keys that are still unread, so a store that is recovering or has lost an endpoint still gets checked.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -7,7 +7,10 @@ import { formatDurationMs } from '../formats.js';
 import type { AuditPlan, OperationsReport } from '../load/load-plan.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 
-/** The reads give up after this long without a successful one, or after two operation timeouts if that is longer. */
+/**
+ * Reading stops after this long without a successful read, or after twice the operation timeout if that is
+ * longer.
+ */
 const patienceMsMin = 10_000;
 const pauseMs = 500;
 const workersMin = 16;

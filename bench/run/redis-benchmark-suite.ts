@@ -29,7 +29,10 @@ import { runBench } from './run-bench.js';
 
 /** redis-benchmark's default number of requests per test. */
 const operationsDefault = 100_000;
-/** A test takes about a second, and the verdict needs enough windows to judge steadiness. */
+/**
+ * The interval is short because a test takes only about a second, and the steady-state test needs enough
+ * windows.
+ */
 const reportInterval = '50ms';
 
 export interface TestSeries {
@@ -118,7 +121,8 @@ export async function prepareTests(
       },
     ]);
   if (missing.length > 0) note(`Skipping tests whose commands rkv does not support: ${missing.join(', ')}`);
-  // Here a bare --preload loads each test's own data, rather than one record per key.
+  // In this suite, --preload without a value loads the data that each test needs, rather than one record per
+  // key.
   const wantsData = settings.preload === true;
   const [store] = given.endpoint === undefined ? (settings.store ?? []) : [];
   const isStarted =

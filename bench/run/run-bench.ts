@@ -62,11 +62,12 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const data = new StoreData({
       ...unmeasured,
       found,
-      // A store that rkv started holds nobody's data.
+      // Skip the announcement of writes for a store that rkv started, because it holds no user data.
       onWrites: store === undefined ? onWrites : () => {},
       preload: verification?.preloadOptions(served),
     });
-    // The warm-up is not recorded, so it must not overwrite the preloaded records that a verified run checks.
+    // The warm-up's writes are not in the verified history. A verified run therefore warms up before the
+    // preload, so that the warm-up cannot overwrite the preloaded records.
     if (verification !== undefined) await warmUpServers(unmeasured);
     const outcome = await withStoreData(data, note, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
@@ -75,7 +76,8 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);
-    // Release the agents first: other runs may need them, and drawing would block replies to them.
+    // Release the agents before drawing charts. Other runs may need the agents, and this thread cannot reply
+    // to them while it draws.
     await agents?.dismiss();
     if (options.charts) await Promise.all([store?.stop(), draw(outcome, signal, note)]);
     return outcome;
@@ -109,8 +111,8 @@ async function withStoreData(
 }
 
 /**
- * A chart that cannot be drawn is listed as an unwritten file. The results stay intact, and it can be drawn
- * again.
+ * Draws the charts. A chart that fails is listed as an unwritten file. The results stay intact, so the chart
+ * can be drawn again later.
  */
 async function draw({ results, folder }: RunOutcome, signal: AbortSignal, note: (line: string) => void) {
   note(

@@ -156,8 +156,8 @@ export class RunCollector {
   }
 
   /**
-   * Stops at the end of the measured phase. No operations start after that, so a lack of successes means
-   * nothing.
+   * Tracks periods without a successful operation. Time after the measured phase is ignored, because no
+   * measured operations start then, so a lack of successes does not indicate a problem.
    */
   #noteSilence({ fromMs, toMs, operations, schedule }: CollectedWindow): void {
     const { warmUpMs, durationMs } = this.#plan;

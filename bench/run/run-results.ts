@@ -118,7 +118,10 @@ function measuredFacts({ plan, collector, machine }: RunSoFar, unstarted = 0): M
   };
 }
 
-/** Counts the backlog that was never served. Operations due after `--max-operations` was reached were not requested. */
+/**
+ * Counts the operations that were due but never started. Returns 0 once `--max-operations` is reached,
+ * because operations beyond that limit were never meant to run.
+ */
 function unstartedCount({ plan, collector: { totals, health } }: RunSoFar): number {
   const { ok, failed, dropped, offered, outside } = totals;
   if (ok + failed + outside.ok + outside.failed >= plan.operationsMax) return 0;
@@ -175,7 +178,7 @@ function scheduleOutcome({ plan, collector }: Pick<RunSoFar, 'plan' | 'collector
 
 function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInput) {
   const { totals, health } = collector;
-  // CPU time covers the whole run, so the count includes warm-up and cool-down.
+  // CPU time covers the whole run, so the operation count must include warm-up and cool-down too.
   const ended = totals.ok + totals.failed + totals.outside.ok + totals.outside.failed;
   const wakes = ends.flatMap(({ wakeLateMs }) => wakeLateMs ?? []);
   return {

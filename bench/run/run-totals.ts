@@ -100,7 +100,8 @@ export class RunTotals {
         all.failures[index].merge(histogram);
       });
     }
-    // The type of a waiting operation is not chosen until it starts, so each type gets its share of the backlog.
+    // An operation's type is not chosen until it starts, so the backlog is divided among the types in
+    // proportion to their counts.
     const ended = ({ ok, failed, dropped }: OperationTotals): number => ok + failed + dropped;
     const statisticsOf = (totals: OperationTotals): OperationStatistics => {
       const share = ended(all) === 0 ? 1 : ended(totals) / ended(all);
@@ -159,7 +160,8 @@ function inclusiveTimes(
   });
   const timedOut = new LatencyHistogram();
   timedOut.recordMany(timeoutMs * 1000, unanswered.count);
-  // An operation that never started was never served. It ranks with the slowest one, and no faster than a timeout.
+  // An operation that never started counts as unanswered. Its latency is taken to be that of the slowest
+  // successful or timed-out operation, and at least the timeout.
   const waitsUs = [latencies, unanswered].map(({ count, maxUs }) => (count === 0 ? 0 : maxUs));
   unanswered.recordMany(Math.max(timeoutMs * 1000, ...waitsUs), dropped + unstarted);
   const response = inclusiveLatencies({ successes: latencies, unanswered, errors });

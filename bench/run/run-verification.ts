@@ -35,7 +35,10 @@ type VerificationResult = NonNullable<Results['verification']>;
 type NamedViolation = Omit<Violation, 'key'> & { readonly key: string };
 
 const interrupted = 'the run was interrupted';
-/** A history file has at most this many corrupt reads. One is enough to fail its check. */
+/**
+ * The maximum number of corrupt reads written to a history file. One is enough to make the file fail
+ * verification.
+ */
 const corruptReadsMax = 1000;
 
 export class RunVerification {
@@ -67,7 +70,8 @@ export class RunVerification {
     return {
       plan: this.scoped(plan, preloadSequenceFirst),
       onOperations: (report) => {
-        // The preload's workers are not the run's workers, although they have the same numbers.
+        // Record the preload's puts under the reserved `auditorNumber`. The preload's workers have the same
+        // numbers as the run's workers, and must not be mistaken for them.
         for (let at = 0; at < report.records.length; at += operationNumbers)
           report.records[at + 1] = auditorNumber;
         this.add(report);
@@ -197,7 +201,10 @@ export class RunVerification {
       .join('');
   }
 
-  /** Keys with an acknowledged write, and those that had a value from before the run. */
+  /**
+   * Returns the keys to read back: keys with an acknowledged write, and keys that had a value from before the
+   * run.
+   */
   #keysToAudit(): Set<number> {
     const { count, kind, key, value, returnUs } = this.#history;
     const keys = new Set<number>();

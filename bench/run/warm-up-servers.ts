@@ -1,5 +1,5 @@
-// Runs the load on new servers, unmeasured, until their throughput is steady. They are slow until V8 has
-// compiled their code, which takes from a few seconds to half a minute.
+// Runs the load on newly started servers, unmeasured, until their throughput is steady. The servers are slow
+// until V8 has compiled their code, which takes from a few seconds to half a minute.
 import { formatRate } from '../../results/format.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';

@@ -1,5 +1,6 @@
-// The checks of `bench history`. Change detection needs several runs after a change and skips invalid runs, so on its own it
-// would pass on the very night that a regression lands. The newest run therefore has checks of its own.
+// The checks of `bench history`. Change detection needs several runs after a change and skips invalid runs,
+// so it cannot catch a regression in the first run that shows it. The newest run is therefore also checked
+// separately.
 import type { Check } from '../../results/checks.js';
 import { formatChange } from '../../results/findings.js';
 import { counted, percent } from '../../results/format.js';
@@ -10,7 +11,7 @@ import { censoringFlaw, idleOperation, isDead, runFlaw, sampleFlaw } from '../co
 import { changePoints, isHigherBetter, type Metric, mean } from '../statistics/index.js';
 
 interface HistoryEvidence {
-  /** Every run of the name, oldest first, including invalid ones. */
+  /** Every run with this name, oldest first, including invalid runs. */
   readonly all: readonly Results[];
   /** The metric in the valid runs, oldest first. */
   readonly values: readonly number[];
@@ -24,9 +25,12 @@ interface HistoryEvidence {
 type HistoryCheck = Pick<Check, 'name' | 'outcome' | 'reason'>;
 type Judgement = Omit<HistoryCheck, 'name'>;
 
-/** The newest run is an outlier if it is this many standard deviations worse than the better runs at its level. */
+/**
+ * The newest run is an outlier if it is this many standard deviations worse than the best quartile of the
+ * runs since the last change.
+ */
 const outlierDeviations = 4;
-/** However noisy the history is, a run that is this much worse does not pass. */
+/** A run that is worse by more than this fraction is an outlier, however noisy the history is. */
 const outlierChangeMax = 0.5;
 
 export function historyChecks(evidence: HistoryEvidence): HistoryCheck[] {
@@ -62,7 +66,8 @@ function judgeTrend({ values, changes, metric, runsNeeded }: HistoryEvidence): J
   const runs = `the last ${counted(level.length, 'run')}`;
   if (latest?.finding === 'worse')
     return { outcome: 'failed', reason: `worse in ${runs}, ${formatChange(latest.effect)}` };
-  // A small improvement after a large regression is the latest change, but it is no recovery.
+  // The latest change may be a small improvement that follows a large regression, so use the net effect of
+  // all changes from the last regression on.
   const regression = changes.findLastIndex(({ finding }) => finding === 'worse');
   const net =
     regression < 0 ? 0 : changes.slice(regression).reduce((ratio, { effect }) => ratio * (1 + effect), 1) - 1;
@@ -76,7 +81,8 @@ function judgeTrend({ values, changes, metric, runsNeeded }: HistoryEvidence): J
       outcome: 'inconclusive',
       reason: `too few runs to detect a change; at least ${runsNeeded} are needed`,
     };
-  // An error rate can be zero, so it has no ratio. `judgeErrors` looks at its newest value.
+  // Skip the outlier test for error rates, because it uses ratios and an error rate can be zero.
+  // `judgeErrors` checks the newest error rate instead.
   const outlier = metric.statistic === 'errors' ? undefined : outlierChange(level, metric);
   if (outlier === undefined) return { outcome: 'passed', reason: `no significant change in ${runs}` };
   const reason = `the newest run is at ${formatChange(outlier)} from the usual level; more runs will show whether that lasts`;
@@ -84,8 +90,9 @@ function judgeTrend({ values, changes, metric, runsNeeded }: HistoryEvidence): J
 }
 
 /**
- * Returns the relative change of the last value if it is worse than noise explains. The reference is the better quartile, and
- * noise comes from successive differences, so that a step which is not yet significant distorts neither.
+ * Returns the relative change of the last value if it is worse than noise can explain. The baseline is the
+ * best quartile of the values, and noise is estimated from the differences between consecutive values. A
+ * recent shift that is not yet significant therefore distorts neither estimate.
  */
 function outlierChange(values: readonly number[], metric: Metric): number | undefined {
   const sign = isHigherBetter(metric) ? -1 : 1;
@@ -100,7 +107,7 @@ function outlierChange(values: readonly number[], metric: Metric): number | unde
   return excess > allowed ? Math.expm1(sign * excess) : undefined;
 }
 
-/** A rise in errors counts whichever metric was chosen. */
+/** Checks for a rise in errors, regardless of which metric was chosen. */
 function judgeErrors({ all, confidence }: HistoryEvidence): Judgement {
   const newest = all.slice(-1);
   const now = errorCounts(newest, null);
@@ -113,7 +120,8 @@ function judgeErrors({ all, confidence }: HistoryEvidence): Judgement {
   const [before, after] = [shares.slice(starts.at(-2) ?? 0, starts.at(-1)), shares.slice(starts.at(-1))];
   if (before.length > 0 && mean(after) > mean(before))
     return { outcome: 'failed', reason: `rose from ${percent(mean(before))} to ${percent(mean(after))}` };
-  // The better half of the earlier runs is the reference, so that a second bad run in a row fails too.
+  // Compare against the half of the earlier runs with the lowest error rates, so that a second bad run in a
+  // row fails too.
   const shareOf = (run: Results): number => errorCounts([run], null).share;
   const earlier = all.slice(0, -1).sort((a, b) => shareOf(a) - shareOf(b));
   const usualRuns = earlier.slice(0, Math.ceil(earlier.length / 2));

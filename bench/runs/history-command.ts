@@ -1,4 +1,5 @@
-// `rkv bench history`: shows a metric over all runs of a name, and marks its statistically significant changes.
+// `rkv bench history`: shows a metric over all runs with the same name, and marks statistically significant
+// changes.
 import { basename } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { runFlags } from '../config/flags.js';
@@ -76,7 +77,8 @@ async function show(given: HistoryArguments): Promise<void> {
   const name = given.name ?? runs.find(({ results }) => results.run.name !== undefined)?.results.run.name;
   const own = runs.filter(({ results }) => results.run.name === name).reverse();
   if (name === undefined || own.length === 0) throw noRuns(given, runs);
-  // Run IDs start with the time. A run that was killed before the newest one says nothing about the present.
+  // Unfinished runs matter only if they started after the newest finished run. Run IDs begin with the start
+  // time, so they sort chronologically.
   const newer = unfinished.filter((folder) => basename(folder) > own.at(-1)!.results.run.id);
   const unreadable = [...damaged, ...newer.map((folder) => `${folder}: the run did not write results.json`)];
   const history = historyOf(

@@ -1,4 +1,5 @@
-// Tracks one metric over all runs of a name: its statistically significant changes, and what else changed with each. Pure.
+// Tracks one metric over all runs with the same name. Finds statistically significant changes, and lists what
+// else differed between the runs at each change. This module does no I/O.
 import { type Conclusion, conclude } from '../../results/checks.js';
 import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
@@ -30,7 +31,10 @@ export interface HistoryChange {
   /** The index of the first run after the change. */
   readonly at: number;
   readonly finding: 'better' | 'worse';
-  /** The typical (after - before) / before, over the runs up to the neighbouring changes. */
+  /**
+   * The typical relative change, (after - before) / before. It compares the runs since the previous change
+   * with the runs up to the next change.
+   */
   readonly effect: number;
   readonly interval: Interval;
   readonly pValue: number;
@@ -41,14 +45,14 @@ export interface HistoryChange {
 export interface History {
   readonly name: string;
   readonly metric: string;
-  /** The probability that a history without any change has none marked. */
+  /** The probability that no change is reported if the metric did not really change. */
   readonly confidence: number;
   /** Sorted oldest first. */
   readonly runs: readonly HistoryRun[];
   readonly changes: readonly HistoryChange[];
   /** The number of runs that are INVALID or have no value of the metric. */
   readonly leftOut: number;
-  /** With fewer runs, no change of any size can be detected. */
+  /** The minimum number of runs needed to detect a change of any size. */
   readonly runsNeeded: number;
   readonly conclusion: Conclusion;
 }
@@ -62,7 +66,7 @@ interface HistoryOptions {
   readonly unreadable?: readonly string[];
 }
 
-/** Takes the runs of one name, oldest first. */
+/** `all` holds the runs that have the same name, oldest first. */
 export function historyOf(
   all: readonly Results[],
   metric: Metric,
@@ -103,8 +107,9 @@ export function historyOf(
 }
 
 /**
- * Returns the Hodges-Lehmann estimate of the shift, which is the median of all pairwise differences, and its confidence
- * interval. A single bad run does not move it. The interval is unbounded for very few values.
+ * Returns the Hodges-Lehmann estimate of the shift, which is the median of all pairwise differences, and its
+ * confidence interval. A single bad run does not move the estimate. The interval is unbounded for very few
+ * values.
  */
 function typicalShift(
   before: readonly number[],
@@ -121,7 +126,7 @@ function typicalShift(
   return { shift: middle, interval };
 }
 
-/** An error rate can be zero, which has no logarithm. */
+/** Clamps the value first, because an error rate can be zero, which has no logarithm. */
 function logarithm(value: number): number {
   return Math.log(Math.max(value, 1e-9));
 }

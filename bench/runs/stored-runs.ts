@@ -20,12 +20,12 @@ interface StoredRuns {
 }
 
 const resultsFile = 'results.json';
-/** A comparison keeps the runs of each side in a subfolder. */
+/** The maximum folder depth to search. A comparison keeps the runs of each side in a subfolder. */
 const depthMax = 3;
 /** Limits the number of open files. */
 const batch = 32;
 
-/** With `nested`, it includes the runs of comparisons and searches. */
+/** With `nested`, the result includes the runs of comparisons and searches. */
 export async function readRuns(base: string, { nested = false } = {}): Promise<StoredRuns> {
   const found = await runFolders(base, nested ? depthMax : 1);
   if (found === undefined)

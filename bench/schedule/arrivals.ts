@@ -55,8 +55,8 @@ export interface ArrivalSource {
 }
 
 /**
- * Returns the arrivals of a run-wide schedule. They use the random stream of worker 0, which no real worker
- * has.
+ * Returns the arrivals of a run-wide schedule. They use the random stream of worker ID 0, which is free
+ * because worker IDs start at 1.
  */
 export function runArrivals(source: ArrivalSource): Arrivals {
   if (source.listed !== undefined) return new ListedArrivals(source.listed.offsetUs, source.listed.speed);
@@ -155,7 +155,7 @@ interface UnitArrivals {
   next(): number;
 }
 
-/** Arrival k is at k + `offset`; an offset below 1 separates several sequences of the same rate. */
+/** Arrival k is at k + `offset`. Offsets below 1 stagger several sequences that have the same rate. */
 function constantArrivals(offset = 0): UnitArrivals {
   let k = -1;
   return {

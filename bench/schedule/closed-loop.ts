@@ -82,7 +82,10 @@ export class ClosedLoopDispatch implements Dispatch {
     return this.#counts;
   }
 
-  /** Returns the next think time. The first constant one is shortened at random to stagger the workers. */
+  /**
+   * Returns the next think time. With a constant think time, each worker's first pause is shortened at random
+   * to stagger the workers.
+   */
   #thinkMs(worker: number): number {
     const { thinkTime, ownThinkTime } = this.#options;
     const hasBegun = this.#hasBegun[worker] === 1;

@@ -6,7 +6,7 @@ export interface DispatchCounts {
   /** Operations that were due. */
   offered: number;
   started: number;
-  /** Operations that will never start: dropped at the limit, or skipped because they were late. */
+  /** Operations that will never start, because all workers were busy or because they were too late. */
   dropped: number;
   /**
    * Time during which a due operation was waiting for a free worker. With per-worker schedules, this is the
@@ -21,7 +21,10 @@ export interface Dispatch {
    * thread.
    */
   readonly owner: number;
-  /** When that operation was due, and the earliest time at which it was due and a worker was free. */
+  /**
+   * `intendedUs` is when the operation last returned by `take` was due. `eligibleUs` is the earliest time at
+   * which it could start, because it was due and a worker was free.
+   */
   readonly intendedUs: number;
   readonly eligibleUs: number;
   /**
@@ -40,7 +43,10 @@ export interface Dispatch {
   take(nowUs: number, endUs: number): number;
   /** Marks a worker as free, either initially or after its operation has completed. */
   release(worker: number, nowUs: number): void;
-  /** Returns a worker from `take` unused, because the operation's owner has run out of keys. */
+  /**
+   * Hands back a worker that `take` returned but that started no operation, because `owner` has run out of
+   * keys.
+   */
   giveBack(worker: number, nowUs: number): void;
   /** Removes a worker permanently. */
   retire(worker: number): void;

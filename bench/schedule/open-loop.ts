@@ -19,8 +19,8 @@ interface OpenLoopDispatchOptions {
 
 /**
  * Shares one schedule among all workers. Operation k is generated from the random streams of worker k modulo
- * the worker count, but any free worker of that thread runs it. Its data therefore depend only on the seed
- * and k, and a slow operation delays no other while a worker is free.
+ * the worker count, but any free worker of that thread runs it. An operation's data therefore depend only on
+ * the seed and k, and a slow operation does not delay other operations as long as a worker is free.
  */
 export class OpenLoopDispatch implements Dispatch {
   owner = 0;

@@ -71,7 +71,7 @@ const newtonStepsMax = 60;
  */
 export class RateCurve {
   readonly #profile: RateProfile;
-  /** The arrivals and duration of one round of a repeating profile. */
+  /** The number of arrivals and the duration of one repetition of `spans`. */
   readonly #roundArrivals: number;
   readonly #roundSeconds: number;
   #index = 0;
@@ -117,7 +117,8 @@ export class RateCurve {
   }
 
   /**
-   * Skips whole rounds that end before `arrivals`. There are many if a round has far less than one arrival.
+   * Skips whole repetitions of `spans` that end before `arrivals` is reached. At a very low rate, many
+   * repetitions can pass between two arrivals.
    */
   #skipRounds(arrivals: number): void {
     const rounds = Math.floor((arrivals - this.#fromArrivals) / this.#roundArrivals);
@@ -139,7 +140,10 @@ export class RateCurve {
   }
 }
 
-/** Returns how many seconds into `span` it has offered `arrivals`, which must be less than its total. */
+/**
+ * Returns the number of seconds that `span` takes to offer `arrivals` operations. `arrivals` must be less
+ * than the span's total.
+ */
 function secondsWithin(span: RateSpan, arrivals: number): number {
   switch (span.kind) {
     case 'hold':

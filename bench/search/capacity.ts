@@ -1,5 +1,6 @@
-// Estimates the highest rate that meets an SLO, with an interval. It uses each trial's latency rather than
-// only its outcome: 19 ms and 2 ms both meet a 20 ms bound, but only the first is close to capacity.
+// Estimates the highest rate that meets an SLO, with an interval. The estimate uses each trial's latency, not
+// only whether the trial passed. For example, 19 ms and 2 ms both meet a 20 ms bound, but only 19 ms is close
+// to capacity.
 import type { Interval } from '../statistics/index.js';
 import { distanceOf, isCounted, nearMax, type Trial } from './trial.js';
 
@@ -24,10 +25,10 @@ const noises = gridOf(0.03, 0.6, 7);
 const lapse = 0.02;
 
 /**
- * Estimates the capacity. The model is that near the bound, log latency is linear in log rate with constant
- * noise. Every capacity, slope and noise on a grid is weighted by its likelihood, which is not biased by the
- * search's adaptive choice of rates. Returns undefined if all trials passed or all failed, because the
- * capacity is then outside the tested range.
+ * Estimates the capacity. The model assumes that near the latency bound, log latency is linear in log rate
+ * with constant noise. Every combination of capacity, slope and noise on a grid is weighted by its
+ * likelihood. The likelihood is not biased by the search choosing each rate from earlier results. Returns
+ * undefined if all trials passed or all failed, because the capacity is then outside the tested range.
  */
 export function capacityOf(trials: readonly Trial[], confidence: number): Capacity | undefined {
   const counted = trials.filter(isCounted);
@@ -51,7 +52,10 @@ export function capacityOf(trials: readonly Trial[], confidence: number): Capaci
   return { rate: quantile(0.5), interval: { low: quantile(tail), high: quantile(1 - tail) } };
 }
 
-/** A trial's distance from the bound, or only the fact that it was above or below `limit`. */
+/**
+ * A trial's distance from the latency bound (see `distanceOf`), or only whether that distance was above or
+ * below `limit`.
+ */
 type Observation = { kind: 'at'; distance: number } | { kind: 'above' | 'below'; limit: number };
 
 function observationOf(trial: Trial): Observation {
@@ -65,8 +69,9 @@ function observationOf(trial: Trial): Observation {
 
 /** Returns the likelihood of a capacity, summed over all slopes and noise levels. */
 function scoreOf(capacityLog: number, points: readonly (Observation & { log: number })[]): number {
-  // Outcomes alone determine only the ratio noise / slope, and on a logarithmic grid a larger ratio covers a
-  // wider range.
+  // If no trial has a usable latency, the pass/fail outcomes determine only the ratio noise / slope. Each
+  // grid point is then weighted by that ratio, because on a logarithmic grid a larger ratio represents a
+  // wider range of values.
   const hasValues = points.some(({ kind }) => kind === 'at');
   let score = 0;
   for (const slope of slopes) {

@@ -1,7 +1,8 @@
 // Chooses a search's next rate. This is a pure function of the trials so far, so a search can be resumed from
-// its list of trials. It doubles or halves the rate until it has one that passes and one that fails, then
-// narrows the gap using the estimated capacity. Near the SLO a majority of trials decides, so that one bad
-// second on the machine cannot. A trial that failed while the generator was late is ignored and repeated.
+// its list of trials. The search doubles or halves the rate until one rate passes and one fails, then narrows
+// the gap using the estimated capacity. Near the SLO, a rate passes or fails by a majority of its trials, so
+// that one brief stall of the machine cannot decide the result. A trial that failed while the load generator
+// was late is ignored and repeated.
 import { capacityOf } from './capacity.js';
 import { distanceOf, isCounted, isNear, nearMax, type Trial } from './trial.js';
 
@@ -18,9 +19,15 @@ export interface SearchSettings {
 
 export type Step =
   | { readonly kind: 'try'; readonly rate: number }
-  /** `holds` is undefined when even one operation per second fails; `fails` is undefined when `to` holds. */
+  /**
+   * `holds` is the highest passing rate, or undefined if even one operation per second fails. `fails` is the
+   * next higher rate that failed, or undefined if the maximum rate `to` passes.
+   */
   | { readonly kind: 'done'; readonly holds: number | undefined; readonly fails: number | undefined }
-  /** The generator was the limit, not the store: `holds` is a lower bound. */
+  /**
+   * The load generator was the bottleneck, so the highest passing rate (`holds`) is only a lower bound on the
+   * store's capacity.
+   */
   | { readonly kind: 'generator-bound'; readonly rate: number; readonly holds: number | undefined };
 
 /** A trial fails when the store serves less than this share of the offered rate, whatever its latencies. */
@@ -35,21 +42,23 @@ const confidence = 0.95;
 const overloadedShareMax = 0.8;
 
 /**
- * After this many generator-bound trials at one rate, the search concludes that the generator is the limit.
+ * After this many trials at one rate have failed because the load generator fell behind, the search concludes
+ * that the generator is the bottleneck.
  */
 const boundTrialsMax = 3;
 
 export function nextStep(trials: readonly Trial[], settings: SearchSettings): Step {
   const rates = [...new Set(trials.map(({ rate }) => rate))].sort((a, b) => a - b);
   const holds = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === true).at(-1);
-  // Lowering the rate adds no evidence, so a search whose first rate is inconclusive ends there.
+  // If every trial so far is inconclusive, the search ends, because a lower rate would give no more evidence.
   if (trials.length >= settings.repeats && trials.every(({ outcome }) => outcome === 'inconclusive'))
     return { kind: 'done', holds, fails: undefined };
   const undecided = rates.filter((rate) => decisionOn(trials, rate, settings.repeats) === undefined);
   const bound = undecided.find((rate) => isGeneratorLimit(trials, rate));
   if (undecided.length > 0 && bound === undefined) return { kind: 'try', rate: undecided[0]! };
   if (bound !== undefined) return { kind: 'generator-bound', rate: bound, holds };
-  // A failure below a passing rate was noise, so use the first failure above it.
+  // A failure below a passing rate is treated as noise, so use the lowest failing rate above the highest
+  // passing rate.
   const fails = rates.find(
     (rate) => rate > (holds ?? 0) && decisionOn(trials, rate, settings.repeats) === false,
   );
@@ -100,8 +109,8 @@ function isOverloaded({ achieved, rate }: Trial): boolean {
 }
 
 /**
- * Picks a rate between two others: the estimated capacity, kept away from both ends, or else their geometric
- * mean.
+ * Picks a rate between `holds` and `fails`. Uses the estimated capacity, moved away from both ends if
+ * necessary, or the geometric mean of the two rates if there is no usable estimate.
  */
 function middleOf(trials: readonly Trial[], holds: number, fails: number): number {
   const halved = Math.sqrt(holds * fails);

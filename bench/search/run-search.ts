@@ -33,11 +33,11 @@ export interface SearchReport {
 interface SearchOptions {
   readonly folder: string;
   readonly start: Omit<SearchReport, 'trials' | 'end' | 'capacity' | 'conclusion'>;
-  /** Requires an upper bound on the capacity that the store, not the generator, set. */
+  /** If true, a search that ends because the load generator was the bottleneck is inconclusive. */
   readonly strict?: boolean;
   /**
-   * Runs one trial. `boundBefore` counts earlier generator-bound trials at this rate. Resolves with undefined
-   * if interrupted.
+   * Runs one trial. `boundBefore` counts the earlier trials at this rate that failed because the load
+   * generator was the bottleneck. Resolves with undefined if interrupted.
    */
   runAt(rate: number, boundBefore: number): Promise<{ results: Results; folder: string } | undefined>;
   onTrial(trial: Trial, trials: readonly Trial[]): void;
@@ -97,7 +97,8 @@ export function trialOf(rate: number, results: Results, folder: string): Trial {
   const limit = generatorLimit(results);
   const latencies = total.inclusiveTimeMs ?? total.responseTimeMs;
   const { checks } = concludeRun(results);
-  // The search judges generator limits itself, and unwritten files do not change what was measured.
+  // Ignore the verdict check, because `generatorLimit` detects an overloaded generator here. Ignore output
+  // checks, because unwritten files do not change what was measured.
   const unmet = checks.filter(
     ({ kind, required, outcome }) =>
       required && outcome !== 'passed' && kind !== 'output' && kind !== 'verdict',
@@ -135,16 +136,16 @@ function levelOf({ threshold, value }: ThresholdOutcome): Trial['levels'] {
 }
 
 /**
- * Says whether the generator limited a trial: its threads were saturated, it sent operations late despite a
- * free worker, or it read replies late. Busy workers do not count, because in an open loop that is also what
- * an overloaded store looks like.
+ * Returns whether the load generator limited a trial. `busy` means that its threads were saturated. `late`
+ * means that it sent operations late despite a free worker, or read replies late. Busy workers are not a
+ * generator limit, because an overloaded store also keeps all workers busy in an open loop.
  */
 export function generatorLimit({ generator, total, schedule }: Results): 'busy' | 'late' | undefined {
   if (generator.loadThreadUtilization > busyShareMax) return 'busy';
   // Event loop delay inflates service times, and with them the time that workers appear busy.
   const loopDelayMs = generator.eventLoopDelayMs?.p99 ?? 0;
   if (loopDelayMs > Math.max(loopDelayMsMax, total.serviceTimeMs?.p99 ?? 0)) return 'late';
-  // The workers were waiting for the store, so any lag is a consequence of that.
+  // If the workers were waiting for the store, any schedule lag is caused by the store, not by the generator.
   if ((schedule?.limitedShare ?? 0) > limitedShareMax) return undefined;
   const lagMsMax = Math.max(lagMsMin, lagShareMax * (total.responseTimeMs?.p99 ?? 0));
   return (generator.scheduleLagMs?.p99 ?? 0) > lagMsMax ? 'late' : undefined;
@@ -161,8 +162,8 @@ interface TrialLoad {
   readonly rate: number;
   readonly thresholds: readonly Threshold[];
   /**
-   * Earlier generator-bound trials at this rate. Each doubles the next trial's length, to dilute brief
-   * stalls.
+   * The number of earlier trials at this rate that failed because the load generator was the bottleneck. Each
+   * one doubles the next trial's length, so that brief stalls have less effect.
    */
   readonly boundBefore: number;
 }

@@ -161,7 +161,8 @@ function trialPlanner(config: ResolvedConfig, { slo, ...flags }: SearchArguments
 
 /** Identifies everything in a plan that affects a trial, except for the rate. */
 function hashOf({ mode: _, testDir: __, ...plan }: BenchPlan): string {
-  // Version 0.1 had a smaller default history. Hashing that value lets its searches be resumed.
+  // In version 0.1, the default of `verify.operationsMax` was 1,000,000. Hashing that value in place of the
+  // current default lets searches from that version be resumed.
   if (plan.verify?.operationsMax === operationsMaxDefault)
     plan.verify = { ...plan.verify, operationsMax: 1_000_000 };
   return createHash('sha256').update(JSON.stringify(plan)).digest('hex').slice(0, 16);

@@ -9,9 +9,11 @@ export interface Trial {
   readonly achieved: number;
   /** The store met every threshold and served the offered rate. */
   readonly passed: boolean;
-  /** Omitted in searches of version 0.1. An inconclusive trial does not pass, so its rate does not hold. */
+  /** Missing in searches saved by version 0.1. An inconclusive trial counts as not passed. */
   readonly outcome?: CheckOutcome;
-  /** Guarantees of `--verify` that were violated. A lower rate does not make up for that. */
+  /**
+   * Guarantees of `--verify` that were violated. A violation fails the search even if a lower rate passes.
+   */
   readonly broken?: readonly string[];
   /** Why the trial did not pass. */
   readonly reasons: readonly string[];
@@ -49,7 +51,10 @@ export function distanceOf({ levels }: Trial): number | undefined {
   return distances.length === 0 ? undefined : Math.max(...distances);
 }
 
-/** Latency is used by value only within this distance of the bound, where the curve is roughly linear. */
+/**
+ * The capacity estimate uses a trial's exact latency only within this distance of the bound, where log
+ * latency is roughly linear in log rate.
+ */
 export const nearMax = Math.log(2);
 
 export function isNear(trial: Trial): boolean {

@@ -1,5 +1,5 @@
-// Manages the sinks of a run. A failing sink stops neither the others nor the run: its first error is printed, and its
-// failures are counted in results.json.
+// Manages the sinks of a run. A failing sink does not stop the run or any other sink. The sink's first error
+// is printed, and its failures are counted in results.json.
 import { reasonOf } from '../../platform/rkv-error.js';
 import type { Results } from '../../results/schema.js';
 import { redactText } from '../output/index.js';

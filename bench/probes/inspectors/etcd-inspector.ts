@@ -45,7 +45,7 @@ export const openEtcdInspector: OpenInspector = async ({ endpoints, settings, ti
     },
     async read() {
       const page = await scrape();
-      // The load of several members is not that of the first one.
+      // With several endpoints, the first member's counters cover only part of the load, so they are omitted.
       const counters = endpoints.length === 1 ? countersOf(page) : {};
       return {
         ...counters,
@@ -53,7 +53,7 @@ export const openEtcdInspector: OpenInspector = async ({ endpoints, settings, ti
         dataBytes: gauge(page, 'etcd_mvcc_db_total_size_in_use_in_bytes'),
       };
     },
-    // Rendering the page takes etcd a few milliseconds.
+    // Scrape rarely, because etcd needs a few milliseconds to render its metrics page.
     intervalMsMin: 2000,
     close: () => client.destroy(),
   };

@@ -1,4 +1,5 @@
-// The inspector of each built-in driver that has one. They load on demand, like the drivers.
+// Maps built-in drivers to their inspectors, which query a store's statistics. Inspectors are imported on
+// demand, like the drivers.
 import type { OpenInspector } from './store-inspector.js';
 
 export const inspectors: Readonly<Record<string, OpenInspector | undefined>> = {

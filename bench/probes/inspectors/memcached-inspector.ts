@@ -10,7 +10,8 @@ export const openMemcachedInspector: OpenInspector = (options) =>
       'stats',
       'stats settings',
     ]);
-    // The traffic of the earlier readings is subtracted, because it would outweigh a light load.
+    // The bytes that the inspector's earlier `stats` commands transferred. They are subtracted from the
+    // server's counters, because they would exceed the traffic of a light load.
     const own = { receivedBytes: 0, sentBytes: 0 };
     return {
       async describe() {

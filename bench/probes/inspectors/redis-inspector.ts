@@ -112,7 +112,10 @@ function persistenceOf(info: Info, save: string | undefined, fsync: string | und
   return save === '' && info.has('aof_enabled') ? 'none' : undefined;
 }
 
-/** `own` is the traffic of the earlier INFO commands, which would outweigh a light load. */
+/**
+ * `own` is the traffic of the inspector's earlier INFO commands. It is subtracted from the server's counters,
+ * because it would exceed the traffic of a light load.
+ */
 function readingOf(info: Info, own: { receivedBytes: number; sentBytes: number }): StoreReading {
   const databases = [...info].filter(([name]) => /^db\d+$/.test(name));
   // Kvrocks keeps its data on disk, and reports the key count of its last scan.

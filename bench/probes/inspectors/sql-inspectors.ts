@@ -81,7 +81,8 @@ export const openMysqlInspector: OpenInspector = async (options) => {
       };
     },
     async read() {
-      // The traffic of several servers is not that of the first one.
+      // With several endpoints, the first server's counters cover only part of the traffic, so they are
+      // omitted.
       if (options.endpoints.length > 1) return {};
       const status = await show('STATUS', ['Bytes_received', 'Bytes_sent']);
       return { receivedBytes: sumOf(status.Bytes_received), sentBytes: sumOf(status.Bytes_sent) };

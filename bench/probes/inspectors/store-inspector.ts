@@ -11,18 +11,26 @@ export type StoreReading = Omit<StoreTotals, 'seconds' | 'freshDataBytes'> & {
 export interface StoreFacts {
   product: string;
   version: string | undefined;
-  /** Every product uses the same names, and the same words for the same value, so that a sweep can list differences. */
+  /**
+   * All inspectors use the same setting names and describe equal values in the same words, so that a sweep
+   * can list the differences between stores.
+   */
   settings: { [Name in 'persistence' | 'threads' | 'memoryLimit' | 'eviction']?: string | undefined };
 }
 
 export interface StoreInspector {
-  /** `args` are the user's arguments if rkv started the store. */
+  /** `args` are the command-line arguments that the user gave for the store, if rkv started the store. */
   describe(args: readonly string[] | undefined): Promise<StoreFacts>;
-  /** It is called during the load, so it must be cheap. */
+  /** This method is called during the load, so it must be cheap. */
   read?(): Promise<StoreReading>;
-  /** The shortest interval between calls of `read`, if they are not cheap enough for every window. */
+  /**
+   * The minimum interval between calls to `read`. Set it if `read` is too expensive to call in every window.
+   */
   readonly intervalMsMin?: number;
-  /** Replaces `read` for the size of a store that rkv started. It is never called during the load. */
+  /**
+   * If defined, this method is used instead of `read` to measure the size of a store that rkv started. It is
+   * never called during the load.
+   */
   measureSize?(): Promise<Pick<StoreReading, 'keys' | 'dataBytes'>>;
   close(): void | Promise<void>;
 }
@@ -47,7 +55,9 @@ export function sizeText(bytes: number | undefined): string | undefined {
 
 const summed = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions', 'keys', 'dataBytes', 'rssBytes'] as const;
 
-/** Opens an inspector for each server, and sums their readings. The first server represents all in `describe`. */
+/**
+ * Opens an inspector for each server, and adds up their readings. `describe` queries only the first server.
+ */
 export async function inspectAll<Server>(
   servers: readonly Server[],
   open: (server: Server) => Promise<StoreInspector>,
