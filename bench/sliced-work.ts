@@ -1,6 +1,6 @@
 // Runs the main thread's periodic work in short slices with pauses between them. A load thread or store on
-// the same core often has to wait until this thread sleeps. So 5 ms of uninterrupted work per second would
-// delay nearly 1% of an open loop's operations and become its p99.
+// the same core often has to wait until the main thread sleeps. Without the pauses, 5 ms of work per second
+// would delay nearly 1% of an open loop's operations, and that delay would show up as the p99 latency.
 
 /** Work that may pause wherever it yields. */
 export type Steps = Generator<void, void, void>;

@@ -113,7 +113,7 @@ export class OtlpSink implements Sink {
 
   async end(): Promise<void> {
     await this.#pending?.catch(() => {});
-    // Shutting down exports once more, which completes the counters.
+    // The SDK exports once more when it shuts down, so the collector receives the final counter values.
     await this.#provider.shutdown({ timeoutMillis: exportMsMax });
     this.#throwProblem();
   }
@@ -124,7 +124,10 @@ export class OtlpSink implements Sink {
   }
 }
 
-/** Fills two gaps in the SDK, which drops the query of the URL and only logs a reply that rejects data points. */
+/**
+ * Returns an HTTP agent that works around two SDK behaviors: the SDK drops the URL's query string, and it
+ * only logs replies that reject data points.
+ */
 function collectorAgent({ protocol, search }: URL, problems: Error[]): http.Agent {
   const agent = new (protocol === 'https:' ? https : http).Agent({ keepAlive: true }) as http.Agent & {
     addRequest(request: http.ClientRequest, options: unknown): void;
@@ -149,7 +152,10 @@ function collectorAgent({ protocol, search }: URL, problems: Error[]): http.Agen
 
 const replyBytesMax = 64 * 1024;
 
-/** Reads OTLP's partial success, a 200 reply that rejects data points. With a count of 0, its message is only a warning. */
+/**
+ * Returns an error for an OTLP partial success, which is a 200 reply that rejects data points. If the
+ * rejected count is 0, the reply's message is only a warning.
+ */
 function rejectionIn(body: string): Error | undefined {
   try {
     const { rejectedDataPoints, errorMessage } = JSON.parse(body).partialSuccess;

@@ -6,8 +6,9 @@ import type { Sink, SinkRun } from './sink.js';
 type SinkAddress = Readonly<Record<string, string | number>>;
 
 /**
- * A sink as plain data for a plan: its kind and the fields of its address. The field names must stay stable, because they
- * appear in `rkv bench check --json` and in the plan hash that resumes a search.
+ * A sink as plain data for a plan: the sink's kind and address fields. The field names must stay stable,
+ * because they appear in `rkv bench check --json` and in the plan hash that is checked when a search is
+ * resumed.
  */
 export type SinkSpec = { readonly kind: string } & SinkAddress;
 

@@ -14,7 +14,8 @@ const sideMin = 2;
 const permutations = 1999;
 
 /**
- * In longer series, the test tries only this many evenly spaced boundaries, which keeps it under a second.
+ * In a longer series, the test tries only this many evenly spaced segment boundaries, so that it finishes
+ * within a second.
  */
 const boundariesMax = 200;
 
@@ -53,7 +54,10 @@ export function changePoints(values: readonly number[], level: number, first = 0
   ]);
 }
 
-/** Returns the length of the shortest series in which the clearest possible step is detected at this level. */
+/**
+ * Returns the minimum number of values in which a noise-free step can be detected at the significance level
+ * `level`.
+ */
 export function changePointValuesMin(level: number): number {
   for (let length = 2 * sideMin; ; length++) {
     const step = Array.from({ length }, (_, index) => (2 * index < length ? 0 : 1));
@@ -77,13 +81,17 @@ function ranksOf(values: readonly number[]): Float64Array {
 interface Segment {
   from: number;
   to: number;
-  /** The difference between its mean rank and that of the rest, standardized for the segment's length. */
+  /**
+   * The difference between the segment's mean rank and the mean rank of the other values, standardized for
+   * the segment's length.
+   */
   strength: number;
 }
 
 /**
- * Returns a function that finds the segment that differs most from the rest. Neither the segment nor the part
- * on either side can be a single value. The function is called thousands of times, so it does not allocate.
+ * Returns a function that finds the segment that differs most from the rest of the series. Neither the
+ * segment nor the part on either side of it can be a single value. The returned function is called thousands
+ * of times, so it does not allocate.
  */
 function segmentFinder(length: number, step: number): (ranks: Float64Array) => Segment {
   const places = [0];

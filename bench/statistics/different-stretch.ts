@@ -21,9 +21,12 @@ interface EffectLimits {
   readonly absoluteMin: number;
 }
 
-/** The real false alarm rate is much lower, because noise rarely also exceeds the effect limits. */
+/**
+ * The significance level of the change point test. False positives are much rarer than this, because a change
+ * must also exceed the `EffectLimits`, which noise rarely does.
+ */
 const significance = 0.05;
-/** Adjacent values are averaged into blocks, which also reduces their autocorrelation. */
+/** Adjacent values are averaged into at most this many blocks. Averaging also reduces autocorrelation. */
 const blocksMax = 40;
 
 export function differentStretch(values: readonly number[], limits: EffectLimits): DifferentStretch | null {
@@ -35,7 +38,10 @@ export function differentStretch(values: readonly number[], limits: EffectLimits
   return changes.length === 0 ? null : oddPart(blocks, changes, limits);
 }
 
-/** The baseline is the longest segment between change points, so a gradual warm-up counts as one period. */
+/**
+ * Returns the period that shifts the mean the most. The baseline is the longest segment between change
+ * points, so a gradual warm-up counts as one period.
+ */
 function oddPart(
   blocks: readonly number[],
   changes: readonly number[],
@@ -50,7 +56,7 @@ function oddPart(
   const moves = ({ from, to }: Part): number =>
     blocks.slice(from, to).reduce((sum, value) => sum + value - usual, 0) * Math.sign(effect);
   const shiftOf = (part: Part): number => moves(part) / lengthOf(part);
-  // Ignore segments in which the change has barely started.
+  // Ignore segments that differ only slightly from the baseline.
   const oddMin = Math.max(relativeMin * usual, Math.max(...parts.map(shiftOf)) / 4);
   const odd = joinNeighbours(parts.filter((part) => shiftOf(part) > oddMin));
   const [one] = odd;
@@ -65,16 +71,17 @@ function oddPart(
 }
 
 /**
- * A value is an outlier beyond this many standard deviations from the median, estimated from the median
- * absolute deviation.
+ * A value is an outlier if it is more than this many standard deviations from the median. The standard
+ * deviation is estimated from the median absolute deviation.
  */
 const deviationsMax = 5;
-/** A single outlier may just be a stall. */
+/** The minimum number of leading outliers. A single outlier may just be a stall. */
 const startMin = 2;
 
 /**
- * Counts the leading values that are outliers, all on the same side, relative to the second half of the
- * series. A short run has too few of them for a rank test, which ignores how far away they are.
+ * Counts the values at the start of the series that are all far above, or all far below, the median of the
+ * second half. A rank test would miss them in a short run, because they are few and ranks ignore the size of
+ * a difference.
  */
 function differentStart(values: readonly number[]): number {
   const half = values.slice(values.length >> 1);

@@ -1,20 +1,22 @@
-// Latency statistics over all requested operations, not only the successful ones. A timeout removes the slowest operation
-// from the successes, so without this a store could improve its percentiles by not responding.
+// Computes latency statistics over all requested operations, not only the successful ones. The slowest
+// operations are the ones that time out, so if only successes counted, a store could improve its percentiles
+// by not responding.
 import type { LatencyStatistics } from '../../results/schema.js';
 import { LatencyHistogram, latencyStatistics } from './latency-histogram.js';
 
 interface OperationTimes {
   successes: LatencyHistogram;
-  /** Operations that got no response, each at the time it waited or longer. */
+  /** Operations that got no response. Each is recorded with the time it waited, or with a longer time. */
   unanswered: LatencyHistogram;
   /** Operations that failed with an error other than a timeout. */
   errors: LatencyHistogram;
 }
 
 /**
- * Returns the worst value of each statistic among the successes alone, with the unanswered operations, and with the errors
- * too. So slow failures raise a statistic, and fast ones cannot lower it. Undefined if all operations succeeded, or if all
- * failed with an error.
+ * Computes each statistic for three sets and returns the highest value: the successes, the successes plus the
+ * unanswered operations, and all operations including errors. Slow failures therefore raise a statistic, but
+ * fast failures cannot lower it. Returns undefined if all operations succeeded, or if all failed with an
+ * error.
  */
 export function inclusiveLatencies({
   successes,

@@ -3,8 +3,8 @@
 // microseconds from 1 up, while count, sum, minimum and maximum are tracked exactly. Percentiles are never
 // averaged.
 //
-// Per-window work is proportional to the few hundred non-empty counters rather than to their range, because
-// it takes CPU time away from the load and the store.
+// The work at the end of each window takes CPU time away from the load and the store, so it visits only the
+// few hundred non-empty counters instead of the whole array.
 
 import assert from 'node:assert/strict';
 import { build, type Histogram, type JsHistogram } from 'hdr-histogram-js';
@@ -60,7 +60,7 @@ export class LatencyHistogram {
   }
 
   record(us: number): void {
-    // Written this way, the check also rejects NaN. Calling assert() on every record would allocate an array.
+    // The negated comparison also rejects NaN. Calling assert() on every record would allocate an array.
     if (!(us >= 0 && us < Number.POSITIVE_INFINITY)) assert.fail('a latency is finite and not negative');
     if (us < this.#minUs) this.#minUs = us;
     if (us > this.#maxUs) this.#maxUs = us;
@@ -90,8 +90,8 @@ export class LatencyHistogram {
   }
 
   /**
-   * Returns the sorted indexes of the non-empty counters, and all counts. Both are valid until the next
-   * change.
+   * Returns the sorted indexes of the non-empty counters, and all counts. Both arrays are valid only until
+   * the histogram changes.
    */
   counters(): { readonly indexes: Uint16Array; readonly counts: Float64Array } {
     const indexes = this.#used.subarray(0, this.#usedCount);
@@ -179,7 +179,7 @@ export class LatencyHistogram {
     for (let at = headNumbers; at < encoded.length; at += 2) this.#add(encoded[at]! | 0, encoded[at + 1]!);
   }
 
-  /** The counter must exist; see `#cover`. */
+  /** The counter at `index` must already be allocated by `#cover`. */
   #add(index: number, count: number): void {
     const before = this.#counts[index]!;
     if (before === 0) this.#used[this.#usedCount++] = index;
@@ -301,7 +301,10 @@ export function percentileSpectrum(histogram: LatencyHistogram): SpectrumStep[] 
   return steps;
 }
 
-/** Yields percentile shares until only one sample remains above. */
+/**
+ * Yields the percentiles of the curve as fractions from 0 to 1. Stops when less than one sample would lie
+ * above the percentile.
+ */
 function* shares(total: number): Generator<number> {
   for (let left = 1; left * total >= 1; left /= 2) {
     for (let step = 0; step < stepsPerHalf; step++) {

@@ -22,9 +22,12 @@ type MetricUnit = 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
 interface CountedStatistic {
   readonly unit: Exclude<MetricUnit, 'ms'>;
   readonly isHigherBetter: boolean;
-  /** The store does not tell operations apart, so its metrics exist only for the whole run. */
+  /**
+   * True if the store reports the statistic. The store does not break it down by operation, so it exists only
+   * for the whole run.
+   */
   readonly isOfStore?: true;
-  /** `operation` is null for the whole run. Returns undefined if the run has no evidence. */
+  /** `operation` is null for the whole run. Returns undefined if the run did not measure the statistic. */
   valueOf(statistics: OperationStatistics, results: Results, operation: string | null): number | undefined;
 }
 
@@ -39,7 +42,7 @@ const countedStatistics = {
     isOfStore: true,
     valueOf: (_, { store, run }) => {
       const { receivedBytes = 0, sentBytes = 0 } = store?.totals ?? {};
-      // Some compatible servers report counters that never move.
+      // Some compatible servers report byte counters that never increase.
       return receivedBytes > 0 && sentBytes > 0
         ? ratioOf(receivedBytes + sentBytes, run.measuredSeconds)
         : undefined;
@@ -93,7 +96,7 @@ export function parseMetric(text: string): Metric | string {
 
 /**
  * Returns a metric's value in the unit that `unitOf` names, where a share is between 0 and 1. Returns
- * undefined if the run has no evidence, and an error message if it has no such operation.
+ * undefined if the run did not measure the metric, and an error message if the run has no such operation.
  */
 export function metricValue(results: Results, metric: Metric): number | undefined | string {
   const { operation, time, statistic } = metric;
@@ -103,7 +106,8 @@ export function metricValue(results: Results, metric: Metric): number | undefine
   if (isCounted(statistic)) return countedStatistics[statistic].valueOf(statistics, results, operation);
   const value = latenciesOf(statistics, time)?.[statistic];
   if (!isLowerBound(statistics, metric)) return value;
-  // Results of version 0.1 have no inclusive times, but they do say how long the timeouts took.
+  // Results from version 0.1 lack the latencies that include failed operations, but they do record how long
+  // the timeouts took.
   const timeoutMs = time === 'response' ? statistics.failedTimeMs?.timeout?.min : undefined;
   return timeoutMs === undefined ? value : Math.max(value ?? 0, timeoutMs);
 }
@@ -161,12 +165,12 @@ function isCounted(statistic: StatisticName): statistic is keyof typeof countedS
   return statistic in countedStatistics;
 }
 
-/** Reads of one value, as the name of a driver's operation or of a store's command. */
+/** Matches the names of driver operations and store commands that read one value. */
 const readNames = /^(get|get_own_puts|get_or_put|read|getex|getdel|hget|gets|gat|gats|mg)$/i;
 
 /**
- * The share of successful reads that found a value. For the whole run, only operations that are known to be reads count.
- * A custom command or a sequence of steps counts when it is asked for by name.
+ * Returns the share of successful reads that found a value. For the whole run, only operations that are known
+ * to be reads count. A custom command or a sequence of steps also counts if `only` names it.
  */
 function hitRatio({ config, operations }: Results, only: string | null): number | undefined {
   let [reads, misses] = [0, 0];
@@ -176,7 +180,7 @@ function hitRatio({ config, operations }: Results, only: string | null): number 
     const verb = command === undefined ? operation : ([command].flat(2)[0]?.trim().split(/\s/)[0] ?? '');
     const isRead = steps === undefined && readNames.test(verb);
     if (!isRead && !(isCustom && only !== null)) continue;
-    // If misses were counted as something else, the run cannot tell them from hits.
+    // If the configuration counts misses as another outcome, the results cannot distinguish misses from hits.
     if ((outcomes?.missing ?? config.outcomes?.missing ?? 'missing') !== 'missing') return undefined;
     reads += operations[name]?.ok ?? 0;
     misses += operations[name]?.missing ?? 0;

@@ -132,7 +132,10 @@ export function differenceInterval(a: readonly number[], b: readonly number[], c
   return { low: center - margin, high: center + margin };
 }
 
-/** Returns the Wilson score interval for a binomial proportion. Unlike the Wald interval, it holds at zero events. */
+/**
+ * Returns the Wilson score interval for a binomial proportion. Unlike the Wald interval, it is still valid
+ * when there are no events.
+ */
 export function proportionInterval(events: number, trials: number, confidence: number): Interval {
   if (trials === 0) return { low: 0, high: 1 };
   const z = normalQuantile((1 + confidence) / 2);
@@ -226,12 +229,12 @@ export function mannKendall(values: readonly number[]): TrendTest {
     }
   }
   const variance = (n * (n - 1) * (2 * n + 5) - tiesOf(values)) / 18;
-  // Apply a continuity correction, because S is discrete.
+  // Apply a continuity correction, because the Mann-Kendall statistic S is discrete.
   const z = s === 0 || variance <= 0 ? 0 : (s - Math.sign(s)) / Math.sqrt(variance);
   return { pValue: twoSided(z), slope: medianOf(slopes) };
 }
 
-/** Returns the tie correction for the variance of S. */
+/** Returns the tie correction for the variance of the Mann-Kendall statistic S. */
 function tiesOf(values: readonly number[]): number {
   const counts = new Map<number, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);

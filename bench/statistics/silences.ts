@@ -2,16 +2,22 @@
 // few operations per second also has empty windows, so a silence counts only if neither randomness nor slow
 // replies explain it.
 
-/** A silence is significant if evenly spread successes would all miss it with less than this probability. */
+/**
+ * A silence is significant if the probability that it occurs by chance is below this value, assuming that
+ * successes are spread uniformly over the run.
+ */
 const probabilityMax = 1e-4;
-/** Maximum number of silences; beyond it, the shorter half is dropped. */
+/** The maximum number of stored silences. When it is reached, the shorter half of the silences is dropped. */
 const silencesMax = 2048;
 
 interface WatchedWindow {
   fromMs: number;
   toMs: number;
   ok: number;
-  /** Operations that were due in the window; null in a closed loop, which always has some. */
+  /**
+   * The number of operations that were due in the window. Null in a closed loop, where operations are always
+   * due.
+   */
   offered: number | null;
 }
 

@@ -10,7 +10,7 @@ const significance = 0.01;
 /** The smallest changes over the measured phase that matter, relative to the median window. */
 const throughputChangeMin = 0.1;
 const latencyChangeMin = 0.5;
-/** Median latency drifts by less than this on any machine. */
+/** Changes in median latency below this value are ignored, because they occur on any machine. */
 const latencyChangeMsMin = 0.1;
 /** Smaller changes in machine speed are normal and never affect a verdict. */
 const machineChangeMin = 0.05;
@@ -64,9 +64,14 @@ export function steadyStateOf({
   };
 }
 
-/** The number of one-second windows that are compared with the same number before them. */
+/**
+ * `hasSettled` compares the last this many one-second windows with the same number of windows before them.
+ */
 export const settlingWindows = 5;
-/** Warm-up gains shrink every second, so the remaining gain is about as small as this limit. */
+/**
+ * Warm-up is over once the speed grows by no more than this fraction. The growth slows every second, so any
+ * remaining speedup is about equally small.
+ */
 const gainMax = 0.03;
 
 /** Whether the servers have stopped getting faster, given their speed in each window since they started. */
@@ -89,7 +94,10 @@ function trendOf(values: readonly number[], relativeMin: number, absoluteMin: nu
   return { pValue, relativeChange, isTrend };
 }
 
-/** Looks at throughput first, then at median latency, because an open loop keeps throughput constant. */
+/**
+ * Looks for an unusual period in throughput, and then in median latency. Latency is needed because an open
+ * loop keeps throughput constant.
+ */
 function stretchAmong({
   windows,
   windowSeconds,

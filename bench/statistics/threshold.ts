@@ -15,7 +15,7 @@ export interface Threshold {
   readonly text: string;
   readonly metric: Metric;
   readonly comparison: Comparison;
-  /** In the metric's own unit: see `metricValue`. */
+  /** The limit, in the unit that `metricValue` returns for the metric. */
   readonly bound: number;
 }
 
@@ -60,7 +60,10 @@ export function parseThreshold(text: string): Threshold | string {
   return { text: text.trim(), metric, comparison: comparison as Comparison, bound };
 }
 
-/** With a larger share of errors, the latencies of the remaining operations do not describe the requested load. */
+/**
+ * If a larger share of operations fails, the latencies of the successful operations do not describe the
+ * requested load.
+ */
 const errorShareMax = 0.01;
 
 /** Adds the outcome of each threshold to the results. */
@@ -145,7 +148,7 @@ function doubtAboutLatency(
   );
   if (errorShare > errorShareMax && !areErrorsBounded)
     return `${percent(errorShare)} of operations failed; add a threshold on errors if that is acceptable`;
-  // With fewer operations than this, the percentile lies beyond the slowest one.
+  // With fewer operations than this, the percentile would lie beyond the slowest measured operation.
   const needed = Math.round(1 / (1 - (latencyQuantiles[metric.statistic as LatencyQuantile] ?? 0)));
   return ok < needed ? `${metric.statistic} needs at least ${counted(needed, 'operation')}` : undefined;
 }

@@ -13,15 +13,24 @@ import { describeKeys, listWrittenKeys } from './written-keys.js';
 const keysMax = 10_000_000;
 /** A busy store may reject some requests. Both operations are safe to retry. */
 const retriesMax = 20;
-/** Gives up on a store that has not replied for this long, or for two timeouts if that is longer. */
+/**
+ * The cleanup gives up on a store that has not replied for this long, or for twice the timeout if that is
+ * longer.
+ */
 const silenceMsMin = 10_000;
 /** The cleanup stops after this many failed deletes. */
 const undeletedMax = 1000;
-/** How often load threads report. The check can continue for this long after it has found an existing key. */
+/**
+ * How often load threads report. The check for existing keys can therefore continue for this long after it
+ * finds one.
+ */
 const reportIntervalMs = 100;
 
 const looking = [{ name: 'get', weight: 1 }];
-/** The read only counts existing keys. Every key is deleted regardless, because a replica may lag behind. */
+/**
+ * The `get` step serves only to count existing keys. Every key is deleted even if the `get` misses, because a
+ * replica may lag behind.
+ */
 const deleting = {
   operations: [{ name: 'delete', weight: 1, steps: [{ operation: 'get' }, { operation: 'delete' }] }],
   shutdownOnError: undeletedMax,
@@ -31,7 +40,7 @@ const deletingOne = {
   retries: { max: 0, on: 'any' as const },
 };
 
-/** One pass over a generator's keys on one endpoint. */
+/** One scan over all keys of a key generator, on one endpoint. */
 interface Pass {
   readonly count: number;
   readonly load: Pick<LoadContext['plan'], 'keyGenerator' | 'operationsMax' | 'endpoints'>;
@@ -113,7 +122,7 @@ export class KeyByKey {
     for (const pass of this.#passes) {
       if (this.#cleared.has(pass)) continue;
       const { count, load } = pass;
-      // Keep going if one server fails, because the others may be up.
+      // Keep going if one server fails, because the other servers may be up.
       const { ok, problem } = await this.#run({ ...load, ...deleting }, { signal, onOperations }).catch(
         (error: Error) => ({ ok: 0, problem: error.message }),
       );
@@ -124,7 +133,10 @@ export class KeyByKey {
     return this.deleted;
   }
 
-  /** Some users may write but not delete. Deleting an absent key reveals that before anything is written. */
+  /**
+   * Some store accounts may write but not delete. Deleting an absent key detects this before anything is
+   * written.
+   */
   async #tryDelete(): Promise<void> {
     const [first] = this.#passes;
     if (first === undefined) return;
@@ -135,7 +147,7 @@ export class KeyByKey {
       throw new Error(`the store does not delete keys (${problem}); remove --clean-up`);
   }
 
-  /** Rejects if the store is unusable. `problem` is the first failed operation. */
+  /** Rejects if the store is unusable. In the result, `problem` describes the first failed operation. */
   async #run(
     load: Parameters<typeof runUnmeasured>[1],
     changed: Partial<LoadContext>,
@@ -154,7 +166,8 @@ export class KeyByKey {
       { ...context, ...until },
       {
         concurrentWorkers: busyWorkers(context.plan),
-        // Pipelining makes the pass much cheaper for both the store and this machine.
+        // Shared connections pipeline the requests, which is much cheaper for both the store and this
+        // machine.
         connections: 'shared',
         valueGenerator: ['fixed_bin', 1],
         retries: { max: retriesMax, on: 'any' },

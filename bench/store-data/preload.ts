@@ -19,7 +19,7 @@ export async function preloadStore(context: LoadContext & { note(line: string): 
     trace,
     operations: [{ name: 'put', weight: 1, ...(command === undefined ? {} : { command }) }],
     concurrentWorkers: busyWorkers(plan),
-    // A custom command writes whatever it likes, so it cannot be recorded as a put.
+    // rkv cannot tell what a custom command writes, so verification cannot record the command as a put.
     ...(command !== undefined && { verify: undefined }),
   });
   if (loaded === undefined) return;

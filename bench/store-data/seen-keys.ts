@@ -1,5 +1,5 @@
-// Extracts two facts from the verification records of a cleanup pass: the name of an existing key, and how
-// many existing keys were deleted.
+// Extracts two facts from the verification records of a key-by-key cleanup: the name of an existing key, and
+// how many existing keys were deleted.
 import { keyLengthBytes, type OperationsReport, operationNumbers } from '../load/load-plan.js';
 import { kindBadValue } from '../load/operation-recorder.js';
 import { isEarlierValue, kindDelete, kindRead } from '../verify/index.js';
@@ -41,7 +41,7 @@ export class SeenKeys {
   }
 }
 
-/** Whether the id belongs to a value, either from this load or from before it. */
+/** Whether `id` identifies a value, written either by this load or before the load started. */
 function isValue(id: number): boolean {
   return id >= 0 || isEarlierValue(id);
 }

@@ -1,6 +1,6 @@
-// Manages the store's data around the load without harming anyone else's. It announces writes before they
-// happen, and runs the setup, preload and teardown. `--clean-up` deletes a prefix only if it was unused
-// before the run. None of this is measured.
+// Prepares the store's data before the load and cleans up afterwards, without harming data that the run does
+// not own. It announces writes before they happen, and runs the setup, preload and teardown. `--clean-up`
+// deletes a prefix only if no key had that prefix before the run. None of this is measured.
 
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
@@ -19,7 +19,10 @@ import { describeWrites } from './written-keys.js';
 
 /** The key count is only informative, so rkv does not wait long for it. */
 const countMsMax = 1000;
-/** Building an index or flushing a database takes much longer than a normal operation. */
+/**
+ * The minimum timeout for setup and teardown commands. Building an index or flushing a database takes much
+ * longer than a normal operation.
+ */
 const commandMsMin = 10 * 60_000;
 
 /** Cleanup retries for this long, because the store may be restarting after a fault. */
@@ -105,7 +108,7 @@ export class StoreData {
       asked.catch(() => null),
       countMsMax,
     );
-    // If the load cannot connect either, report only that error and announce no writes.
+    // If the load's driver cannot connect either, fail with that error before any writes are announced.
     if (answer === null && !isOpen) await this.#openLoad();
     const { place, keys } = answer ?? {};
     const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';

@@ -52,7 +52,10 @@ export function describeWrites(plan: BenchPlan, place: string): string | undefin
 export interface KeyList {
   keyGenerator: GeneratorSpec;
   count: number;
-  /** 1 for a generator that repeats one key forever. Other generators stop on their own. */
+  /**
+   * 1 for a generator that repeats one key forever. Other generators need no limit, because they stop after
+   * their last key.
+   */
   operationsMax: number;
 }
 
@@ -91,7 +94,10 @@ function listOf(spec: GeneratorSpec): KeyList | undefined {
   return range && keyGenerator && { keyGenerator, count: range.count, operationsMax };
 }
 
-/** Returns the operations that may write. Each step counts as an operation that uses its parent's keys. */
+/**
+ * Returns the operations that may write. Each step of a multi-step operation counts as a separate operation
+ * with the same keys.
+ */
 function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
   const commandOf = (step: string) => operations.find(({ name }) => name === step)?.command;
   const single = operations.flatMap((planned) => {
@@ -142,8 +148,8 @@ export function describeKeys(
 }
 
 /**
- * Returns the key templates that the commands write, or undefined unless `{key}` is the only placeholder in
- * each.
+ * Returns the templates of the keys that the commands write. Returns undefined unless `{key}` is the only
+ * placeholder in each template.
  */
 function namesIn({ commands }: PlannedCommand): StoreCommand | undefined {
   const written = commands.map(writtenWords);

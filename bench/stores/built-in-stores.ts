@@ -1,5 +1,6 @@
-// The stores that `--store` starts by name. Each keeps its program's defaults, except where a comment says why not.
-// The user's arguments come after rkv's tuning, so that they override it.
+// The stores that `--store` starts by name. Each store runs with its program's default settings, except where
+// a comment explains a change. The user's arguments come after rkv's tuning arguments, so the user's take
+// precedence.
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { totalmem } from 'node:os';
@@ -17,10 +18,12 @@ function redisLike(name: string, program: string, install: string): StoreDefinit
     reservedFlags: ['--port', '--bind', '--dir', '--daemonize'],
     args: ({ host, port, folder, args }) => {
       const hasConfigFile = args[0]?.startsWith('-') === false;
-      // By default the server forks for a snapshot at some point, which would hit some runs and not others.
+      // By default the server occasionally forks to write a snapshot, which would slow down some runs but not
+      // others.
       const noSnapshots = hasConfigFile || args.includes('--save') ? [] : ['--save', ''];
       const place = ['--bind', host, '--port', `${port}`, '--dir', folder];
-      // A configuration file must be the first argument, and may ask for a daemon.
+      // A configuration file must be the first argument. `--daemonize no` overrides a file that enables
+      // daemon mode.
       return [...args, ...noSnapshots, ...place, '--daemonize', 'no', '--pidfile', join(folder, 'pid')];
     },
   };
@@ -57,7 +60,8 @@ const etcd: StoreDefinition = {
       ...args,
     ];
   },
-  // A member holds back every request until it has a leader, so any reply means that it is ready.
+  // An etcd member answers no request until the cluster has a leader, so any reply means that the member is
+  // ready.
   isReady: async ({ host, port, args }) => {
     if (args.includes('--cert-file')) return true;
     await (await fetch(`http://${host}:${port}/version`, { signal: AbortSignal.timeout(5000) })).text();
@@ -75,11 +79,11 @@ const postgres: StoreDefinition = {
   },
   install: '"apt install postgresql" or "brew install postgresql"',
   driver: 'postgres',
-  // The explicit values keep PGUSER, PGDATABASE and PGSSLMODE, which describe another server, from applying.
+  // Explicit values override PGUSER, PGDATABASE and PGSSLMODE, which would be meant for a different server.
   driverOptions: { user: 'postgres', database: 'postgres', tls: false },
   reservedFlags: ['-D', '-p', '--port', '-h', '-k'],
   refusesRoot: true,
-  // After SIGKILL, the shared memory segments would stay behind.
+  // SIGKILL would leave PostgreSQL's shared memory segments behind.
   stopSignal: 'SIGQUIT',
   initialize: ({ program, folder }) => [
     join(dirname(realpathSync(program)), 'initdb'),
@@ -114,7 +118,7 @@ const mysql: StoreDefinition = {
   initialize: async ({ program, folder, args }) => {
     // InnoDB creates its files during initialization, so it needs their sizes now.
     const data = [...mysqlData(folder), ...args.filter((flag) => /^--innodb.*=/.test(flag))];
-    // MariaDB also installs a `mysqld`.
+    // MariaDB also installs a program named `mysqld`, so the version output is needed to tell it from MySQL.
     const { stdout } = await promisify(execFile)(program, ['--version'], { timeout: 30_000 });
     if (!stdout.includes('MariaDB')) return [program, ...data, '--initialize-insecure'];
     const own = ['bin', 'scripts'].map((one) =>
@@ -129,7 +133,8 @@ const mysql: StoreDefinition = {
   args: ({ host, port, folder, args, connections }) => [
     ...mysqlData(folder),
     ...[`--bind-address=${host}`, `--port=${port}`, `--socket=${join(folder, 'mysql.sock')}`],
-    // MySQL's X plugin would listen on a fixed port of every interface. MariaDB ignores a `loose` option.
+    // MySQL's X plugin would listen on a fixed port of every interface. The `--loose-` prefix makes MariaDB
+    // ignore this unknown option.
     ...['--loose-mysqlx=OFF', `--max-connections=${Math.max(151, connections)}`],
     ...args,
   ],

@@ -60,8 +60,8 @@ function durabilityOf(kind: PlannedCluster['durability']) {
 }
 
 /**
- * Servers that may be restarted use ports below the ephemeral range, so that no other process gets them in
- * the meantime.
+ * Servers that may be restarted use ports below the ephemeral range, so that the system does not assign a
+ * server's port to another process while the server is down.
  */
 const basePorts = { from: 10_000, to: 30_000 };
 const attemptsMax = 20;
@@ -132,8 +132,9 @@ async function restart({ cluster, killed }: FaultTarget, nodes: readonly number[
 }
 
 /**
- * A paused server cannot notice that its parent has exited. This helper process can, because its standard
- * input closes. It then resumes the servers, which see that their parent is gone and exit.
+ * A helper process that resumes paused servers if rkv exits. A paused server cannot notice that its parent
+ * has exited, but the helper can, because its standard input closes. Once resumed, the servers see that their
+ * parent is gone and exit.
  */
 class PauseGuard {
   readonly #process: ChildProcess;

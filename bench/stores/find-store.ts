@@ -13,9 +13,12 @@ import type { StoreDefinition } from './store-definition.js';
 
 export interface FoundStore {
   store: PlannedStore;
-  /** The settings that the store implies. They rank just below the layer that names the store. */
+  /**
+   * The settings that the store implies. Their priority is just below that of the configuration layer that
+   * names the store.
+   */
   layer: BenchConfigInput;
-  /** The driver options that the store needs. Configured ones override them. */
+  /** The driver options that the store needs. Options in the user's configuration override them. */
   driverOptions?: StoreDefinition['driverOptions'];
 }
 
@@ -71,7 +74,10 @@ export async function loadStoreDefinition(name: string): Promise<StoreDefinition
   );
 }
 
-/** Returns the absolute path of the first executable file. Names are looked up in PATH, and paths start at `base`. */
+/**
+ * Returns the absolute path of the first executable file in `names`. Plain names are looked up in PATH, and
+ * relative paths are resolved against `base`.
+ */
 export function findProgram(names: string | readonly string[], base = '.'): string | undefined {
   const folders = (process.env.PATH ?? '').split(delimiter).filter(Boolean);
   return [names]
@@ -96,7 +102,10 @@ function missingProgram({ program, install }: StoreDefinition, given: string | u
   return `${[program].flat()[0]} is not installed; ${advice}`;
 }
 
-/** The store runs in its temporary folder, but the user wrote `./redis.conf` relative to the current one. */
+/**
+ * Makes a path such as `./redis.conf` absolute. The user means it relative to the current folder, but the
+ * store runs in a temporary folder.
+ */
 function withAbsolutePath(word: string): string {
   const [, flag = '', path] = /^(-[^=]*=)?(\.\.?\/.*)$/s.exec(word) ?? [];
   return path === undefined ? word : `${flag}${resolve(path)}`;

@@ -1,5 +1,6 @@
-// A temporary folder and the processes that run in it. Neither outlives rkv, even after `kill -9`: a small shell
-// process waits for its standard input to close, then kills the processes and deletes the folder.
+// A temporary folder and the processes that run in it. Neither outlives rkv, even after `kill -9`. A small
+// shell process, the guard, waits for its standard input to close, then kills the processes and deletes the
+// folder.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chownSync, closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
@@ -29,7 +30,10 @@ if [ -n "$targets" ]; then
 fi
 rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }`;
 
-/** Holds the program back until the guard knows its process ID. If rkv dies first, the program never starts. */
+/**
+ * Delays the program's start until the guard knows the program's process ID. If rkv dies first, the program
+ * never starts.
+ */
 const gateScript = 'read -r _ && exec "$@" </dev/null';
 
 export interface GuardedProcess {
@@ -53,7 +57,10 @@ export class GuardedFolder {
   readonly #stopSignal: NodeJS.Signals;
   readonly #guard: ChildProcess;
   readonly #guardExited: Promise<unknown>;
-  /** Each running process, with its paused descendants. Those may have left its process group, and cannot exit by themselves. */
+  /**
+   * Maps each running process to the IDs of its paused descendants. A descendant may have left the process
+   * group, and cannot exit while it is paused.
+   */
   readonly #running = new Map<GuardedProcess, readonly number[]>();
   #removed: Promise<void> | undefined;
 
@@ -76,7 +83,10 @@ export class GuardedFolder {
     }
   }
 
-  /** Starts a program in its own process group, so that Ctrl-C does not reach it. Its output replaces the log. */
+  /**
+   * Starts a program in a new process group, so that Ctrl-C does not reach the program. The program's output
+   * overwrites the log file.
+   */
   spawn(command: readonly string[]): GuardedProcess {
     const log = openSync(this.#logPath, 'w');
     const child = spawn('/bin/sh', ['-c', gateScript, 'rkv', ...command], {
@@ -138,7 +148,7 @@ export class GuardedFolder {
       await Promise.all([...this.#running.keys()].map((one) => this.#stop(one)));
       this.#guard.stdin?.end();
       await this.#guardExited;
-      // This has work to do only if somebody killed the guard.
+      // The guard normally deletes the folder. This call is needed only if the guard was killed.
       await rm(this.path, { recursive: true, force: true });
     })();
     return this.#removed;

@@ -1,5 +1,6 @@
-// Gives a started store and the load generator separate cores, so that they do not take CPU time from each other.
-// It needs Linux and taskset. Hardware threads of one core always stay on the same side.
+// Gives a started store and the load generator separate cores, so that they do not take CPU time from each
+// other. It needs Linux and taskset. The hardware threads of one core are never split between the store and
+// the generator.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
@@ -14,12 +15,15 @@ export interface PinnedCores extends Pinning {
   release(): void;
 }
 
-/** A second run in the same process is not pinned, because the first one has divided the cores. */
+/**
+ * True while a run is pinned. A second run in the same process is not pinned, because the first run has
+ * already divided the cores.
+ */
 let isPinned = false;
 
 /**
- * Splits the cores in half. Each core is the list of its CPUs. Returns undefined unless a half has a core for every
- * load thread and one for the main thread.
+ * Splits the cores into two halves. Each entry of `cores` lists the logical CPUs of one core. Returns
+ * undefined unless each half has a core for every load thread and one for the main thread.
  */
 export function splitCores(cores: readonly (readonly number[])[], loadThreads: number): Pinning | undefined {
   const half = cores.length >> 1;

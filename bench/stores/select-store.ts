@@ -1,5 +1,5 @@
-// Decides which configuration layer names the store. A store and an endpoint answer the same question, so the
-// highest layer with either one wins.
+// Decides which configuration layer selects the store. Both `store` and an endpoint say which store to
+// measure, so the highest-priority layer that has either setting wins.
 import type { PlannedStore } from '../config/plan-store.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
@@ -13,11 +13,11 @@ interface Selection {
   layers: Layer[];
 }
 
-/** `given` is ordered by rising priority. Rejects with a ConfigurationError. */
+/** `given` is ordered from lowest to highest priority. Rejects with a ConfigurationError. */
 export async function selectStore(given: readonly Layer[]): Promise<Selection> {
   const at = given.findLastIndex((layer) => specsOf(layer).length > 0 || hasEndpoint(layer));
   const [spec, ...others] = specsOf(given[at]);
-  // The schema reports a value of the wrong type.
+  // A value of the wrong type is left for schema validation to report.
   if (typeof spec !== 'string') return { store: undefined, layers: [...given] };
   const refuse = (message: string) => new ConfigurationError([{ path: 'store', message }]);
   if (others.length > 0)
@@ -29,7 +29,8 @@ export async function selectStore(given: readonly Layer[]): Promise<Selection> {
   const { store, layer, driverOptions } = await findStore(spec, pin);
   const layers = given.map((one, index) => {
     const kept = without(one, ['store']);
-    // The driver options and credentials of a lower layer belong to the store that this one replaces.
+    // If a lower layer names a different store, drop its driver options and credentials, which belong to that
+    // store.
     return index < at && namesOtherStore(one, layer) ? without(kept, addressKeys) : kept;
   });
   layers.splice(at, 0, layer);
@@ -46,7 +47,7 @@ const addressKeys = [
 ];
 
 function namesOtherStore(lower: Layer, { driver }: BenchConfigInput): boolean {
-  // A URL replaces only what it states, as it does with --endpoint.
+  // A store given as a URL overrides only the settings that the URL contains, just like --endpoint.
   if (driver === undefined) return false;
   return hasEndpoint(lower) || (lower?.driver ?? driver) !== driver;
 }

@@ -16,7 +16,7 @@ interface StartOptions {
   mayGetFaults: boolean;
 }
 
-/** Room for the connections that rkv opens besides those of the workers. */
+/** The allowance for connections that rkv opens in addition to the workers' connections. */
 const spareConnections = 20;
 
 /** Resolves with undefined if the plan uses a store that is already running. */
@@ -53,7 +53,7 @@ async function launchStore(
     const shared = plan.threads * (plan.connectionsPerServer ?? 1);
     const node = await StoreNode.start({
       ...{ definition, program: launch.program, args: launch.args, signal },
-      // The preload's connections may still be closing when those of the load open.
+      // The count is doubled, because the preload's connections may still be closing when the load connects.
       connections: 2 * Math.max(plan.concurrentWorkers, shared) + spareConnections,
       prefix: pinning && ['taskset', '-c', pinning.store],
       onLost: (report) => {

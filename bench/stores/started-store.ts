@@ -13,7 +13,7 @@ export interface StartedStore {
   readonly lost: readonly string[];
   /** The current process ID of each server. */
   pids(): number[];
-  /** It can be called more than once. */
+  /** Stops the servers. It is safe to call more than once. */
   stop(): Promise<void>;
   /** Injects the fault and resolves with a function that undoes it. Rejects with the reason if it cannot be injected. */
   perform(fault: ClusterFault): Promise<Undo | undefined>;

@@ -20,7 +20,10 @@ export interface StoreNodeOptions {
 export interface StoreDefinition {
   /** The product's name in results. */
   readonly name: string;
-  /** The server program: a name to look up in PATH, a path, or a list of these, of which the first found is used. */
+  /**
+   * The server program: a name to look up in PATH, a path, or a list of these. From a list, the first program
+   * found is used.
+   */
   readonly program: string | readonly string[];
   /** How to install the program. It completes the sentence "install it with ...". */
   readonly install?: string;
@@ -38,7 +41,10 @@ export interface StoreDefinition {
   initialize?(node: StoreNodeOptions): readonly string[] | Promise<readonly string[]>;
   /** Returns the server's arguments, which should include `node.args`. The server must stay in the foreground. */
   args(node: StoreNodeOptions): readonly string[];
-  /** Polled once the port accepts connections, for a server that listens before it serves. Throwing means "not yet". */
+  /**
+   * For a server that accepts connections before it is ready. rkv polls this function once the port is open,
+   * and treats an exception as "not ready yet".
+   */
   isReady?(node: StoreNodeOptions): boolean | Promise<boolean>;
 }
 

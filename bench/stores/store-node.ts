@@ -21,7 +21,7 @@ export interface NodeRequest extends Pick<StoreNodeOptions, 'program' | 'args' |
   definition: StoreDefinition;
   /** A command that the server runs under, such as `taskset -c 0-3`. */
   prefix?: readonly string[] | undefined;
-  /** Aborting it cancels the start. */
+  /** Aborting this signal cancels the start. */
   signal?: AbortSignal | undefined;
   /** Returns an unused port. The default picks one at random. */
   freePort?(): Promise<number>;
@@ -43,7 +43,10 @@ export class StoreNode {
     this.options = { program, host, port, peerPort, folder: this.#folder.path, args, connections };
   }
 
-  /** Resolves when the server is ready. Rejects with an RkvError that ends with its log, and leaves nothing behind. */
+  /**
+   * Resolves when the server is ready. On failure, it cleans up and rejects with an RkvError whose message
+   * ends with the server's log.
+   */
   static async start(request: NodeRequest): Promise<StoreNode> {
     const { freePort = randomFreePort } = request;
     for (let attempt = 1; ; attempt++) {
@@ -78,7 +81,10 @@ export class StoreNode {
     await this.#process?.exited;
   }
 
-  /** Starts the server on its port and data, after killing it if it is running. Resolves when it is ready. */
+  /**
+   * Starts the server with the same port and data, killing it first if it is running. Resolves when the
+   * server is ready.
+   */
   async restart(): Promise<void> {
     const { definition, program, prefix = [], onLost } = this.#request;
     await this.kill();
