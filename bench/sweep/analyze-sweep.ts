@@ -1,4 +1,5 @@
-// Derives everything that a sweep reports from its runs: estimates, rankings, the answer, cautions and the conclusion. It is pure.
+// Pure functions that derive everything a sweep reports from its runs: estimates, rankings, the summary text,
+// cautions and the conclusion.
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, combineOutcomes, conclude } from '../../results/checks.js';
 import { counted, percent } from '../../results/format.js';
@@ -40,7 +41,10 @@ function completionCheck(sweep: MeasuredSweep): Check {
   return { ...check, outcome: 'inconclusive', reason, exitCode: ExitCode.interrupted };
 }
 
-/** Merges each threshold or guarantee over all runs. It cannot pass while any run lacks evidence. */
+/**
+ * Combines the results of each threshold or guarantee across all runs. A check cannot pass if any run is
+ * missing, failed or invalid.
+ */
 function requestedChecks(sweep: MeasuredSweep): Check[] {
   const byName = new Map<string, { run: SweepRun; check: Check }[]>();
   for (const run of sweep.runs)
@@ -65,7 +69,10 @@ function requestedChecks(sweep: MeasuredSweep): Check[] {
   });
 }
 
-/** A run that failed is missing evidence. It does not show that the store missed a requirement. */
+/**
+ * A failed run only means that a measurement is missing. It does not show that the store missed a
+ * requirement.
+ */
 function evidenceChecks(sweep: MeasuredSweep, strict: boolean): Check[] {
   const unusable = sweep.runs.filter((run) => !isUsable(run));
   const doubtful = sweep.runs.filter(({ verdict }) => verdict !== 'VALID');

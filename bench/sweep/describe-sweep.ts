@@ -32,13 +32,16 @@ export function loadFacts(plan: BenchPlan): Record<string, string> {
   };
 }
 
-/** Joins the facts that are the same in all loads. The others are what the sweep varies. */
+/**
+ * Describes the settings that all loads have in common. The remaining settings are the ones that the sweep
+ * varies.
+ */
 export function sharedLoad([first = {}, ...others]: readonly Record<string, string>[]): string {
   const shared = Object.entries(first).filter(([name, text]) => others.every((load) => load[name] === text));
   return redacted(shared.map(([, text]) => text).join(', '));
 }
 
-/** Returns what a run says about its store and about how it was reached. */
+/** Returns what a run recorded about its store and about how rkv connected to the store. */
 export function storeFacts({ store, config }: Results): Record<string, string> {
   const settings = Object.entries(store?.settings ?? {}).map(([name, value]) => [
     name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),

@@ -1,5 +1,6 @@
-// Parses what a sweep varies, and turns each point into flags and store arguments. A parameter is a `{name}` placeholder
-// if a store has one, and otherwise a flag of `bench run`.
+// Parses the parameters that a sweep varies, and turns each point (one combination of their values) into
+// flags and store arguments. A parameter is a placeholder if a `--store` value contains `{name}`, and
+// otherwise a flag of `bench run`.
 import { suggestion } from '../../platform/nearest-name.js';
 import { type BenchFlags, dashed, flagNames, flagOf, otherNameOf } from '../config/flags.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
@@ -11,14 +12,17 @@ export interface Parameter {
   readonly name: string;
   /** Undefined for a placeholder. */
   readonly flag: keyof BenchFlags | undefined;
-  /** Text is parsed like a flag's value. Anything else comes from a file, and is parsed like a configuration key. */
+  /**
+   * A string is parsed like a flag's value. Any other value comes from a file, and is parsed like a
+   * configuration value.
+   */
   readonly values: readonly unknown[];
 }
 
 interface VaryInput {
   /** The values of `--vary`. */
   readonly texts: readonly string[];
-  /** The `vary` key of the configuration file. A flag with the same name overrides its entry. */
+  /** The `vary` key of the configuration file. A `--vary` flag overrides the entry with the same name. */
   readonly lists: Readonly<Record<string, readonly unknown[]>>;
   readonly placeholders: readonly string[];
   readonly flags: BenchFlags;
@@ -96,7 +100,10 @@ function valuesProblem(name: string, values: readonly unknown[]): string | undef
     : `${name} lists a value twice; use --repeats instead`;
 }
 
-/** Splits at semicolons if there are any, and otherwise at commas. Neither separates inside brackets or double quotes. */
+/**
+ * Splits at semicolons if there are any, and otherwise at commas. Separators inside brackets or double quotes
+ * are ignored.
+ */
 export function splitValues(list: string): string[] {
   const cuts: Record<string, number[]> = { ',': [], ';': [] };
   let depth = 0;

@@ -27,7 +27,10 @@ import {
 export const defaultRepeats = 3;
 export const defaultDuration = '10s';
 const repeatsMax = 100;
-/** sweep.json is rewritten after every run, which stays cheap up to this size. */
+/**
+ * The maximum number of runs. sweep.json is rewritten after every run, and this limit keeps the rewrite
+ * cheap.
+ */
 const runsMax = 10_000;
 /** The same error usually occurs at many points, and a few examples are enough. */
 const problemsMax = 10;
@@ -41,7 +44,7 @@ export interface SweepRequest {
 
 export interface SweepPlan
   extends Pick<MeasuredSweep, 'name' | 'planHash' | 'stores' | 'parameters' | 'points' | 'repeats' | 'load'> {
-  /** The folder that receives the sweep's own folder. */
+  /** The parent folder in which the sweep's folder is created. */
   readonly base: string;
   /** The planned length of a run at each point, or 0 if only an operation count ends it. */
   readonly plannedMs: readonly number[];
@@ -51,7 +54,10 @@ export interface SweepPlan
   readonly needsOwnNetwork: boolean;
   /** Warnings about settings that have no effect. */
   readonly notes: readonly string[];
-  /** Plans are made again for each run instead of being kept, so that memory does not grow with the sweep. */
+  /**
+   * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
+   * with the sweep.
+   */
   prepare(point: number, store: number): Promise<PreparedRun>;
 }
 
@@ -104,7 +110,10 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   };
 }
 
-/** Drivers differ in how they use connections by default, which would decide many comparisons. */
+/**
+ * Returns the default settings of a sweep. All stores get the same connection mode, because differences
+ * between the drivers' defaults would otherwise decide many comparisons.
+ */
 function sweepDefaults(given: Readonly<Record<string, unknown>>): BenchConfigInput {
   const hasOwnEnd = ['maxOperations', 'max_operations', 'stages', 'mode'].some(
     (key) => given[key] !== undefined,
@@ -119,7 +128,8 @@ function definedOnly(flags: BenchFlags): BenchFlags {
 function readLabels(specs: readonly string[], problems: ConfigurationProblem[]): string[] {
   const labels = specs.flatMap((spec) => {
     try {
-      // A placeholder may stand for a port or for part of a path, where a number is always valid.
+      // Replace each placeholder after a colon with 1, so that the text parses. Such a placeholder is a port
+      // or part of a path, and a number is valid in both.
       const { label } = parseStoreSpec(spec.replace(/:\{[\w-]+\}/g, ':1'));
       return [label.replace(/:1$/, (port) => (spec.includes(':{') ? '' : port))];
     } catch (error) {
@@ -155,13 +165,16 @@ function sizeProblems(
   return runs > runsMax ? [{ path: '--vary', message }] : [];
 }
 
-/** Values that differ only in a secret are numbered, so that they stay distinct. */
+/** Values that look the same after secrets are redacted get a number, so that they stay distinct. */
 function shownValues(values: readonly unknown[]): string[] {
   const texts = values.map((value) => redacted(valueText(value)));
   return new Set(texts).size === texts.length ? texts : texts.map((text, i) => `${text} #${i + 1}`);
 }
 
-/** Plans every cell once, and keeps only a summary. Without `labels`, the sweep has one store, which the driver selects. */
+/**
+ * Plans every cell (one store at one point) once, and keeps only a summary. If `labels` is empty, the sweep
+ * has one store, which the driver selects.
+ */
 async function checkCells(
   grid: Pick<SweepPlan, 'parameters' | 'points'>,
   labels: readonly string[],

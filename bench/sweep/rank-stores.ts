@@ -1,9 +1,12 @@
-// Estimates each cell of a sweep and ranks the stores at each point. It is pure.
+// Pure functions that estimate the metrics of each cell of a sweep (one store at one point) and rank the
+// stores at each point.
 //
-// The permutation test of `compare` cannot reach significance with three repeats, so a sweep uses Student's t on logarithms.
-// A variance from three runs is often too small by accident, which would name false winners. So the test takes the largest
-// of three variances: that of the two stores, of all stores at the point, and of the whole sweep. In return, it borrows a
-// few degrees of freedom from the other points. analyze-sweep.test.ts checks the false positive rate by simulation.
+// The permutation test of `compare` cannot reach significance with three repeats, so a sweep uses Student's
+// t-test on the logarithms of the values. A variance estimated from three runs is often too small by chance,
+// which would produce false winners. The test therefore uses the largest of three pooled variances: that of
+// the two stores being compared, of all stores at the point, and of the whole sweep. Because this choice is
+// conservative, the test may add a few degrees of freedom from the other points. analyze-sweep.test.ts checks
+// the false positive rate by simulation.
 import {
   type Estimate,
   type Gap,
@@ -17,16 +20,21 @@ import {
 } from '../../results/sweep.js';
 import { mean, meanInterval, studentQuantile } from '../statistics/index.js';
 
-/** Smaller differences are never reported, however well they repeat. */
+/** Relative differences below this value are never reported, even if every repeat shows them. */
 const differenceMin = 0.01;
 /** Latencies are recorded in whole microseconds, so equal values in every repeat do not prove that there is no noise. */
 const latencyStepMs = 0.001;
-/** With more, simulated sweeps whose points differ in noise name false winners too often. */
+/**
+ * The maximum degrees of freedom added from other points. In simulations where noise differs between points,
+ * a higher limit produced false winners too often.
+ */
 const borrowedDegreesMax = 4;
 /** Stands in for zero, which has no logarithm. */
 const valueMin = 1e-4;
 
-/** A load generator at its limit distorts these metrics, but not what the store spends or keeps. */
+/**
+ * A saturated load generator distorts these metrics. It does not distort the store's CPU and memory costs.
+ */
 const loadMetrics: readonly SweepMetric[] = ['ops_per_second', 'p50_ms', 'p99_ms'];
 
 /** The runs of one store at one point. */
@@ -89,7 +97,7 @@ interface Sample {
   readonly isGeneratorBound: boolean;
 }
 
-/** A cell with a failed run has no sample, because its remaining runs are the lucky ones. */
+/** A cell with a failed run has no sample, because using only its successful runs would bias the result. */
 function sampleOf(runs: CellRuns, metric: SweepMetric): Sample[] {
   const logs = runs.flatMap((run) => {
     const value = run.values[metric];
@@ -147,7 +155,7 @@ function pooledNoise(samples: readonly Sample[]): Noise {
 function gapOf(best: Sample, other: Sample, test: Noise & { alpha: number }): Gap {
   const variance = Math.max(pooledNoise([best, other]).variance, test.variance);
   const error = Math.sqrt(variance * (1 / best.count + 1 / other.count));
-  // The limit keeps the bounds finite, because JSON has no infinity.
+  // The margin is capped so that the bounds stay finite, because JSON cannot represent infinity.
   const margin = Math.min(100, studentQuantile(1 - test.alpha / 2, test.degrees) * error);
   const difference = best.mean - other.mean;
   const isSignificant = Math.abs(difference) > Math.max(margin, Math.log1p(differenceMin));

@@ -11,7 +11,7 @@ import { redacted } from './describe-sweep.js';
 
 export type RunResult = Omit<SweepRun, 'point' | 'store' | 'repeat'>;
 
-/** The metric of a run from which each metric of a sweep is taken. */
+/** Maps each sweep metric to the run metric that provides its value. */
 const sources: Readonly<Record<SweepMetric, string>> = {
   ops_per_second: 'rate',
   p50_ms: 'p50',
@@ -21,7 +21,7 @@ const sources: Readonly<Record<SweepMetric, string>> = {
   store_bytes_per_key: 'store_bytes_per_key',
 };
 
-/** The sweep judges these kinds itself, from the verdicts of all runs. */
+/** The sweep evaluates these kinds of checks itself, from the verdicts of all runs. */
 const verdictKinds: readonly Check['kind'][] = ['run', 'operations', 'verdict'];
 const reasonLengthMax = 400;
 
@@ -57,7 +57,8 @@ function judge(
   );
   if (failure !== undefined) return { verdict: 'FAILED', reason: failure.reason + example };
   if (verdict.kind === 'INVALID') return { verdict: 'INVALID', reason: verdict.reasons[0] };
-  // A sweep measures all operations together, so one that always misses is acceptable as long as other reads hit.
+  // A sweep measures all operations together, so an operation that always misses is acceptable as long as
+  // other reads hit.
   const flaw = runFlaw(missRatio > missShareMax ? results : { ...results, operations: {} });
   if (flaw !== undefined)
     return { verdict: 'INVALID', reason: flaw.replace(`run ${run.id}`, 'the run') + example };
@@ -67,7 +68,10 @@ function judge(
   return { verdict: verdict.kind, reason: verdict.reasons[0] };
 }
 
-/** For a run that left no results. The message of a store that failed to start ends with its log, whose last line is kept. */
+/**
+ * Returns the row for a run that produced no results. If the store failed to start, `message` ends with the
+ * store's log, of which only the last line is kept.
+ */
 export function failedRow(message: string): RunResult {
   const [first = '', ...log] = message.trim().split('\n');
   const reason = oneLine(redacted([first, ...log.slice(-1)].join(' ')), reasonLengthMax);

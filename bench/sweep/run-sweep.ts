@@ -30,9 +30,15 @@ import { failedRow, measuredRow, type RunResult } from './run-row.js';
 import { sweepCsv } from './sweep-csv.js';
 
 const confidence = 0.95;
-/** The time to start and stop a store and a load thread, until the first run has measured it. */
+/**
+ * The estimated time to start and stop a store and a load thread. It is used until the first run provides a
+ * measurement.
+ */
 const expectedOverheadMs = 1500;
-/** A varied store setting has a value for each point, and a few are enough to show that it varies. */
+/**
+ * The maximum number of values listed for one store setting. A varied setting has a value for each point, and
+ * a few are enough to show that it varies.
+ */
 const factValuesMax = 8;
 
 interface Turn extends Pick<SweepRun, 'point' | 'store' | 'repeat'> {
@@ -71,7 +77,10 @@ export async function resumedSweep(plan: SweepPlan, folder: string, command: str
   return { ...earlier, command, repeats: plan.repeats, runs, retriedRuns };
 }
 
-/** Returns the runs that are still to do. The stores at one point run next to each other, so they meet the same conditions. */
+/**
+ * Returns the remaining runs. All stores at one point run back to back, so that they are measured under the
+ * same conditions.
+ */
 export function remainingTurns({ stores, points, repeats, runs }: MeasuredSweep): Turn[] {
   const idOf = ({ point, repeat, store }: Omit<Turn, 'storeIndex'>): string => `${point} ${repeat} ${store}`;
   const done = new Set(runs.map(idOf));
@@ -103,7 +112,11 @@ function timeText({ plannedMs }: SweepPlan, remaining: readonly Turn[], overhead
   return formatDurationMs(Math.ceil(ms / stepMs) * stepMs);
 }
 
-/** In an open loop, every store that keeps up has the same throughput. A cache is judged by its misses, if they vary. */
+/**
+ * Chooses the main metric: the miss ratio for a cache load whose miss ratios differ, p99 latency for an open
+ * loop, and otherwise throughput. Throughput says little in an open loop, because it is the same for every
+ * store that keeps up.
+ */
 function mainMetricOf({ isCacheLoad, isOpenLoop }: SweepPlan, runs: readonly SweepRun[]): SweepMetric {
   const misses = runs.flatMap(({ values }) => values.miss_ratio ?? []);
   if (isCacheLoad && Math.max(...misses) - Math.min(...misses) > 0.02) return 'miss_ratio';
@@ -121,7 +134,10 @@ interface SweepOptions {
   note(line: string): void;
 }
 
-/** Makes the remaining runs, or as many as complete before `signal` aborts. A run that fails is recorded as FAILED. */
+/**
+ * Performs the remaining runs, or as many as complete before `signal` aborts. A run that fails is recorded as
+ * FAILED.
+ */
 export async function runSweep(options: SweepOptions): Promise<Sweep> {
   const { plan, start, folder, strict, signal, note } = options;
   const runTurn = turnRunner({ signal, note, charts: options.runCharts });
@@ -135,7 +151,8 @@ export async function runSweep(options: SweepOptions): Promise<Sweep> {
     let progress: string;
     try {
       const prepared = await plan.prepare(turn.point, storeIndex);
-      // At this depth, `bench runs` and `bench history` do not see the runs, whose loads differ on purpose.
+      // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
+      // because the runs have different loads.
       const testDir = join(folder, 'runs', `point-${turn.point + 1}`, storeFolder(sweep.stores, storeIndex));
       const outcome = await runTurn({ ...prepared, label: turn.store, plan: { ...prepared.plan, testDir } });
       if (outcome === undefined) break;
@@ -165,14 +182,20 @@ export async function runSweep(options: SweepOptions): Promise<Sweep> {
   return sweep;
 }
 
-/** Labels that would share a folder, even on a file system that ignores case, are numbered. */
+/**
+ * Returns a store's folder name. Names are numbered if two labels would share a folder, including on a
+ * case-insensitive file system.
+ */
 function storeFolder(stores: readonly SweepStore[], index: number): string {
   const names = stores.map(({ label }) => fileLabel(label));
   const areDistinct = new Set(names.map((name) => name.toLowerCase())).size === names.length;
   return areDistinct ? names[index]! : `${index + 1}-${names[index]}`;
 }
 
-/** Adds the facts that are new, so that a store that was upgraded before `--resume` shows both versions. */
+/**
+ * Adds newly seen values to the store's description, so that a store that was upgraded before `--resume`
+ * shows both versions.
+ */
 function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
   const store = sweep.stores[storeIndex]!;
   const facts = { ...store.facts };

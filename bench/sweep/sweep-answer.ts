@@ -1,4 +1,5 @@
-// Puts the rankings of a sweep into sentences: who leads where and by how much. It is pure.
+// Pure functions that turn the rankings of a sweep into sentences: which store leads at which points, and by
+// how much.
 import { counted, percent } from '../../results/format.js';
 import type { Gap, Ranking, Sweep, SweepCell, SweepMetric } from '../../results/sweep.js';
 import { isLead, listed, metricTexts, pointName, shownMetrics } from '../../results/sweep-text.js';
@@ -8,7 +9,7 @@ type RankedSweep = Omit<Sweep, 'answer' | 'cautions' | 'differences' | 'conclusi
 
 type Place = (places: readonly { point: number }[]) => string;
 
-/** A place with more parts than this is given as a count of points. */
+/** If listing a set of points takes more phrases than this, only the number of points is given. */
 const partsMax = 3;
 const valuesListedMax = 4;
 
@@ -26,7 +27,7 @@ export function sweepAnswer(sweep: RankedSweep): string[] {
   });
 }
 
-/** With one store there is nothing to rank, so this describes the curve and claims nothing. */
+/** With one store there is nothing to rank, so this only describes the range of the measured values. */
 function rangeSentence(sweep: RankedSweep, cells: readonly SweepCell[], metric: SweepMetric): string {
   const levelOf = ({ estimates }: SweepCell): number => estimates[metric]!.value;
   const sorted = cells.toSorted((a, b) => levelOf(a) - levelOf(b));
@@ -105,7 +106,9 @@ function tieSentence(sweep: RankedSweep, ties: readonly Ranking[], at: Place): s
   return `The difference between ${who} is within noise${at(ties)}; ${reach}.`;
 }
 
-/** Where no store leads, one may still be clearly worse than the best. */
+/**
+ * Describes the points at which no store leads but the store `label` is clearly worse than the best store.
+ */
 function trailSentence(rankings: readonly Ranking[], label: string, at: Place): string[] {
   const isBehind = ({ store, finding }: Gap): boolean => store === label && finding === 'behind';
   const own = rankings.filter(({ gaps }) => gaps.some(isBehind));
@@ -138,7 +141,10 @@ function lackOf(sweep: RankedSweep, places: readonly { point: number }[]): strin
   return isMeasured ? 'not every run has a reliable value' : 'runs are still missing';
 }
 
-/** Describes a set of points as briefly as possible, such as ` at workers=16 or 64`. It starts with a space or is empty. */
+/**
+ * Describes a set of points as briefly as possible, such as ` at workers=16 or 64`. The result is empty or
+ * starts with a space.
+ */
 function placeOf(
   { parameters, points }: RankedSweep,
   places: readonly { point: number }[],
@@ -160,7 +166,10 @@ function placeOf(
   return parts.length > partsAllowed || parts.includes(undefined) ? count : `${count} (${parts.join('; ')})`;
 }
 
-/** Returns undefined unless the points are all combinations of a few values, or of ranges of values. */
+/**
+ * Describes the points as a Cartesian product, with a short list or a range of values for each parameter.
+ * Returns undefined if the points do not form such a product.
+ */
 function productText(parameters: Sweep['parameters'], chosen: readonly string[][]): string | undefined {
   const used = parameters.map(({ values }, i) => {
     const own = new Set(chosen.map((point) => point[i]));

@@ -1,4 +1,5 @@
-// `rkv bench sweep`: measures stores over the values of one or more parameters, and reports who leads where.
+// `rkv bench sweep`: measures stores over the values of one or more parameters, and reports which store leads
+// at which values.
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';

@@ -2,7 +2,10 @@
 import { stringify } from 'csv-stringify/sync';
 import type { MeasuredSweep, SweepRun } from '../../results/sweep.js';
 
-/** The columns after `store` and the varied names. A cell is empty if the run has no evidence for it. */
+/**
+ * The columns that follow `store` and the varied parameters. A field is empty if the run did not measure that
+ * value.
+ */
 const columns: Readonly<Record<string, (run: SweepRun) => string | number | null | undefined>> = {
   repeat: (run) => run.repeat,
   ops_per_second: ({ values }) => values.ops_per_second,

@@ -6,12 +6,12 @@ import { codeSpan, markdownTable, markdownText } from '../markdown.js';
 import { checkLines, headlineLine } from '../terminal/check-lines.js';
 import { plainText, textTable } from '../terminal/text-table.js';
 
-/** A longer table would bury the answer, and would not fit into a pull request comment. */
+/** A longer table would make the summary hard to find, and would not fit into a pull request comment. */
 const rowsMax = 120;
 const tooLong = 'The table is too long to print; see report.html and sweep.csv.';
 const differencesHeading = 'The stores differ in settings that can affect the result:';
 
-/** The answer comes last, where the eye rests when the command ends. */
+/** Renders the terminal report. The summary comes last, so that it is on screen when the command ends. */
 export function sweepText(sweep: Sweep): string {
   const { cells, parameters, differences, answer, cautions, conclusion } = sweep;
   const rows = sweepTable(sweep).map((row) => row.map((cell) => plainText(cell, 40)));
@@ -58,7 +58,7 @@ export function sweepMarkdown(sweep: Sweep): string {
     .join('\n\n');
 }
 
-/** `markdownTable` escapes the column separator itself. */
+/** Escapes Markdown in a table cell, except for `|`, which `markdownTable` escapes. */
 function cellText(text: string): string {
   return text.split('|').map(markdownText).join('|');
 }

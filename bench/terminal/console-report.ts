@@ -97,7 +97,10 @@ function indented(line: string): string {
   return `  ${oneLine(line, 1000)}`;
 }
 
-/** Warns about an untrustworthy run above the numbers. All reasons follow below them. */
+/**
+ * Returns the warning that is printed above the numbers of an untrustworthy run. The full list of reasons is
+ * printed below the numbers.
+ */
 function warning({ kind, reasons }: Verdict): string[] {
   if (kind === 'VALID') return [];
   const [finding = ''] = (reasons[0] ?? '').split(/\. (?=[A-Z])/);
@@ -131,8 +134,8 @@ function table({ operations, total }: Results): string[] {
 }
 
 /**
- * Misses cost a store a different amount of work than hits. The verdict already covers runs where nearly all
- * reads miss.
+ * Reports operations whose reads often miss, because a miss and a hit cost the store different amounts of
+ * work. The verdict already covers runs where nearly all reads miss.
  */
 function missLines({ operations, verdict, config }: Results): string[] {
   return Object.entries(operations)
@@ -209,7 +212,7 @@ function proofLines({ verification }: Results): string[] {
   );
 }
 
-/** Reports sinks that missed data. The run's own results are still complete. */
+/** Reports sinks that missed data. The run's result files are still complete. */
 function sinkLines({ sinks = [] }: Results): string[] {
   return sinks
     .filter(({ problem }) => problem !== null)
@@ -255,7 +258,9 @@ function recordedLines(results: Results, folder: string): string[] {
   return [`Recorded ${what}. To run them again: rkv bench replay ${folder} ${endpointFlags(results)}`.trim()];
 }
 
-/** Returns the flags that select a run's store. Empty if it had no address or was the bundled cluster. */
+/**
+ * Returns the flags that select a run's store. Empty if the store had no address or was the bundled cluster.
+ */
 export function endpointFlags({ config, target, store }: Results): string {
   if (store?.command !== undefined) return `--store ${shellWord(store.command.map(shellWord).join(' '))}`;
   if (config.cluster !== undefined) return '';
@@ -282,7 +287,7 @@ function storeLines(results: Results): string[] {
     return typeof value === 'number' ? [`${formatMetric(value, metric.statistic)} ${what}`] : [];
   };
   const { rssBytes, evictions, dataBytes = 0, freshDataBytes = 0 } = store.totals ?? {};
-  // With less data, the store's fixed allocations would dominate the size per key.
+  // With less than 1 MB of data, the store's fixed allocations would dominate the size per key.
   const hasEnoughData = dataBytes - freshDataBytes > 1e6;
   const parts = [
     `${store.product} ${store.version ?? ''}`.trim(),

@@ -137,7 +137,7 @@ function ringLine({ owners, members, moves }: PageCluster): string[] {
       ? [`${moves.length} ${moves.length === 1 ? 'partition moves' : 'partitions move'}`]
       : []),
   ];
-  // Without a margin, 64 partitions fit into 80 columns.
+  // This line is not indented, so that 64 partitions fit into 80 columns.
   return [letters.replace(/.{4}(?=.)/g, '$&|'), ...(news.length > 0 ? [`  ${news.join(', ')}`] : [])];
 }
 

@@ -1,12 +1,12 @@
-// Shows a run's progress on stderr. On a terminal, a block is redrawn four times a second below the progress
-// messages. Otherwise one line is printed every ten seconds. It shows only complete windows and never blocks
-// the load threads.
+// Shows a run's progress on stderr. On a terminal, a block of status lines is redrawn four times a second
+// below the progress messages. Otherwise one line is printed every ten seconds. The view shows only complete
+// windows and never blocks the load threads.
 import type { PageCluster } from '../../charts/page/page-run.js';
 import { type LiveState, renderBlock, renderLine } from './live-block.js';
 
 const redrawMs = 250;
 const plainLineMs = 10_000;
-/** How long the plain view waits for a window from a delayed thread. */
+/** How long the line-by-line output waits for a window from a delayed load thread. */
 const lateWindowMs = 1000;
 
 /** The subset of a terminal or pipe stream that the view needs. */
@@ -88,7 +88,10 @@ export class LiveView {
   }
 }
 
-/** The window that ends at `dueMs` arrives slightly later, so the line waits for it. */
+/**
+ * Whether to print the progress line for the time `dueMs`. A window's data arrives shortly after the window
+ * ends, so the line waits up to `lateWindowMs` for the window that ends at `dueMs`.
+ */
 export function isLineDue({ elapsedMs, nextWindowMs }: LiveState, dueMs: number): boolean {
   return elapsedMs >= dueMs && (nextWindowMs > dueMs || elapsedMs >= dueMs + lateWindowMs);
 }

@@ -11,7 +11,8 @@ export function benchJsonSchema(): Record<string, unknown> {
     ...z.toJSONSchema(benchConfigSchema, {
       io: 'input',
       unrepresentable: 'any',
-      // A number may be written as a string such as `10k`. Its minimum and maximum then do not apply.
+      // A number may be written as a string such as `10k`. The schema's minimum and maximum do not apply to
+      // strings.
       override: ({ jsonSchema }) => {
         if (jsonSchema.type === 'number' || jsonSchema.type === 'integer')
           Object.assign(jsonSchema, { type: [jsonSchema.type, 'string'] });

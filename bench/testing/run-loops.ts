@@ -126,7 +126,11 @@ export function runPromises(
   });
 }
 
-/** `answer` receives the tickets of each batch, and may complete them at any later time. */
+/**
+ * Runs a `TicketedLoop` against a scripted driver. A ticket is the index of a worker, and identifies that
+ * worker's pending operation. `answer` receives the tickets of each batch, and may complete them at any later
+ * time.
+ */
 export function runTickets(
   { batchesConnections = false, ...changes }: Partial<LoadPlan & Pick<TicketedSession, 'batchesConnections'>>,
   answer: (context: TicketedContext, tickets: number[], operationOf: (ticket: number) => number) => void,

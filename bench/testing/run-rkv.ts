@@ -30,7 +30,8 @@ export interface StartedRun {
 }
 
 export function startRkv(args: readonly string[], cwd?: string, env: NodeJS.ProcessEnv = {}): StartedRun {
-  // The child gets its own process group, so that signals for it do not reach the test runner.
+  // The child runs in a separate process group, so that signals sent to the group do not reach the test
+  // runner.
   const child = spawn(process.execPath, [rkv, ...args], {
     cwd,
     detached: true,

@@ -7,7 +7,10 @@ interface SweepShape {
   readonly stores: readonly string[];
   readonly vary?: Readonly<Record<string, readonly (string | number)[]>>;
   readonly repeats?: number;
-  /** Returns the throughput of a run, or its fields. `position` is its place in the order of all runs. */
+  /**
+   * Returns either the throughput of a run or fields of its `SweepRun`. `position` is the run's index in
+   * execution order.
+   */
   run(turn: { store: string; point: string[]; repeat: number; position: number }): number | Partial<SweepRun>;
 }
 

@@ -97,7 +97,7 @@ const stall: Figure = {
           const load = ['--driver', 'redis', '--endpoint', endpoint, '--rate', '1000', '--workers', '10'];
           const spans = ['--duration', `${stallMs * 10}ms`, '--report-interval', `${stallMs / 2}ms`];
           const ended = rkvBenchInto(folder, [...load, ...spans]);
-          // The race stops the wait if the run fails.
+          // `Promise.race` ends the wait early if the run fails.
           await Promise.race([ended, eightRows(join(folder, 'current', 'summary.csv'))]);
           process.kill(redis.pid, 'SIGSTOP');
           await pause(stallMs);
@@ -223,7 +223,8 @@ function linearizableHistory(operations: number, keys: number, workers: number):
   for (let i = 0; i < operations; i++) {
     const worker = i % workers;
     const key = Math.floor((random.next() / 2 ** 32) * keys);
-    // Operations take effect 1 µs apart. Calls and returns are up to 30 µs before and after that.
+    // Operations take effect 1 µs apart. Each is called up to 30 µs before it takes effect, and returns up to
+    // 30 µs after.
     const [callUs, returnUs] = [i - (random.next() % 30), i + (random.next() % 30)];
     if (random.next() % 2 === 0) {
       sequences[worker]! += 1;

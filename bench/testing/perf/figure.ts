@@ -1,5 +1,5 @@
-// A figure is one benchmark of `npm run perf`. Where a comparable tool exists, it is a ratio to that tool
-// (its peer), measured in the same run.
+// A figure is one benchmark of `npm run perf`. If a comparable tool (the peer) exists, the figure is the
+// ratio of rkv's result to the peer's result, measured in the same run.
 
 export interface Figure {
   id: string;

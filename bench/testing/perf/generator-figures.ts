@@ -24,7 +24,7 @@ export const openLoopMemory: Figure = {
 
 export const nullMeasured: Figure = {
   id: 'null-measured',
-  // With retries, a closed loop records service times in separate histograms, as an open loop does.
+  // `--retries` makes a closed loop record service times in separate histograms, as an open loop does.
   title: 'null driver, one thread, tutorial mix, response and service times, all files and probes on',
   target: { kind: 'at least', value: 2_000_000 },
   unit: 'ops/s',
@@ -90,7 +90,7 @@ export const redisPipelined: Figure = {
 
 export const templatedGet: Figure = {
   id: 'templated-get',
-  // One connection has the fewest system calls, so they do not mask the difference.
+  // A single connection makes the fewest system calls, whose cost would otherwise mask the difference.
   title: 'redis driver, one connection, 64 workers: CPU per --command "GET {key}" / per built-in get',
   target: { kind: 'at most', value: 1.1 },
   unit: '',
@@ -103,7 +103,7 @@ export const templatedGet: Figure = {
     const templated = () => cpuUs('--command', 'read=GET {key}');
     return {
       once: async () => {
-        // The ABBA order cancels out drift in the machine's speed.
+        // Running in the order A, B, B, A cancels out drift in the machine's speed.
         const [first, second, third, fourth] = [
           await builtIn(),
           await templated(),

@@ -1,5 +1,5 @@
-// Compares CPU time per operation: the http driver with wrk on the same server, and the memcached driver with
-// the redis driver, whose protocol takes about the same work.
+// Compares CPU time per operation. The http driver is compared with wrk on the same server. The memcached
+// driver is compared with the redis driver, because the two protocols take about the same work.
 import { spawnSync } from 'node:child_process';
 import { freePort, missingProgram, startStore, type TestStore } from '../stores.js';
 import { CannotMeasureError, type Figure, type FigureOptions, type Measurement } from './figure.js';

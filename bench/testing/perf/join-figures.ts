@@ -22,11 +22,11 @@ const valueBytes = 1000;
 const handoffFlags = ['--ring-size', '8', '--n', '1'];
 const flags = ['--n', '3', '--r', '2', '--w', '2'];
 const settledLimitMs = 180_000;
-/** This is only an upper limit. The load is stopped once the join has settled. */
+/** The maximum duration of the load. The load is normally stopped earlier, once the join has settled. */
 const loadMax = '6m';
 /**
- * Previous owners keep deleting transferred data after the join has settled, so the load continues for this
- * long.
+ * How long the load continues after the join has settled. The partitions' previous owners are still deleting
+ * the transferred data during this time.
  */
 const afterMs = 5000;
 
@@ -170,8 +170,8 @@ function percentile99(samples: readonly Sample[]): number {
 }
 
 /**
- * A second server joins one that holds all keys. Transfers run one at a time, so this is the rate of a single
- * transfer.
+ * A second server joins a server that holds all keys. Transfers run one at a time, so the figure is the rate
+ * of a single transfer.
  */
 export const handoffRate: Figure = {
   id: 'handoff',
@@ -193,8 +193,8 @@ export const handoffRate: Figure = {
         await request(owner.port, 'RKV.COMMIT');
         let arrived = 0;
         let arrivedMs = startedMs;
-        // The previous owner counts a transfer only after it has slowly deleted its copy, so the time of the
-        // last arrival is tracked separately.
+        // The previous owner counts a transfer only after deleting its own copy, which is slow. The transfer
+        // time is therefore measured up to the arrival of the last record.
         await until('four partitions are handed over', settledLimitMs, async () => {
           const records = await joining.counter('records');
           if (records > arrived) arrivedMs = performance.now();

@@ -174,7 +174,10 @@ export const failureWindow: Figure = {
   }),
 };
 
-/** Writes and reads its own keys, one request at a time. After a failure it moves on to the next node. */
+/**
+ * Runs a client that writes and reads keys that no other client uses, one request at a time. After a failure,
+ * the client moves on to the next node.
+ */
 async function runClient(
   number: number,
   members: readonly Member[],

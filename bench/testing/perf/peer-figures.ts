@@ -9,14 +9,17 @@ import { startRedis } from './servers.js';
 
 const everyPeer = ['valkey-benchmark', 'redis-benchmark'];
 
-/** Equal numbers of reads and writes. Every read finds a value. */
+/** A load with equal numbers of reads and writes, in which every read finds a value. */
 interface Load {
   connections: number;
   /** Requests in flight on each connection. */
   pipeline: number;
   keys: number;
   valueBytes: number;
-  /** The peer's number of reads, and of writes. It should take about as long as rkv's run. */
+  /**
+   * How many reads, and how many writes, the peer sends. Choose it so that the peer runs about as long as
+   * rkv.
+   */
   peerRequests: number;
   peers: readonly string[];
 }

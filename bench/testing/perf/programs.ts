@@ -18,7 +18,8 @@ export async function runTimed(
   program: string,
   args: readonly string[],
 ): Promise<{ stdout: string; cpuSeconds: number }> {
-  // Node.js reports only its own CPU time. The last line of the shell's `times` has that of its children.
+  // Node.js cannot report a child's CPU time, so use the shell's `times`, whose last line is the CPU time of
+  // the shell's children.
   const { stdout } = await run('sh', ['-c', '"$@" && times', 'sh', program, ...args]).catch(
     (error: Error) => {
       throw new CannotMeasureError(`${program} failed: ${error.message}`);

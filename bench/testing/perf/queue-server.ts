@@ -5,15 +5,18 @@ import { replyEnd } from './requests.js';
 
 const [port, serviceMs] = process.argv.slice(2).map(Number) as [number, number];
 
-/** A sleep overshoots by less than this. The server busy-waits for the remaining time. */
+/**
+ * A sleep overshoots by less than this. The server ends its sleep this much early and busy-waits for the
+ * remaining time.
+ */
 const lateMsMax = 0.2;
 
 const never = new Int32Array(new SharedArrayBuffer(4));
 /** The time at which the last request finished. */
 let freeMs = 0;
 /**
- * True until the sockets have been read after a request. Data read until then arrived while the server was
- * busy.
+ * True from the end of a request until the sockets have been polled again. Data read during that time arrived
+ * while the server was busy.
  */
 let isBehind = false;
 let services = 0;

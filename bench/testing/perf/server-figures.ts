@@ -62,7 +62,7 @@ export const durablePuts: Figure = {
     const flush = `a flush takes ${(await flushMs(folder)).toFixed(2)} ms`;
     return {
       once: async () => {
-        // The ABBA order cancels out drift from other disk activity.
+        // Running in the order A, B, B, A cancels out drift from other disk activity.
         const [peerFirst, first] = [await perSecond(redis.port, puts), await perSecond(rkv.port, puts)];
         const [second, peerSecond] = [await perSecond(rkv.port, puts), await perSecond(redis.port, puts)];
         const [ours, peers] = [(first + second) / 2, (peerFirst + peerSecond) / 2];
@@ -80,8 +80,8 @@ export const durablePuts: Figure = {
 };
 
 /**
- * Returns the median time to flush an existing page. The ratio depends mostly on this, because Redis blocks
- * during a flush and rkv keeps working.
+ * Returns the median time to flush an existing page to disk. The ratio of rkv to Redis depends mostly on this
+ * time, because Redis blocks during a flush and rkv keeps working.
  */
 async function flushMs(folder: string): Promise<number> {
   const file = await open(join(folder, 'flush'), 'w');

@@ -115,7 +115,7 @@ export async function endAll(servers: readonly RkvServer[]): Promise<void> {
   await Promise.all(servers.map((server) => server.end('SIGKILL')));
 }
 
-/** Joins, plans and commits. Resolves once the change is committed. */
+/** Stages the join, then plans and commits the cluster change. Resolves once the change is committed. */
 export async function joinAndCommit(joining: RkvServer, member: RkvServer): Promise<void> {
   await request(joining.port, 'RKV.JOIN', member.endpoint);
   await until('the plan', replyTimeoutMs, async () =>
