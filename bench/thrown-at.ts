@@ -6,7 +6,8 @@ const frame = /^\s*at (?:async )?(?:.*? \()?((?:file:\/\/|\/|[A-Za-z]:[\\/]).*?)
 
 /**
  * Returns a location such as `my-driver.ts:12:7`, relative to the current folder, or undefined if the stack
- * has none. Frames in installed packages are skipped, because the cause is usually in their caller.
+ * has none. Frames in installed packages are skipped, because the cause is usually in the code that called
+ * the package.
  */
 export function thrownAt(error: unknown): string | undefined {
   if (!(error instanceof Error) || typeof error.stack !== 'string') return undefined;

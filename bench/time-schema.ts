@@ -92,7 +92,10 @@ const steps = z
     );
   });
 
-/** Runs at `base`, and rises to `peak` for the duration `for` once per `every`. */
+/**
+ * Runs at the `base` rate. Once in each `every` interval, the rate rises to `peak` for the duration given in
+ * `for`.
+ */
 const spikes = z
   .strictObject({
     spikes: z.strictObject({ base: rate, peak: positiveRate, every: durationMs, for: durationMs }),
@@ -125,8 +128,8 @@ export const mode = z.union([max, ratePerWorker, constantRate, stages, steps, sp
 });
 
 /**
- * Parses comma-separated stages: `30s@1k` holds a rate and `30s@..1000` ramps to it. A comma may also group
- * digits.
+ * Parses comma-separated stages: `30s@1k` holds a rate and `30s@..1000` ramps to it. A comma may also be a
+ * thousands separator.
  */
 const stagesText = z.string().transform((text, context) =>
   text.split(/,(?!\d{3}[^@,]*(?:,|$))/).map((part): Stage => {
@@ -141,7 +144,7 @@ const stagesText = z.string().transform((text, context) =>
   }),
 );
 
-/** Aliases of `mode` that are named after flags. */
+/** Configuration keys that are shorthands for `mode`. They have the same names as the command-line flags. */
 export const modeByFlag = {
   /** Shorthand for `mode: { rate }`. */
   rate: z

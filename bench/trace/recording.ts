@@ -51,8 +51,8 @@ const chunkBytes = 64 * 1024;
 const numbersBytesMax = 64;
 
 /**
- * Keys are doubled when encoded, so larger integers would lose precision. They are recorded as digits
- * instead.
+ * The largest key that is recorded as an integer. Encoding doubles a key, so a larger one would lose
+ * precision and is recorded as a string of digits instead.
  */
 export const integerKeyMax = 2 ** 51;
 
@@ -275,7 +275,7 @@ const digits = 65_536;
 
 /**
  * Returns the indices of `atUs` in stable time order. A radix sort takes less than a second for 5,000,000
- * entries, and a comparison sort many times that.
+ * entries, while a comparison sort takes many times longer.
  */
 function orderByTime(atUs: Float64Array): Uint32Array {
   const { length } = atUs;

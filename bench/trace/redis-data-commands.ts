@@ -64,7 +64,10 @@ interface DataCommand {
   readonly values: readonly Buffer[];
 }
 
-/** Splits a captured command into its shape and arguments. Returns undefined if it must not be replayed. */
+/**
+ * Splits a captured command into its shape (see trace-commands.ts) and its arguments. Returns undefined if
+ * the command must not be replayed.
+ */
 export function dataCommandOf(name: string, captured: readonly Buffer[]): DataCommand | undefined {
   const isKey = keySpecs.get(name)?.(captured);
   if (isKey === undefined) return undefined;
@@ -75,7 +78,8 @@ export function dataCommandOf(name: string, captured: readonly Buffer[]): DataCo
   const values: Buffer[] = [];
   const words = captured.map((word, index): ShapeWords[number] => {
     if (index === keyAt) return ShapeWord.key;
-    // A cluster driver asks the server where the keys of a shape are, so the words that determine this stay literal.
+    // A cluster driver asks the server which words of a command are keys. The words that determine the key
+    // positions must therefore stay literal instead of becoming placeholders.
     if (index === 0 || index === layoutWordAt(name, keyAt)) return word.toString('latin1');
     values.push(word);
     return isKey(index) ? ShapeWord.otherKey : ShapeWord.argument;
@@ -126,7 +130,10 @@ function expiryOptionAt(words: readonly Buffer[]): number {
   return -1;
 }
 
-/** Returns a command name or an option in lower case. Longer words are truncated, because they are neither. */
+/**
+ * Returns a command name or an option in lower case. Words over 40 bytes are truncated, because no command
+ * name or option is that long.
+ */
 export function textOf(word: Buffer): string {
   return word.toString('latin1', 0, 40).toLowerCase();
 }

@@ -90,13 +90,13 @@ export function parseRedisMonitor(text: string, { asCaptured = false } = {}): Mo
 
 interface StringCommand {
   operation: 'get' | 'put' | 'delete';
-  /** The distance between keys, for a command that takes several. */
+  /** The number of words from one key to the next, for a command that takes several keys. */
   step?: number;
-  /** The distance from a key to its value. */
+  /** The number of words from a key to its value. */
   valueOffset?: number;
 }
 
-/** The commands that map to operations of every driver. */
+/** The Redis commands that map to get, put or delete, and can therefore be replayed with any driver. */
 export const stringCommands: ReadonlyMap<string, StringCommand> = new Map<string, StringCommand>([
   ['get', { operation: 'get' }],
   ['getex', { operation: 'get' }],

@@ -1,5 +1,6 @@
-// Store commands attached to the entries of a trace. Drivers encode the fixed part of a command once, so commands are grouped
-// by shape (name and argument count), and each entry stores only its shape and its arguments.
+// Holds the commands that trace entries send to the store. Drivers encode the fixed part of a command only
+// once, so commands are grouped by shape (name and argument count), and each entry stores only its shape and
+// its arguments.
 import {
   ShapeWord,
   type ShapeWords,
@@ -55,7 +56,10 @@ export class TraceCommandsBuilder {
 
 /** Holds the arguments of each worker's current command as views into the trace, in the form that drivers read. */
 export class TraceCommandSlots {
-  /** One slot for each argument position. In a command they are numbered from 2, after the key and the value. */
+  /**
+   * One slot for each argument position. Commands refer to these slots by numbers starting at 2, because 0 is
+   * the key and 1 is the value.
+   */
   readonly slots: { buffers: Buffer[]; start: Int32Array; end: Int32Array }[];
   /** The driver command for each shape. */
   readonly commands: { operation: number; words: (string | number)[][] }[];
@@ -83,7 +87,10 @@ export class TraceCommandSlots {
     });
   }
 
-  /** Points the worker's slots at the arguments of `entry`. Returns its index in `commands`, or -1 if it has no command. */
+  /**
+   * Points the worker's slots at the arguments of `entry`. Returns the index of the entry's command in
+   * `commands`, or -1 if the entry has no command.
+   */
   load(worker: number, entry: number): number {
     const shape = this.#trace.shape[entry]! - 1;
     if (shape < 0) return shape;

@@ -151,7 +151,10 @@ export function traceCsvLines(trace: Trace, from = 0, to = trace.count): string 
   return text;
 }
 
-/** Quotes text that a spreadsheet would turn into a different number, such as `007`. Other keys stay unquoted for scripts. */
+/**
+ * Quotes text that a spreadsheet would turn into a different number, such as `007`. Other keys stay unquoted,
+ * so that scripts can read them easily.
+ */
 function textField(text: string): string {
   const isOtherNumber =
     /^[\d.]+(e\d+)?$/i.test(text) && !Number.isNaN(Number(text)) && String(Number(text)) !== text;

@@ -14,11 +14,11 @@ const deletes = ['delete', 'del', 'remove'];
 const untyped = /^(?:p?expire|p?ttl|persist|type|touch)$/;
 
 /**
- * Returns one put for each key that the trace reads before writing it, or undefined if there is no such key. The value has the
- * first size that the trace shows for the key.
+ * Returns one put for each key that the trace reads before writing it, or undefined if there is no such key.
+ * The value has the first size that the trace shows for the key.
  *
- * `captured` is the same trace with its original Redis commands. A key that it uses as a counter, hash or other type is left
- * out, because random bytes there would make those commands fail.
+ * `captured` is the same trace with its original Redis commands. Keys that those commands use as a counter,
+ * hash or other type are not preloaded, because a value of random bytes would make the commands fail.
  */
 export function preloadOf(trace: Trace | undefined, captured?: Trace): Trace | undefined {
   if (trace === undefined) return undefined;

@@ -20,7 +20,10 @@ export interface Trace {
   readonly commands?: TraceCommands;
 }
 
-/** The placeholders in a command shape (see trace-commands.ts). The entry itself provides `key` and `value`; the other two are stored arguments. */
+/**
+ * The placeholders in a command shape (see trace-commands.ts). `key` and `value` come from the trace entry.
+ * `argument` and `otherKey` come from the arguments stored in `TraceCommands.bytes`.
+ */
 export const ShapeWord = { key: 0, value: 1, argument: 2, otherKey: 3 } as const;
 
 /** The words of a command: literal text or a placeholder. */
@@ -159,13 +162,13 @@ export function checkEntryCount(count: number): void {
 
 const sharedBytesMax = 2 ** 30;
 
-/** A growing byte buffer that ends up in shared memory. */
+/** A growable byte buffer whose final content is copied to shared memory. */
 export class SharedBytes {
   length = 0;
   #bytes = Buffer.alloc(16 * initialCapacity);
   readonly #content: string;
 
-  /** `content` names the bytes in the error for exceeding the limit. */
+  /** `content` describes what the bytes are, for the error message when the size limit is exceeded. */
   constructor(content: string) {
     this.#content = content;
   }

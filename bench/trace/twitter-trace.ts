@@ -26,7 +26,7 @@ export function parseTwitterTrace(text: string): { trace: Trace; skipped: Readon
   forEachLine(text, (line, number, isLast) => {
     const [, time, key = '', size, written = '', ttl] = row.exec(line) ?? [];
     if (time === undefined || Number(size) > valueBytesMax) {
-      // `head -c` cuts a large trace in the middle of a line.
+      // The last line may be incomplete, for example if a large trace was shortened with `head -c`.
       if (isLast || line.trim() === '') return;
       throw new TraceError(`line ${number} is not a row of a Twitter cache trace: ${line.slice(0, 60)}`);
     }

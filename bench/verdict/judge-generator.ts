@@ -1,11 +1,14 @@
 // Verdict rules about the load generator: it was saturated or late, it did not offer the planned load, or its
-// agents started at different times. Within these limits, no percentile changes by more than about 10%.
+// agents started at different times. If a run stays within the limits below, the generator distorts no
+// percentile by more than about 10%.
 
 import { formatRate, percent } from '../../results/format.js';
 import type { AgentReport } from '../../results/schema.js';
 import { errorText, otherMachine, type Reason, type VerdictInput } from './verdict-input.js';
 
-/** A load thread that is busier than this measures itself rather than the store. */
+/**
+ * If a load thread is busier than this, the results show the limit of the generator rather than of the store.
+ */
 export const busyShareMax = 0.9;
 /** Operations may start late by this share of the p99 response time, or by `lagMsMin` if that is more. */
 export const lagShareMax = 0.1;
@@ -52,7 +55,10 @@ function busyReasons({ busyShare }: VerdictInput): Reason[] {
   return [{ advice: 'Use more --threads or fewer --workers', found }];
 }
 
-/** Lag is blamed on the machine if late wake-ups account for at least this share of it. */
+/**
+ * Schedule lag is attributed to the machine if late thread wake-ups account for at least this share of the
+ * lag.
+ */
 const explainedShareMin = 0.5;
 
 function lagReasons({
@@ -98,8 +104,8 @@ function startReasons(
 }
 
 /**
- * Whether failing operations kept the workers busy, meaning that successes used less than half of the busy
- * time.
+ * Whether the workers were mainly busy with operations that failed. This is true if successful operations
+ * took less than half of the workers' busy time.
  */
 export function failuresHeldWorkers({
   ok,
@@ -124,7 +130,8 @@ export function limitReasons(input: VerdictInput, areHeld: boolean): Reason[] {
   const reason = (found: string): Reason[] => [workersReason(input, areHeld, found)];
   if (dropped / offered > droppedShareMax)
     return reason(`${dropped} of ${offered} operations (${percent(dropped / offered)}) never started`);
-  // These operations did start, but the driver reported them as silent or the keys had run out.
+  // These operations started but were not counted, because the driver returned the outcome `silent` or the
+  // keys had run out.
   const uncounted = Math.max(0, offered - dropped - backlog - ok - failed);
   if (achievedPerSecond + uncounted / measuredSeconds < achievedShareMin * offeredPerSecond) {
     const left = backlog > 0 ? `, with ${backlog} operations still waiting at the end` : '';

@@ -9,8 +9,8 @@ import { otherMachine, type Reason, type VerdictInput } from './verdict-input.js
 /** Above this CPU usage, programs compete for cores. */
 const machineBusyShare = 0.95;
 /**
- * The generator and its own servers may saturate the machine, as long as other programs use at most this
- * share.
+ * The generator and the servers that rkv started may saturate the machine, as long as other programs use at
+ * most this share of the CPU.
  */
 const othersShareMax = 0.1;
 /** The maximum share of CPU time lost to steal time or container throttling. */
@@ -82,12 +82,12 @@ function tooFew(count: number, noun: string): string {
 const endedEarlyShare = 0.9;
 const moreKeys = 'Use more keys, or a generator that repeats them';
 
-/** If more workers than this run out of keys, the load was lower than planned. */
+/** If a larger share of the workers runs out of keys, the load was lower than planned. */
 const keylessShareMax = 0.1;
 
 /**
- * Applies only to runs that end by time. When keys or an operation count end a run, some workers always
- * finish first.
+ * Whether too many workers ran out of keys. This applies only to runs that end after their planned duration.
+ * In a run that ends on its keys or operation count, some workers always finish before the rest.
  */
 function hasIdleWorkers(input: VerdictInput): boolean {
   const { end, plannedSeconds, keylessWorkers, workers } = input;
@@ -99,7 +99,10 @@ function hasEndedEarly({ plannedSeconds, measuredSeconds }: VerdictInput): boole
   return plannedSeconds !== null && measuredSeconds < endedEarlyShare * plannedSeconds;
 }
 
-/** Suggests a round duration, or operation count, that comfortably satisfies both statistical tests. */
+/**
+ * Suggests a rounded duration or operation count that is comfortably enough for both the steady-state test
+ * and a 99th percentile.
+ */
 function longerRun(input: VerdictInput, needsWindows: boolean): string {
   const { ok, plannedSeconds, measuredSeconds, reportIntervalMs } = input;
   const perSecond = Math.max(1, ok) / Math.max(measuredSeconds, 0.001);
@@ -108,7 +111,8 @@ function longerRun(input: VerdictInput, needsWindows: boolean): string {
   const operations = `${formatCount(roundedUp(seconds * perSecond))} operations`;
   if (plannedSeconds === null) return `Run ${operations} or more`;
   if (!hasEndedEarly(input)) return `Run ${roundedSpan(seconds)} or more`;
-  // With both limits set, raising the operation count alone may just run into the time limit.
+  // If both limits are set, raising only the operation count may not help, because the duration would end the
+  // run first.
   return `Run ${operations} or more${plannedSeconds < seconds ? `, and ${roundedSpan(seconds)} or more` : ''}`;
 }
 
@@ -127,9 +131,9 @@ function roundedUp(value: number): number {
 const steadyMachine = 'Measure again when the machine is idle';
 
 /**
- * Explains drift during the run. If the machine changed in the same direction, it is the cause. If the
- * machine was disturbed, the store is not blamed either, because other programs also affect caches and
- * wake-ups in ways that no reading shows.
+ * Explains drift during the run. If the machine's speed changed in the same direction, the machine is
+ * reported as the cause. If other programs disturbed the machine, the store is not blamed either, because
+ * those programs also affect CPU caches and thread wake-ups in ways that rkv cannot measure.
  */
 export function trendReasons({ steadyState, warmUpSeconds }: VerdictInput, isDisturbed: boolean): Reason[] {
   const { throughput, medianResponseTime, machine, stretch } = steadyState;
@@ -162,7 +166,10 @@ export function trendReasons({ steadyState, warmUpSeconds }: VerdictInput, isDis
   ];
 }
 
-/** An unusual period at the start calls for a warm-up. One in the middle is for the user to investigate. */
+/**
+ * Advises a warm-up if the unusual period is at the start of the run. For a later period, it advises the user
+ * to investigate.
+ */
 function stretchReason(stretch: Stretch, warmUpSeconds: number): Reason {
   const { of, fromSeconds, toSeconds, relativeChange, relativeEffect, machineChange } = stretch;
   const isFirst = fromSeconds === 0;
@@ -204,7 +211,8 @@ function machinePart({ isTrend, relativeChange }: Trend, change: number): string
 
 function changeOf({ relativeChange }: Trend): string {
   if (relativeChange > 0) return `rose by ${percent(relativeChange)}`;
-  // Express the drop relative to the start of the trend, which is half of the change above the median.
+  // `relativeChange` is relative to the median. Convert it to a drop from the starting value, which lies
+  // above the median by half of the change.
   const fall = Math.abs(relativeChange);
   return `fell by ${percent(Math.min(1, fall / (1 + fall / 2)))}`;
 }

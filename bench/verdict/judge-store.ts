@@ -3,7 +3,10 @@
 import { formatCount } from '../formats.js';
 import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
 
-/** The maximum share of the run without a success, and the maximum duration of such a period at its end. */
+/**
+ * The maximum share of the run that may pass without a success, and the maximum duration of such a period at
+ * the end of the run.
+ */
 const silentShareMax = 0.1;
 const silentEndMsMax = 5000;
 /** Above this share of misses, an operation only measures the cost of a miss. */
@@ -62,7 +65,10 @@ function endReasons({ end, plannedSeconds, measuredSeconds }: VerdictInput): Rea
   return [{ advice: whatToDoAfter[end] ?? 'Measure again', found }];
 }
 
-/** The latencies of a store that loses or corrupts data say nothing about its real work. */
+/**
+ * Reports violated guarantees. The latencies of a store that loses or corrupts data do not show how fast it
+ * would be if it worked correctly.
+ */
 function brokenReasons({ verification }: VerdictInput): Reason[] {
   if (verification === undefined) return [];
   const { broken, violations, reads, unseenReads, expected } = verification;
@@ -88,7 +94,10 @@ export function lostReasons(input: VerdictInput): Reason[] {
   return [...(serversLost.length === 0 ? [] : [lost]), ...silenceReasons(input)];
 }
 
-/** If the store was down or stalled for part of the run, the averages understate the rest. */
+/**
+ * If the store was down or stalled for part of the run, the averages understate its performance during the
+ * rest of the run.
+ */
 function silenceReasons({ silences, plannedSeconds, measuredSeconds }: VerdictInput): Reason[] {
   const last = silences.at(-1);
   if (last === undefined) return [];

@@ -1,4 +1,4 @@
-// The input of a verdict, and the helpers that word its reasons.
+// The input of a verdict, and helpers that format the verdict's reasons as text.
 import type {
   AgentReport,
   ErrorCount,
@@ -22,12 +22,15 @@ export interface VerdictInput {
   load?: { operations: readonly { name: string; command?: unknown }[]; preload?: unknown };
   errors: readonly ErrorCount[];
   end: RunEnd;
-  /** True while the run is in progress, when being short is not a problem yet. */
+  /** True while the run is in progress. A run that is still in progress is not flagged as too short. */
   isRunning?: boolean;
   /** null when no duration was planned. */
   plannedSeconds: number | null;
   measuredSeconds: number;
-  /** The length of the warm-up. Times in a verdict include it, as the charts do. */
+  /**
+   * The length of the warm-up. Times in a verdict count from the start of the warm-up, as they do in the
+   * charts.
+   */
   warmUpSeconds: number;
   /** The utilization of the busiest load thread, from 0 to 1. */
   busyShare: number;
@@ -62,7 +65,7 @@ export interface VerdictInput {
 }
 
 export interface Reason {
-  /** What the user can do about it. */
+  /** What the user can do about the problem in `found`. */
   advice: string;
   found: string;
 }

@@ -1,5 +1,5 @@
-// The verdict says whether a run's results can be trusted, and gives every reason why not. The rules and
-// limits are in the judge-*.ts files, and docs/reference/verdicts-and-exit-codes.md lists them.
+// The verdict says whether a run's results can be trusted and, if they cannot, lists every reason. The rules
+// and limits are in the judge-*.ts files, and docs/reference/verdicts-and-exit-codes.md lists them.
 import type { Verdict } from '../../results/schema.js';
 import { failuresHeldWorkers, generatorReasons, limitReasons } from './judge-generator.js';
 import { disturbedReasons, tooSmallReasons, trendReasons } from './judge-measurement.js';

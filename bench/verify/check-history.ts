@@ -1,5 +1,6 @@
-// Checks a verified run's history key by key for phantoms, session guarantees, stale reads, linearizability
-// and lost writes. The check is sound: every violation follows from call and return times on a single clock.
+// Checks a verified run's history key by key for phantom reads (of values that nobody had written), session
+// guarantees, stale reads, linearizability and lost writes. The check reports no false violations, because
+// each one follows from call and return times on a single clock.
 import {
   foreignValueId,
   groupByKey,
@@ -17,7 +18,7 @@ import { type ProofBody, Prover } from './proof.js';
 import { type CheckedHistory, type ViolationKind, ViolationList } from './verification.js';
 import { zoneConflict } from './zone-conflict.js';
 
-/** Newer versions are counted up to this number. */
+/** The count of how many versions a read is behind is capped at this number. */
 const versionsBehindMax = 1000;
 /** The maximum number of stale reads whose age and version distance are kept. */
 const stalenessMax = 100_000;
@@ -48,14 +49,17 @@ class Check {
   readonly #newer = new NewerWrites();
   readonly #violations = new ViolationList();
   readonly #staleness = { staleReads: 0, agesMs: [] as number[], versionsBehind: [] as number[] };
-  /** The value of the current key that each worker last read and last wrote, and the index of that read. */
+  /**
+   * For the current key, by worker: the value last read (`#seen`), the index of that read (`#seenAt`), and
+   * the value last written (`#written`).
+   */
   readonly #seen = new Map<number, number>();
   readonly #seenAt: number[] = [];
   readonly #written = new Map<number, number>();
   readonly #readers = new Set<number>();
   readonly #evidence = { intactReads: 0, readsAfterOwnWrite: 0, repeatedReads: 0 };
   readonly #unexplained: { key: number; atSeconds: number }[] = [];
-  /** Holds the proof for the unexplained values, in case they turn out to be corrupt. */
+  /** Holds a proof for the values in `#unexplained`, in case they turn out to be corrupt. */
   readonly #suspected = new ViolationList();
   #reads = 0;
   #writeCount = 0;
@@ -68,7 +72,8 @@ class Check {
   }
 
   found(): Omit<CheckedHistory, 'keys' | 'sampledOneIn'> {
-    // A store that never returns a value intact is mangling values, not serving old ones.
+    // If no read returned an intact value, the unexplained values are corrupt rather than left over from
+    // before the run.
     const mangled = this.#evidence.intactReads === 0 ? this.#unexplained.splice(0) : [];
     for (const { key, atSeconds } of mangled)
       this.#violations.add('corrupt', key, atSeconds, () => 'a read returned other bytes than were written');
@@ -104,7 +109,8 @@ class Check {
     this.#sessions();
     if (hasPhantom) return;
     this.#noteUnexplainedValue();
-    // Zones alone cannot decide when a read that found nothing may have seen any of several deletes.
+    // `zoneConflict` is not sufficient if a miss may have seen any of several deletes, so run
+    // `firstUnplaceable` in that case.
     const stuck = this.#hasConflict() || writes.isExact ? undefined : firstUnplaceable(operations);
     if (stuck === undefined) return;
     this.#violation('not-linearizable', stuck, 'no order of its operations explains its reads', () =>
@@ -124,7 +130,8 @@ class Check {
     this.#violations.add('not-linearizable', this.#operations.key, us / 1e6, detail);
     this.#violations.prove('not-linearizable', this.#operations.key, us / 1e6, () => {
       const { writeAt, firstAt, lastAt } = writes;
-      // Two values that both predate the run have no first operation, so their reads show the conflict.
+      // If the newer value also predates the run, `firstAt` has no operation for it, so the proof uses its
+      // last read.
       const newerAt = firstAt[newer]! < 0 ? lastAt[newer]! : firstAt[newer]!;
       const order = [writeAt[older]!, firstAt[older]!, writeAt[newer]!, lastAt[newer]!];
       return this.#prover.outdated(readAt, newerAt, order);
@@ -173,7 +180,7 @@ class Check {
   #noteWrite(at: number): void {
     const { worker, value, returnUs } = this.#operations;
     // Only acknowledged writes must be visible. A worker runs one operation at a time, so this write ends
-    // before its next read.
+    // before the worker's next read.
     if (returnUs[at] === Number.POSITIVE_INFINITY || worker[at] === this.#auditor) return;
     this.#written.set(worker[at]!, this.#writes.numberOfWrite(at, value[at]!));
   }
@@ -223,8 +230,8 @@ class Check {
   }
 
   /**
-   * Reports the loss at the time when the write was acknowledged, because the final reads all come after the
-   * run.
+   * Reports a lost write. The violation gets the time at which the write was acknowledged, because the final
+   * reads that reveal the loss all happen after the run.
    */
   #lost(at: number, seen: number, overtakenUs: number): void {
     const { key, callUs } = this.#operations;
@@ -241,7 +248,10 @@ class Check {
     });
   }
 
-  /** Reports the first read that no longer found the value. The exact time when it vanished is unknown. */
+  /**
+   * Reports a vanished value at the first read that no longer found it, because the exact time of the loss is
+   * unknown.
+   */
   #vanished(auditAt: number): void {
     const { count, kind, value } = this.#operations;
     let at = auditAt;
@@ -269,7 +279,10 @@ class Check {
     staleness.versionsBehind.push(this.#newer.countBefore(seen, callUs, versionsBehindMax));
   }
 
-  /** Whether value `a` is certainly older than value `b`: its write was acknowledged before that of `b` was called. */
+  /**
+   * Whether value `a` is certainly older than value `b`, meaning that the write of `a` was acknowledged
+   * before the write of `b` was called.
+   */
   #isOlder(a: number, b: number): boolean {
     if (b === initialValue) return a === this.#writes.absent;
     return a !== b && this.#writes.return[a]! < this.#writes.call[b]!;
@@ -291,13 +304,16 @@ function describe(writes: KeyWrites, value: number): string {
 }
 
 /**
- * Finds the acknowledged writes that are certainly newer than a given value: those that were called after the value's
- * own write was acknowledged. Concurrent writes are neither newer nor older. The checks of sessions and of freshness
- * use it.
+ * Finds the acknowledged writes that are certainly newer than a given value: those that were called after the
+ * write of that value was acknowledged. Concurrent writes are neither newer nor older. The checks for session
+ * guarantees and stale reads use this class.
  */
 class NewerWrites {
   #writes: KeyWrites | undefined;
-  /** Acknowledged writes in the order of their calls, and the earliest acknowledgement from each one on. */
+  /**
+   * The call and acknowledgement times of the acknowledged writes, in call order. `#earliestAck[i]` is the
+   * minimum of `#acks` from index `i` on.
+   */
   #calls = new Float64Array(64);
   #acks = new Float64Array(64);
   #earliestAck = new Float64Array(65);
@@ -311,7 +327,8 @@ class NewerWrites {
       this.#earliestAck = new Float64Array(writes.count * 2 + 1);
     }
     this.#count = 0;
-    // Number 0 is the initial value. The others are in the order of their calls, except for values without a write.
+    // Skip value 0, which is the initial value. The remaining values are in call order, except for those that
+    // have no write.
     for (let value = 1; value < writes.count; value++) {
       if (writes.return[value] === Number.POSITIVE_INFINITY || value === writes.absent) continue;
       this.#calls[this.#count] = writes.call[value]!;
@@ -337,7 +354,7 @@ class NewerWrites {
     return found;
   }
 
-  /** The first acknowledged write that was called after a time. */
+  /** Returns the index of the first acknowledged write that was called after `timeUs`. */
   #firstAfter(timeUs: number): number {
     let [low, high] = [0, this.#count];
     while (low < high) {

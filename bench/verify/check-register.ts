@@ -1,5 +1,6 @@
-// Decides whether one register's history is linearizable. If no value is written twice and there is no compare-and-set,
-// the checks of a verified run decide it in O(n log n). Any other history takes a search.
+// Decides whether one register's history is linearizable. If no value is written twice and there is no
+// compare-and-set, the algorithms that `--verify` uses decide this in O(n log n). Any other history requires
+// the search in search-order.ts.
 import { KeyOperations, kindDelete, kindPut, kindRead, sawNothing } from './history.js';
 import { KeyWrites } from './key-writes.js';
 import { firstUnplaceable } from './linearize.js';
@@ -33,7 +34,7 @@ export function checkRegister<Value>(
     : { verdict: 'invalid', operation: sorted[impossible]! };
 }
 
-/** Copies the history into `operations`. Returns false if it needs a search. */
+/** Copies the history into `operations`. Returns false if the history can only be checked by a search. */
 function loadUnique<Value>(sorted: readonly RegisterOperation<Value>[]): boolean {
   const ids = new Map<Value, number>();
   for (const { kind, value } of sorted) {

@@ -5,7 +5,7 @@ import { counted, oneLine } from '../../results/format.js';
 import type { Verification } from '../../results/schema.js';
 import { type Guarantee, guarantees, violationsOf } from './verification.js';
 
-/** Returns the required guarantees, and any other that was violated. */
+/** Returns a check for each required guarantee, and for any other guarantee that was violated. */
 export function guaranteeChecks(verification: Verification): Check[] {
   return guarantees.flatMap((name): Check[] => {
     const required = verification.expected.includes(name);
@@ -36,7 +36,8 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
   const { intactReads = 0, readsAfterOwnWrite = 0, repeatedReads = 0 } = evidence ?? {};
   switch (guarantee) {
     case 'integrity':
-      // Without final reads, a short run may never read a key that it wrote. Its misses still rule out phantoms.
+      // Without final reads, a short run may never read a key that it wrote. Reads that found nothing still
+      // show that the store did not invent values.
       if (intactReads === 0 && audit.unsupported && writes > 0 && staleness.staleReads === 0)
         return {
           count: reads,
@@ -75,7 +76,7 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
   }
 }
 
-/** Lists what went unchecked. Any of it could hide a violation. */
+/** Lists the parts of the run that were not checked. Any of them could hide a violation. */
 export function gapsIn(guarantee: Guarantee, verification: Verification): string[] {
   const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence } = verification;
   const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';

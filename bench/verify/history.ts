@@ -44,7 +44,9 @@ const sequencesMax = 2 ** 36;
 /** The preload numbers its writes from here, so that they differ from those of the run. */
 export const preloadSequenceFirst = sequencesMax / 2;
 
-/** Stands for a damaged value in a history file. No put has this id, because no worker has this number. */
+/**
+ * Represents a corrupt value in a history file. No put has this id, because no worker has the number 0x10000.
+ */
 export const corruptValueId = valueId(0x1_0000, 0);
 
 /**
@@ -65,7 +67,10 @@ export function valueName(id: number): string {
 const deletesBelow = -2 - 2 ** 52;
 const deleteNamesMax = 2 ** 51;
 
-/** Returns the id shared by a delete that the store names and by the misses that saw it. */
+/**
+ * Returns the id of a delete for which the store reports an identifier. Misses that saw this delete get the
+ * same id.
+ */
 export function namedDeleteId(hash: number): number {
   return deletesBelow - 1 - (hash % deleteNamesMax);
 }
@@ -206,8 +211,8 @@ export function groupByKey(history: History): KeyGroups {
 }
 
 /**
- * Uses insertion sort because the operations are nearly sorted, and falls back to a full sort if they are
- * not.
+ * Sorts by call time. Uses insertion sort because the operations are usually nearly sorted, and falls back to
+ * a full sort if that takes too many moves.
  */
 function sortByCall(order: Int32Array, from: number, to: number, callUs: Float64Array): void {
   let movesLeft = 8 * (to - from);

@@ -1,5 +1,5 @@
-// Indexes one key's values: the write of each value and the reads that returned it. The instance is reused,
-// so a million keys need no more memory than the busiest one.
+// Indexes one key's values: the write of each value and the reads that returned it. One instance is reused
+// for all keys, so a million keys need no more memory than the key with the most operations.
 import {
   isEarlierValue,
   isNothing,
@@ -10,25 +10,31 @@ import {
   sawNothing,
 } from './history.js';
 
-/** The number of the value that the key had before the run. */
+/**
+ * Values are identified by their index in `KeyWrites`, the value number. This is the number of the value that
+ * the key had before the run.
+ */
 export const initialValue = 0;
 
 /** A read of a value that was never written, or that was written later. */
 type ReadAnomaly = 'never written' | 'read before it was written';
 
 export class KeyWrites {
-  /** Number of values; 0 is the initial value, and the others are in the order of their calls. */
+  /**
+   * The number of values. Value 0 is the initial value, and written values follow in the call order of their
+   * writes.
+   */
   count = 0;
   /**
-   * False if a miss may have seen any of several deletes. The history can then be invalid even though no
-   * zones conflict.
+   * False if a miss may have seen any of several deletes. The history can then be non-linearizable even
+   * though `zoneConflict` finds no conflict.
    */
   isExact = true;
   readonly #deletes = new KeyDeletes();
   readonly #numbers = new Map<number, number>();
   /**
-   * For each value: the call and return of its write, and the earliest return and latest call of any
-   * operation on it.
+   * For each value: `call` and `return` are the times of its write. `first` is the earliest return and `last`
+   * is the latest call among all operations on the value.
    */
   call = new Float64Array(64);
   return = new Float64Array(64);
@@ -45,8 +51,8 @@ export class KeyWrites {
    */
   #initialId = Number.NaN;
   /**
-   * The value number of unexplained misses on a key that had a value before the run. It counts as older than
-   * everything else. -1 if there were no such misses.
+   * The value number given to misses that no delete explains, on a key that had a value before the run. It
+   * counts as older than all other values. -1 if there were no such misses.
    */
   absent = -1;
   /** A miss that was called by this time may have preceded all other operations. */
@@ -128,8 +134,8 @@ export class KeyWrites {
   }
 
   /**
-   * Narrows the period in which a miss may have come first. There is no such period if the key had an initial
-   * value.
+   * Updates `#firstsUntilUs` for a read, because a miss that is called after the read returned cannot be the
+   * first operation. If the read returned a value from before the run, no miss can be first.
    */
   #noteFirsts(id: number, returnUs: number): void {
     if (id === sawNothing) return;
@@ -140,8 +146,8 @@ export class KeyWrites {
 
   #numberOfRead(id: number, callUs: number, returnUs: number): number {
     if (this.isAmbiguous(id, callUs, returnUs)) {
-      // Give the miss its own delete at an arbitrary time. Any conflict that remains is then a real
-      // violation.
+      // Assume a separate delete for this miss that can happen at any time. Any conflict that remains is then
+      // a real violation.
       this.isExact = false;
       return this.#add(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY);
     }
@@ -152,7 +158,8 @@ export class KeyWrites {
       this.#deletes.hasAnonymous &&
       !this.#numbers.has(id)
     )
-      // The miss names a delete whose outcome is unknown, or one from before the run.
+      // The store identified a delete that is not in `#numbers`: either one with an unknown outcome or one
+      // from before the run.
       this.#numbers.set(id, this.#add(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY));
     return this.numberOf(id);
   }
@@ -195,15 +202,19 @@ export class KeyWrites {
 }
 
 /**
- * Tracks one key's deletes, to work out which of them a miss may have seen. Some stores name the delete or
- * report a revision. For the others, it can be any delete that had been called by then.
+ * Tracks one key's deletes, to work out which of them a miss may have seen. Some stores identify the delete
+ * or report a revision. With other stores, a miss may have seen any delete that was called before the miss
+ * returned.
  */
 class KeyDeletes {
   /** Whether some delete has no name or revision, because the store gives none or its outcome is unknown. */
   hasAnonymous = false;
-  /** The number of each delete, by its index among the operations. */
+  /** The value number of each delete, keyed by the delete's index among the operations. */
   readonly #numbers = new Map<number, number>();
-  /** The deletes' call times in order, and for each prefix of them, the delete that returned last. */
+  /**
+   * `#calls` has the deletes' call times in order. `#lastOver[i]` is the delete that returned last among
+   * deletes 0 to `i`.
+   */
   readonly #calls: number[] = [];
   readonly #lastOver: { number: number; returnUs: number }[] = [];
   /** Deletes with a revision; later revisions have smaller ids. */
@@ -241,20 +252,21 @@ class KeyDeletes {
     return this.#numbers.get(at)!;
   }
 
-  /** Whether any delete had been called by then. */
+  /** Whether any delete had been called by `timeUs`. */
   wereCalledBy(timeUs: number): boolean {
     return this.count > 0 && this.#calls[0]! <= timeUs;
   }
 
   /**
-   * Returns the delete that returned last among those called by `timeUs`, or undefined if there is none. If
-   * assuming this delete shows a violation, so does assuming any other.
+   * Returns the delete that returned last among those called by `timeUs`, or undefined if there is none. This
+   * choice favors the store: if a miss is a violation with this delete, it is a violation with any other
+   * delete too.
    */
   mostLenientBy(timeUs: number): number | undefined {
     return this.#lastOver[countUpTo(this.#calls, (call) => call <= timeUs) - 1]?.number;
   }
 
-  /** The last delete up to a revision of the store. */
+  /** Returns the value number of the last delete at or before the given store revision. */
   lastUpTo(revisionId: number): number | undefined {
     if (!this.#areSorted) this.#revisions.sort((a, b) => b.id - a.id);
     this.#areSorted = true;
@@ -262,7 +274,10 @@ class KeyDeletes {
   }
 }
 
-/** Counts the leading entries that match, by binary search. No later entry may match. */
+/**
+ * Counts the leading entries that match, by binary search. All matching entries must come before all other
+ * entries.
+ */
 function countUpTo<Entry>(entries: readonly Entry[], matches: (entry: Entry) => boolean): number {
   let [low, high] = [0, entries.length];
   while (low < high) {

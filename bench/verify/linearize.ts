@@ -1,21 +1,23 @@
-// Decides whether the operations of one key are linearizable when reads that found nothing do not say which delete they
-// saw. Every put writes a unique value, so a put and its reads form a block that no other operation can interrupt. That
-// makes a greedy order sufficient, and no search is needed:
+// Decides whether the operations of one key are linearizable when misses do not identify the delete that they
+// saw. Every put writes a unique value, so a put and its reads form a block that no other operation can
+// interrupt. An operation's deadline is its return time. No search is needed, because the order can be built
+// greedily:
 //
-// 1. A read that found nothing goes first whenever the key is empty.
-// 2. Otherwise a write has to follow, so a block that can go next does: it cannot affect what comes after that write.
-// 3. Otherwise the delete with the earliest deadline goes next. A delete with an unknown outcome has no deadline, so it is
-//    the last resort.
+// 1. If the key is empty, place a miss next.
+// 2. Otherwise place any block that can go next. A write must come next anyway, so this is always safe.
+// 3. Otherwise place the delete with the earliest deadline.
+//
+// A delete with an unknown outcome has no deadline, so it is used only as a last resort.
 import { isEarlierValue, isNothing, type KeyOperations, kindDelete, kindPut } from './history.js';
 
-/** A block, a delete, or a read that found nothing. */
+/** One unit of the order: a block (a put and its reads), a delete, or a miss. */
 interface Item {
   readonly kind: 'block' | 'delete' | 'miss';
-  /** The latest call of its operations. In a block this can be later than `returnUs`. */
+  /** The latest call time among the item's operations. In a block this can be later than `returnUs`. */
   callUs: number;
   /** The index of the operation with that call. */
   lastAt: number;
-  /** The earliest return of its operations: its deadline. */
+  /** The item's deadline, which is the earliest return time among its operations. */
   returnUs: number;
   isPlaced: boolean;
   /** Neighbors among the unplaced items, ordered by deadline. */
@@ -24,8 +26,9 @@ interface Item {
 }
 
 /**
- * Returns the index of the operation at which no order can continue, or undefined if the history is linearizable. It must
- * have no phantoms: each read value was written no later than the read, or is the initial value.
+ * Returns the index of the first operation that cannot be placed in any valid order, or undefined if the
+ * history is linearizable. The history must have no phantom reads: each value that was read must be the
+ * initial value or be written no later than the read.
  */
 export function firstUnplaceable(operations: KeyOperations): number | undefined {
   const { items, initial, unknownDeletesUs } = itemsOf(operations);
@@ -41,7 +44,8 @@ export function firstUnplaceable(operations: KeyOperations): number | undefined 
       const item = byCall[called]!;
       if (!item.isPlaced) ready[item.kind].push(item);
     }
-    // A block that spans its own deadline can still go next if it ends before every other deadline.
+    // A block whose last call comes after its deadline is not in `ready` yet. It can still go next if that
+    // call is no later than every other item's deadline.
     const firstFits = first.kind === 'block' && first.callUs <= (first.next?.returnUs ?? Infinity);
     const item: Item | undefined =
       (isEmpty ? ready.miss.pop() : undefined) ??
@@ -89,7 +93,10 @@ function itemsOf({ count, kind, value, callUs, returnUs }: KeyOperations) {
   return { items, initial, unknownDeletesUs };
 }
 
-/** The list holds only concurrent deletes, so it is no longer than the number of workers. */
+/**
+ * Removes and returns the delete with the earliest deadline. A linear scan is enough, because the list holds
+ * only concurrent deletes, at most one per worker.
+ */
 function takeMostUrgent(deletes: Item[]): Item | undefined {
   let best = 0;
   for (let i = 1; i < deletes.length; i++) if (deletes[i]!.returnUs < deletes[best]!.returnUs) best = i;

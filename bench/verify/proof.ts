@@ -1,4 +1,5 @@
-// Turns the few operations that show a violation into the record and the sentence that reports print.
+// Builds the proof of a violation for reports: the few operations that demonstrate the violation, and a
+// sentence that describes it.
 import type { Proof } from '../../results/schema.js';
 import {
   type HistoryOperation,
@@ -12,10 +13,16 @@ import {
 /** A proof without the kind and the key of its violation. */
 export type ProofBody = Pick<Proof, 'sentence' | 'operations'>;
 
-/** When no small set of operations proves a violation, this many operations before it are shown. */
+/**
+ * If no small set of operations proves a violation, the proof shows this many operations that precede the
+ * violation.
+ */
 const contextMax = 7;
 
-/** Builds proofs for the key that is in `operations`. All arguments are indices into it; -1 means none. */
+/**
+ * Builds proofs for the key that is loaded in `operations`. Methods take operations as indices into that
+ * list, where -1 means none.
+ */
 export class Prover {
   readonly #operations: KeyOperations;
   readonly #auditor: number;
@@ -34,8 +41,8 @@ export class Prover {
   }
 
   /**
-   * Shows a read of a value that nobody had written, along with the write if it came later. `initialRead` showed what
-   * the key held before the run.
+   * Shows a read of a value that nobody had written, along with the write if it came later. `initialRead` is
+   * the read that showed what the key held before the run.
    */
   phantom(read: number, write: number, initialRead: number): ProofBody {
     const { callUs, returnUs } = this.#operations;
@@ -44,7 +51,7 @@ export class Prover {
     return this.#proof(read, `${gap} before it was written`, [write]);
   }
 
-  /** Shows a read that no order explains, after the operations that led up to it. */
+  /** Shows a read that no valid order explains, together with the operations that preceded it. */
   unexplained(at: number, reason: string): ProofBody {
     const before = Array.from({ length: contextMax }, (_, i) => at - 1 - i);
     return this.#proof(at, reason, before);
@@ -80,7 +87,10 @@ export class Prover {
   }
 }
 
-/** A damaged value proves itself, so the read is the only operation. `what` describes the damage. */
+/**
+ * Builds the proof for a corrupt value, which needs no operation other than the read. `what` describes the
+ * corruption.
+ */
 export function corruptReadProof(
   { worker, callUs, returnUs }: HistoryOperation,
   what: string,

@@ -1,10 +1,13 @@
-// Searches for a linearization of one register's history (Wing and Gong, 1993, with Lowe's memoization, 2017). The problem
-// is NP-complete, so the search has a limit on its effort. Four rules keep it small, and none of them loses a solution:
+// Searches for a linearization of one register's history (Wing and Gong, 1993, with Lowe's memoization,
+// 2017). The problem is NP-complete, so the number of search steps is limited.
 //
-// 1. A read that matches the register goes next, since it cannot affect any other operation.
+// An operation's deadline is its return time. An operation is "open" if it may be placed next in the order,
+// and "unknown" if its outcome is unknown. Four rules prune the search without losing any solution:
+//
+// 1. A read of the register's current value goes next, since it cannot affect any other operation.
 // 2. Among open operations with the same effect, only the one with the earliest deadline is tried.
-// 3. An operation with an unknown outcome is used only directly before one that needs its value.
-// 4. A state is skipped if it has been reached before with a subset of the unknown operations.
+// 3. An unknown operation is placed only directly before an operation that needs its value.
+// 4. A state is skipped if it was reached before using a subset of the same unknown operations.
 
 /** A read, write or compare-and-set. Values are compared with `===`, and the register starts as `undefined`. */
 export interface RegisterOperation<Value = string | undefined> {
@@ -24,14 +27,20 @@ export type Linearizability<Value = string | undefined> =
   /** No order includes `operation` along with all operations that returned before it. */
   | { readonly verdict: 'invalid'; readonly operation: RegisterOperation<Value> };
 
-/** A step is roughly one operation examined or 8 bytes kept, so this takes seconds and a few hundred MB. */
+/**
+ * The default step limit. A step is roughly one operation examined or 8 bytes stored, so a search that
+ * reaches the limit takes seconds and a few hundred MB.
+ */
 export const searchStepsMax = 50_000_000;
 const stepsPerState = 30;
 
-/** The precondition of a write. */
+/** The `from` value of a write, which can take effect whatever the register holds. */
 const anyValue = -1;
 
-/** Values are numbered, and 0 is the initial value. A read changes a value to itself. */
+/**
+ * How an operation changes the register. Values are numbered, and 0 is the initial value. For a read, `from`
+ * equals `to`.
+ */
 interface Effect {
   readonly from: number;
   readonly to: number;
@@ -102,7 +111,7 @@ class Search<Value> {
     return group;
   }
 
-  /** Searches depth first. The stack is explicit because a path is as long as the history. */
+  /** Searches depth first. It is iterative, because recursion would overflow the stack on a long history. */
   run(stepsMax: number): Linearizability<Value> {
     const first = this.#settled({ value: 0, open: [], called: 0, used: new Int32Array(this.#groups.size) });
     if (first.open.length === 0) return { verdict: 'valid' };
@@ -123,7 +132,10 @@ class Search<Value> {
     return { verdict: 'invalid', operation: furthest };
   }
 
-  /** Lists the moves with the most promising one last. `mayWrite` is false while an unknown write is unobserved. */
+  /**
+   * Lists the possible next operations, with the most promising one last. `mayWrite` is false directly after
+   * an unknown operation whose value nothing has observed yet, so that no write replaces that value.
+   */
   #movesFrom({ value, open, used }: State<Value>, mayWrite: boolean): Move<Value>[] {
     const moves: Move<Value>[] = [];
     const written = new Set<number>();
@@ -156,7 +168,10 @@ class Search<Value> {
     return this.#settled({ value: move.to, open, called, used: more });
   }
 
-  /** Places the reads that match the value, and opens every operation that was called by the earliest deadline. */
+  /**
+   * Places the reads of the current value, and adds to `open` every operation that was called no later than
+   * the earliest deadline.
+   */
   #settled({ value, open: before, called, used }: State<Value>): State<Value> {
     const isPending = ({ from, to }: Effect): boolean => from !== value || to !== value;
     const open = before.filter(isPending);

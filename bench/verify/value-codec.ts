@@ -34,10 +34,13 @@ export function runNumber(startEpochMs: number): number {
   return Math.floor(startEpochMs * 1000) % 2 ** 48;
 }
 
-/** Lets several loads write values of one run, such as a preload and the measured load, without reusing an id. */
+/**
+ * Lets several loads, such as a preload and the measured load, write values for the same run without reusing
+ * a value id.
+ */
 export interface ValueScope {
   run: number;
-  /** Each worker numbers its writes from the number after this one. */
+  /** Each worker's first write has the sequence number `firstSequence + 1`. */
   firstSequence: number;
 }
 
@@ -49,7 +52,10 @@ export class ValueCodec {
   readonly #pool: Buffer;
   readonly #checksum: Checksum;
 
-  /** The pool must not be empty, and must be the same for all readers and writers. */
+  /**
+   * `pool` holds the bytes from which value bodies are taken. It must not be empty, and must be the same for
+   * all readers and writers.
+   */
   constructor(pool: Buffer, checksum: Checksum) {
     this.#pool = pool;
     this.#checksum = checksum;
@@ -77,7 +83,10 @@ export class ValueCodec {
     for (let to = at + headerBytes; to < end; from = 0) to += pool.copy(target, to, from, from + end - to);
   }
 
-  /** Decodes the header of `source[start..end)` into the fields, and returns the first problem with it. */
+  /**
+   * Decodes the header of `source[start..end)` into `writer`, `sequence` and `run`. Returns the first defect
+   * found, if any.
+   */
   decode(source: Buffer, start: number, end: number, keyHash: number): ValueDefect | undefined {
     if (end - start < 5 || source.readUInt32BE(start) !== magic || source[start + 4] !== format)
       return 'foreign';
@@ -92,7 +101,10 @@ export class ValueCodec {
     return undefined;
   }
 
-  /** Whether the body matches the last decoded header. Only for values from this run's pool. */
+  /**
+   * Whether the body matches the last decoded header. The result is meaningful only for values written with
+   * this run's pool.
+   */
   isBodyIntact(source: Buffer, start: number, end: number): boolean {
     const pool = this.#pool;
     let from = this.#bodyAt(this.writer, this.sequence);

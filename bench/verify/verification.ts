@@ -27,7 +27,7 @@ export type ViolationKind = (typeof violationKinds)[number];
 export interface Violation {
   readonly kind: ViolationKind;
   readonly key: number;
-  /** When it was seen, in seconds since the start of the run. */
+  /** When the violation was seen, in seconds since the start of the run. */
   readonly atSeconds: number;
   readonly detail: string;
 }
@@ -52,7 +52,7 @@ export interface CheckedHistory {
   readonly sampledOneIn: number;
   readonly evidence: Omit<NonNullable<Verification['evidence']>, 'collidingKeys'>;
   readonly counts: Readonly<Record<ViolationKind, number>>;
-  /** The first violations of each kind, and later ones up to one per tenth of a second. */
+  /** The first violations of each kind, followed by at most one per 100 ms. */
   readonly examples: readonly Violation[];
   readonly proofs: readonly ProvenViolation[];
   readonly staleness: Staleness;
@@ -108,7 +108,9 @@ export function violationsOf(
 const firstMax = 20;
 const perTenthMax = 1000;
 
-/** Counts all violations, and keeps a sample that lets charts mark every period that had some. */
+/**
+ * Counts all violations, and keeps a sample that lets charts mark every period in which violations occurred.
+ */
 export class ViolationList {
   readonly counts: Record<ViolationKind, number>;
   readonly #kept: Violation[] = [];

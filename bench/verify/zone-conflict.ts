@@ -10,12 +10,16 @@ interface ZoneConflict {
 }
 
 /**
- * Two values of which neither can come first; undefined if the key's history is linearizable. No search is needed, as
- * no value is written twice (Gibbons and Korach, Testing Shared Memories, 1997). The operations on one value must
- * take effect together. Let f be the first return among them, and s the last call. If f < s, the time from f to s
- * belongs to this value alone (a forward zone); otherwise any time from s to f suits all of them (a backward zone).
- * The history is linearizable if no read comes before its write, no two forward zones overlap, and no backward zone
- * is within a forward one. O(n log n); equal times count as concurrent.
+ * Returns two values that cannot be put in either order, or undefined if the key's history is linearizable.
+ * No search is needed, because no value is written twice (Gibbons and Korach, Testing Shared Memories, 1997).
+ *
+ * The write of a value and its reads must be adjacent in the order. Let f be the earliest return and s the
+ * latest call among these operations. If f < s, the key must hold this value for the whole time from f to s
+ * (a forward zone). Otherwise, all of the operations can take effect at any one moment between s and f (a
+ * backward zone).
+ *
+ * The history is linearizable if no read comes before its write, no two forward zones overlap, and no
+ * backward zone lies inside a forward zone. The check takes O(n log n) time. Equal times count as concurrent.
  */
 export function zoneConflict(writes: KeyWrites): ZoneConflict | undefined {
   const { first, last, count } = writes;
@@ -36,7 +40,10 @@ export function zoneConflict(writes: KeyWrites): ZoneConflict | undefined {
   return undefined;
 }
 
-/** The last forward zone that begins before a time. Zones are disjoint here, so no other can contain it. */
+/**
+ * Returns the last forward zone that begins before `time`. The forward zones do not overlap at this point, so
+ * no other zone can contain `time`.
+ */
 function lastBefore(forward: readonly number[], first: Float64Array, time: number): number | undefined {
   let [low, high] = [0, forward.length];
   while (low < high) {
