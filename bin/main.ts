@@ -45,7 +45,8 @@ const parser = yargs(words.includes('--help-all') ? ['--help', ...words] : words
   .demandCommand(1, 'No command given.')
   .strict()
   .recommendCommands()
-  // Dashed names must stay next to their camel-case forms, because yargs checks `choices` only under the dashed name.
+  // Dashed flag names must be kept in addition to their camel-case forms, because yargs checks `choices` only
+  // under the dashed name.
   .parserConfiguration({ 'strip-aliased': true })
   .updateStrings({
     'Did you mean %s?': 'Unknown command; did you mean %s?',
@@ -103,14 +104,14 @@ function withGroupHeadings(help: string): string {
 }
 
 function ownVersion(): string {
-  // A self-reference by package name works from both the sources and dist/.
+  // Importing rkv by its package name works from both the sources and dist/.
   const { version } = createRequire(import.meta.url)('rkv/package.json') as { version: string };
   return version;
 }
 
 /**
- * Exits once the output is flushed, even if a user's driver or configuration left a client or timer open when it was
- * imported. Their own cleanup gets `lingerMs` to finish.
+ * Exits once the output is flushed, even if a user's driver or configuration left a client or timer open when
+ * it was imported. Such modules get `lingerMs` to finish their cleanup.
  */
 async function exitWhenPrinted(): Promise<void> {
   for (const stream of [process.stdout, process.stderr])

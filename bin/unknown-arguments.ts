@@ -44,7 +44,10 @@ export function describeUnknown(message: string, written: readonly string[], hel
   return [...new Set(lines)].join('\n');
 }
 
-/** Other tools accept a URL or a configuration file as a positional argument. */
+/**
+ * Suggests `--endpoint` or `--config` for a positional URL or configuration file, which other tools accept
+ * without a flag.
+ */
 function flagHint(argument: string, known: readonly string[]): string {
   const isFile = /\.(?:[cm]?[jt]s|json|ya?ml|config)$/.test(argument);
   const flag = argument.includes('://') ? 'endpoint' : isFile ? 'config' : '';

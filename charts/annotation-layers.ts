@@ -1,5 +1,5 @@
 // Marks events on a plot: a shaded band for each fault and for the warm-up, and a mark for each violation in
-// a verified run. Labels and marks are in lanes above the plot, so they never cover data.
+// a verified run. Labels and marks are placed in rows above the plot, called lanes, so they never cover data.
 import type { Annotation, Results } from '../results/schema.js';
 import type { ViolationRow } from '../results/tables.js';
 import { type TimeAxis, timeEncoding } from './axes.js';
@@ -34,7 +34,7 @@ export function annotationBands(annotations: readonly Annotation[], axis: TimeAx
       encoding: { x: timeEncoding(axis, 'fromSeconds'), x2: { field: 'toSeconds' }, color },
     },
     {
-      // The edge line keeps a band visible even if it is narrower than a pixel.
+      // A line at the start of the band keeps the band visible even if it is narrower than a pixel.
       data: { values },
       mark: { type: 'rule', opacity: 0.55, strokeWidth: 1 },
       encoding: { x: timeEncoding(axis, 'fromSeconds'), color },
@@ -42,7 +42,10 @@ export function annotationBands(annotations: readonly Annotation[], axis: TimeAx
   ];
 }
 
-/** Returns the labels of the bands. The first `abovePx` above the plot are reserved for another lane. */
+/**
+ * Returns the labels of the bands. The `abovePx` pixels directly above the plot are reserved for another
+ * lane.
+ */
 export function annotationLabels(
   annotations: readonly Annotation[],
   axis: TimeAxis,
@@ -93,7 +96,7 @@ function visible(annotations: readonly Annotation[], axis: TimeAxis): Annotation
   return annotations.filter(({ fromSeconds, toSeconds }) => fromSeconds <= axis.endSeconds && toSeconds >= 0);
 }
 
-/** Labels that would need more lanes than this share the last lane. */
+/** The maximum number of lanes. Labels that do not fit share the last lane. */
 const lanesMax = 8;
 /** A label and its position. Lane 0 is closest to the plot. */
 interface PlacedLabel {
@@ -106,8 +109,8 @@ interface PlacedLabel {
 }
 
 /**
- * Puts the latest label in the lowest lane, so that the line from a label down to its band passes to the left
- * of all labels below it.
+ * Puts the label of the latest event in the lowest lane, so that the line from a label down to its band
+ * passes to the left of all lower labels.
  */
 function placeLabels(annotations: readonly Annotation[], axis: TimeAxis): PlacedLabel[] {
   const laneStartsPx: number[] = [];
@@ -195,7 +198,10 @@ export function violationRules(violations: readonly ViolationRow[], time: TimeAx
   ];
 }
 
-/** Returns at most one mark per pixel. Violations from the final audit are placed at the end of the run. */
+/**
+ * Returns at most one mark per pixel. Violations found by the final reads after the run are placed at the end
+ * of the run.
+ */
 function marks(violations: readonly ViolationRow[], time: TimeAxis): { seconds: number }[] {
   const columns = new Map<number, number>();
   for (const { seconds } of violations) {

@@ -24,7 +24,10 @@ interface LatencyTick {
  */
 export const belowResolutionUs = 0.5;
 
-/** On an axis with this many decades, only powers of ten are labelled, with minor lines at 2 and 5. */
+/**
+ * On an axis that spans at least this many decades, only powers of ten are labelled, with minor lines at 2
+ * and 5.
+ */
 const longDecades = 3;
 const crowdedDecades = 3.5;
 
@@ -141,7 +144,7 @@ export interface CountAxis {
 
 interface CountTick {
   value: number;
-  /** It has thousands separators up to six digits, and an SI suffix beyond that. */
+  /** The label uses thousands separators for up to six digits, and an SI suffix for larger numbers. */
   label: string;
 }
 
@@ -191,12 +194,13 @@ export interface TimeAxis {
   /** The axis runs from the start of the run to this time. */
   endSeconds: number;
   widthPx: number;
-  /** It is false if a panel further down shows the title. */
+  /** False if a panel further down shows the axis title. */
   hasTitle: boolean;
 }
 
 /**
- * Returns the end of the last window, or the start of a later annotation. It returns 1 if there is neither.
+ * Returns the time at which the axis ends: the end of the last window, or the start of the last annotation if
+ * that is later. Returns 1 if there are no windows or annotations.
  */
 export function timeEnd(elapsedSeconds: Iterable<number>, annotations: readonly Annotation[]): number {
   let end = 0;

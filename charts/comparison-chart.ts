@@ -1,5 +1,6 @@
-// Draws each effect of a comparison as a ratio to the baseline, with its confidence interval and the run-to-run noise. The
-// axis is logarithmic, so twice and half are equally far from 1. Colours show the conclusion, not the direction.
+// Draws each effect of a comparison as a ratio to the baseline, with its confidence interval and the
+// run-to-run noise. The axis is logarithmic, so the ratios 2 and 0.5 are equally far from 1. Colours show
+// whether a result is better or worse, not whether the value rose or fell.
 import type { TopLevelSpec } from 'vega-lite';
 import {
   type ComparisonRecord,
@@ -92,14 +93,18 @@ function effectsOf({ sides, noise }: ComparisonRecord): Effect[] {
   );
 }
 
-/** Converts a relative change to the logarithm of its ratio, limited to the range that is worth drawing. */
+/**
+ * Converts a relative change to the logarithm of its ratio. The ratio is clamped between `1 / ratioShownMax`
+ * and `ratioShownMax`.
+ */
 function logRatio(change: number): number {
   return Math.log(Math.min(Math.max(1 + change, 1 / ratioShownMax), ratioShownMax));
 }
 
 function plot(rows: readonly Effect[], area: FrameArea): FramedPlot {
   const changes = rows.flatMap(({ effect, low, high, noise }) => [effect, low, high, noise, inverse(noise)]);
-  // Unbounded intervals, and error rates that may fall to zero, run to the edge without stretching the axis.
+  // Unbounded intervals, and error rates that may fall to zero, are drawn to the edge of the plot and do not
+  // affect the axis range.
   const ends = [0, ...changes.filter((change) => Number.isFinite(change) && change > -1).map(logRatio)];
   const [least, most] = [Math.min(...ends), Math.max(...ends)];
   const padding = Math.max((most - least) * 0.08, 0.005);
@@ -113,7 +118,7 @@ function plot(rows: readonly Effect[], area: FrameArea): FramedPlot {
     return ((within - domain[0]) / (domain[1] - domain[0])) * area.widthPx;
   };
   const grid: ChartLayer = {
-    // This layer carries the axis, so it is drawn even without any rows.
+    // This layer defines the axis, so it is drawn even if there are no rows.
     data: { values: [{ logRatio: 0 }] },
     mark: { type: 'rule', color: inkColors.text, strokeWidth: 1.2 },
     encoding: { x },

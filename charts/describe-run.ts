@@ -4,7 +4,7 @@ import type { Results } from '../results/schema.js';
 
 export interface RunDescription {
   line: string;
-  /** It is null if the verdict is VALID and no required check failed or was inconclusive. */
+  /** Null if the verdict is VALID and no required check failed or was inconclusive. */
   warning: { verdict: string; reasons: string } | null;
 }
 

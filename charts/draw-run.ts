@@ -123,7 +123,8 @@ async function drawRunWith(painter: Painter, directory: string, options: DrawRun
     png.catch(() => {});
     if (unwritten.push({ name, png }) > chartsAhead) await writeNext();
   }
-  // The report is built while the last charts are rasterized. They are written even if the report fails.
+  // The report is built while the last charts are rasterized. The charts are written even if the report
+  // fails.
   const report = reportOf(directory, run, windows, figures);
   report.catch(() => {});
   while (unwritten.length > 0) await writeNext();
@@ -181,8 +182,8 @@ interface NamedChart {
 }
 
 /**
- * Yields one chart at a time, because the specs of a long run are large. The summary is the slowest to
- * rasterize, so it comes first and overlaps with the layout of the others.
+ * Yields one chart at a time, because the specs of a long run are large. The summary chart is the slowest to
+ * rasterize, so it comes first and is rasterized while the other charts are laid out.
  */
 function* chartsOf(
   run: RunTables,
@@ -303,8 +304,8 @@ interface ComparedRun {
 }
 
 /**
- * Returns the user's label. If the label is just the folder, it uses the run's name instead, prefixed with
- * the start time when several runs share that name.
+ * Returns the user's label. If the label is only the folder name, returns the run's name instead, prefixed
+ * with the start time when several runs share that name.
  */
 function legendLabel({ directory, label, run }: ComparedRun, all: readonly ComparedRun[]): string {
   const own = run.results?.run;

@@ -1,5 +1,5 @@
-// Labels each line at its right end instead of using a legend. A label is a short bar in the line's colour
-// and its name.
+// Labels each line at its right end instead of using a legend. A label consists of a short bar in the line's
+// colour, followed by the line's name.
 import type { ChartLayer } from './chart-layer.js';
 import { inkColors } from './theme.js';
 

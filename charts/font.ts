@@ -1,5 +1,5 @@
-// The chart font, and text measuring and truncation with it. The font comes from an npm package, so charts
-// look the same on a machine without fonts.
+// Provides the chart font, and measures and truncates text in that font. The font comes from an npm package,
+// so charts look the same on a machine without fonts.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

@@ -1,5 +1,5 @@
 // Draws a heat map of one operation's latencies over time. A darker cell holds more operations. Unlike
-// percentiles, it shows how many operations were slow, and whether the distribution is bimodal.
+// percentiles, a heat map shows how many operations were slow, and whether the distribution is bimodal.
 import type { TopLevelSpec } from 'vega-lite';
 import type { HistogramWindow } from '../results/histogram-windows.js';
 import { stepsPerDecade, stepUs } from '../results/latency-steps.js';

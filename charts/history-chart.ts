@@ -1,5 +1,6 @@
-// Draws one metric over all runs of a name: a point for each run, and the median between significant changes. Runs are evenly
-// spaced in chronological order, so a month without runs leaves no gap.
+// Draws one metric across all runs with the same name: a point for each run, and the median of each period
+// between significant changes. Runs are evenly spaced in chronological order, so a month without runs leaves
+// no gap.
 import type { TopLevelSpec } from 'vega-lite';
 import { formatChange } from '../results/findings.js';
 import { counted } from '../results/format.js';
@@ -15,7 +16,7 @@ export interface ChartedHistory {
   /** The unit of the values. A share is between 0 and 1. */
   unit: 'ops/s' | 'share' | 'ms' | 'us/op' | 'bytes' | 'bytes/s';
   confidence: number;
-  /** With fewer runs, no change can be detected. */
+  /** The minimum number of runs needed to detect a change. */
   runsNeeded?: number;
   /** Sorted oldest first. */
   runs: readonly { startedAt: string; value: number; verdict: string }[];
@@ -101,7 +102,10 @@ function unitFor(unit: ChartedHistory['unit'], most: number): { factor: number; 
   return most < 1000 ? { factor: 1, title: 'Milliseconds' } : { factor: 0.001, title: 'Seconds' };
 }
 
-/** Leaves half a run of padding on each side, and labels as many dates as fit. */
+/**
+ * Returns the horizontal axis. It has half the distance between two runs as padding on each side, and labels
+ * as many dates as fit.
+ */
 function runEncoding(runs: ChartedHistory['runs'], widthPx: number): PositionEncoding {
   const step = Math.max(1, Math.ceil(runs.length / Math.max(1, Math.floor(widthPx / datePx))));
   const ticks = runs.flatMap(({ startedAt }, run) =>
@@ -116,7 +120,7 @@ function runEncoding(runs: ChartedHistory['runs'], widthPx: number): PositionEnc
   };
 }
 
-/** Draws a line at each change, with its size above the plot if the label fits. */
+/** Draws a line at each change, and a label with the size of the change above the plot if the label fits. */
 function changeLayers(
   changes: ChartedHistory['changes'],
   x: PositionEncoding,

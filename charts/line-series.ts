@@ -11,8 +11,8 @@ interface WindowRow {
 }
 
 /**
- * Returns one sample per row, at the middle of its window, so that it lines up with the fault that caused it.
- * Missing rows, as in an edited file, become a gap.
+ * Returns one sample per row, placed at the middle of its window, so that a spike lines up with the fault
+ * that caused it. Missing rows, as in an edited file, become a gap.
  */
 export function windowSamples<Row extends WindowRow>(
   rows: readonly Row[],
@@ -136,12 +136,12 @@ export function seriesLayers(points: readonly SeriesPoint[], { x, y, color }: Se
   ];
 }
 
-/** An error line lower than this would be indistinguishable from the axis. */
+/** An error line that is less than this many pixels above the time axis is hard to tell from the axis. */
 const errorMarkPx = 16;
 
 /**
- * Draws a red tick on the time axis for each window with errors, at most one per pixel. Without it, three
- * failures among a million operations would be invisible.
+ * Draws a red tick on the time axis for each window with errors, at most one per pixel. Without the ticks,
+ * three failures among a million operations would be invisible.
  */
 export function errorMarks(errors: readonly Sample[], time: TimeAxis, heightPx: number): ChartLayer[] {
   const columns = new Map<number, { seconds: number }>();

@@ -38,7 +38,9 @@ import {
 export interface OperationSubject {
   operation: string;
   rows: readonly LatencyRow[];
-  /** The source records no failures, so the chart must not suggest that there were none. */
+  /**
+   * True if the source file does not record failures. The chart must then not suggest that there were none.
+   */
   successesOnly?: boolean;
   /** The service times of an open-loop run. `rows` holds its response times. */
   service?: readonly LatencyRow[];
@@ -46,7 +48,7 @@ export interface OperationSubject {
   offered?: readonly Sample[];
   /** The violations of a verified run, for all operations. */
   violations?: readonly ViolationRow[];
-  /** It is null for a run without results.json. */
+  /** Null for a run without results.json. */
   results: Results | null;
 }
 
@@ -108,8 +110,8 @@ export function latencyChart(subject: OperationSubject): TopLevelSpec {
 }
 
 /**
- * This is the p99 that a tool with coordinated omission would report. Where it is below the real p99,
- * operations waited to start.
+ * The p99 service time, which is what a tool with coordinated omission would report. Where it is below the
+ * p99 response time, operations waited before they started.
  */
 const serviceSeries = { name: 'service 99', field: 'p99Us', color: serviceColor } as const;
 
@@ -149,9 +151,9 @@ export function latencyUs(row: LatencyRow, field: LatencyField): number | null {
 }
 
 /**
- * Draws successful units and failed operations per second, on a linear axis from zero. An open-loop run also
- * shows the offered rate, so a gap between the two lines means that the store fell behind. A window without
- * samples is drawn as zero.
+ * Draws successful and failed operations per second, on a linear axis from zero. Successes are counted in the
+ * units of the `n` column. An open-loop run also shows the offered rate, so a gap between the offered and
+ * successful rates means that the store fell behind. A window without samples is drawn as zero.
  */
 export function throughputChart(subject: OperationSubject): TopLevelSpec {
   return operationChart(subject, 'throughput', (area) => plotThroughput(subject, area));

@@ -1,5 +1,6 @@
-// Exits `rkv test` after the last test, even if a module left a timer or socket open. It tracks the tests as
-// a silent reporter. Node's --test-force-exit is not an option, because it would exit between two test files.
+// Exits `rkv test` after the last test, even if a module left a timer or socket open. This module follows the
+// tests by acting as a reporter that prints nothing. Node's --test-force-exit is not an option, because it
+// would exit between two test files.
 
 interface TestEvent {
   type: string;
@@ -9,8 +10,8 @@ interface TestEvent {
 /** How long an idle process gets to exit by itself and to flush its report. */
 const graceMs = 500;
 /**
- * The reporter starts shortly after the first test is defined. The process is assumed to have no tests only
- * after this many ticks.
+ * How many intervals of `graceMs` to wait before assuming that there are no tests. The wait is needed because
+ * Node.js starts the reporter shortly after the first test is defined.
  */
 const startTicks = 10;
 
