@@ -216,7 +216,7 @@ export async function startDynalite(): Promise<TestStore> {
     AWS_SECRET_ACCESS_KEY: 'test',
     AWS_EC2_METADATA_DISABLED: 'true',
   });
-  const name = 'dynalite'; // const name = 'dynalite'; // The package has no type declarations.
+  const name = 'dynalite'; // The package has no type declarations.
   const { default: dynalite } = (await import(name)) as { default: (options: object) => Server };
   const server = dynalite({ createTableMs: 0 }).listen(0, '127.0.0.1');
   // By default the server closes an idle connection after 5 s, which can race with a test's next request.

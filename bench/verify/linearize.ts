@@ -3,7 +3,7 @@
 // interrupt. An operation's deadline is its return time. No search is needed, because the order can be built
 // greedily:
 //
-// 1. If the key is empty, place a miss next.
+// 1. If the key is empty and a miss can go next, place the miss.
 // 2. Otherwise place any block that can go next. A write must come next anyway, so this is always safe.
 // 3. Otherwise place the delete with the earliest deadline.
 //
