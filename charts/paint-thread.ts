@@ -3,6 +3,6 @@ import { on } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 import { svgToPng } from './paint.js';
 
-// Importing resvg now overlaps with the layout of the first chart on the main thread.
+// Import resvg early, so that it loads while the main thread lays out the first chart.
 await import('@resvg/resvg-js');
 for await (const [svg] of on(parentPort!, 'message')) parentPort!.postMessage(await svgToPng(svg));

@@ -1,6 +1,6 @@
-// Draws one operation's latency by percentile over the whole run, like an HdrHistogram plot. Each step to the
-// right adds a nine, so the tail gets as much room as the middle. Response and service times diverge where
-// operations waited to start.
+// Draws one operation's latency by percentile over the whole run, like an HdrHistogram plot. The axis ticks
+// (90%, 99%, 99.9% and so on) are evenly spaced, so the tail gets as much room as the middle. Response and
+// service times diverge where operations waited to start.
 import type { TopLevelSpec } from 'vega-lite';
 import type { Results } from '../results/schema.js';
 import type { PercentileRow } from '../results/tables.js';
@@ -13,12 +13,15 @@ import { latencySeries, serviceColor } from './theme.js';
 
 interface PercentileSubject {
   operation: string;
-  /** It holds only the rows of this operation. */
+  /** Only the rows of the operation to draw. */
   percentiles: readonly PercentileRow[];
   results: Results | null;
 }
 
-/** A curve of latency against `oneIn`, where one in that many samples is slower. */
+/**
+ * A curve of latency by percentile. `oneIn` encodes the percentile: 100 means that 1 in 100 samples is slower
+ * (p99).
+ */
 interface PercentileCurve {
   name: string;
   color: string;
@@ -37,7 +40,7 @@ export function percentileChart({ operation, percentiles, results }: PercentileS
   return framedChart(frame, (area) => plotPercentiles(curves, area));
 }
 
-/** Converts the rows of one curve to points. The maximum of N samples is drawn at one in N. */
+/** Converts the rows of one curve to points. The maximum of N samples is placed at `oneIn` = N. */
 export function percentilePoints(rows: readonly PercentileRow[]): PercentileCurve['points'] {
   return rows.map(({ percentile, us, count }) => ({
     oneIn: percentile >= 100 ? Math.max(1, count) : 1 / (1 - percentile / 100),
@@ -76,7 +79,7 @@ export function plotPercentiles(curves: readonly PercentileCurve[], area: FrameA
   };
 }
 
-/** Returns the percentile axis, from 0 up to one in `most`. */
+/** Returns the percentile axis. It runs from p0 to the percentile that 1 in `most` samples exceeds. */
 function percentileEncoding(most: number): PositionEncoding {
   const ticks = [{ value: 1, label: '0' }];
   for (let digits = 1; 10 ** digits <= most; digits++)

@@ -1,6 +1,6 @@
 // Overlays several runs, aligned at their start: total throughput, then each operation's p99 over time and
-// its percentile curve. Each run keeps one colour throughout. It replaces basho_bench's compare.r, which
-// handles only two runs. Use `rkv bench compare` to test whether a difference is significant.
+// its percentile curve. Each run keeps one colour throughout. This chart replaces basho_bench's compare.r,
+// which handles only two runs. Use `rkv bench compare` to test whether a difference is significant.
 import type { TopLevelSpec } from 'vega-lite';
 import type { RunTables } from '../results/read-run.js';
 import {
@@ -157,7 +157,7 @@ function operationPanel(
         height: size.panelHeightPx,
         layer: [
           ...seriesLayers(points, { x: timeEncoding(time), y, color: colorsOf(lines) }),
-          // Without a percentile plot to carry the run labels, they go here.
+          // The run labels normally go on the percentile plot. If that plot is empty, they go on this one.
           ...(spectrum.isEmpty ? endLabelLayers(endsOf(lines, place), time.widthPx, size.panelHeightPx) : []),
           textLayer({
             text: fitText(operation, plotWidthPx, { sizePx: 14, face: 'bold' }),

@@ -21,7 +21,7 @@ type RateAxis = [least: number, most: number];
 
 const lanePx = 18;
 const crossShape = 'M-1,-1L1,1M1,-1L-1,1';
-/** The colours for SLO metrics other than p50 and p99, which are always drawn. */
+/** The colours for additional SLO metrics. p50 and p99 are always drawn, and have their own colours. */
 const levelColors = [latencySeries.p999.color, latencySeries.p95.color, latencySeries.max.color];
 
 export function searchChart(search: SearchRecord): TopLevelSpec {

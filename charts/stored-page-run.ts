@@ -60,7 +60,7 @@ function windowsOf({ summary, operations, schedule }: RunTables): PageWindow[] {
   });
 }
 
-/** A killed run may lack the last row of a file. */
+/** `row` may be undefined, because a run that was killed may not have written the last row of a file. */
 function operationOf(row: LatencyRow | undefined): PageWindow['operations'][number] {
   const { n: ok = 0, errors: failed = 0 } = row ?? {};
   if (row === undefined || ok === 0) return { ok, failed, p50: null, p99: null, max: null };

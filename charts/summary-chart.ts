@@ -189,8 +189,8 @@ interface LatencyPanel {
 const sharedAxisMax = 4;
 
 /**
- * Draws one column per operation. The columns share a vertical axis unless a slow operation would flatten the
- * others. In that case each gets its own axis, and the title says so.
+ * Draws one column per operation. The columns share a vertical axis, unless a slow operation would flatten
+ * the lines of the faster ones. In that case each column gets its own axis, and the title says so.
  */
 function latencyPanel(
   operations: readonly OperationTable[],
@@ -258,8 +258,8 @@ function plotLayers(lines: readonly Line[], time: TimeAxis, y: PositionEncoding)
 }
 
 /**
- * Labels the lines next to the last column. Lines that have no data there are listed from the top, because
- * the labels also serve as the legend for the other columns.
+ * Labels the lines next to the last column. A line without data in that column still gets a label, placed at
+ * the top, because the labels also serve as the legend for the other columns.
  */
 function namesOf(lines: readonly Line[], axis: CountAxis, widthPx: number): ChartLayer[] {
   const heightPx = summarySize.panelHeightPx;

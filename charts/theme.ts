@@ -43,8 +43,9 @@ export const runColors = [
 ] as const;
 
 /**
- * The heat map scale, from low to high counts. Each colour is darker than the last, so the order survives in
- * greyscale. The first one contrasts with the background, because a single slow operation must be visible.
+ * The heat map scale, from low to high counts. Each colour is darker than the previous one, so the order is
+ * also visible in greyscale. The first colour contrasts with the background, because a single slow operation
+ * must be visible.
  */
 export const heatColors = ['#d9792a', '#c4564c', '#a0387a', '#742575', '#4b1259', '#1a0d30'] as const;
 

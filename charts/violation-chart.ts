@@ -1,5 +1,6 @@
-// Draws the operations that prove a violation: one lane per client, and a bar from each call to its return. Operations take
-// microseconds and can be seconds apart, so the axis spaces their times evenly. That keeps the order, which is the proof.
+// Draws the operations that prove a consistency violation: one row per client, and a bar from each call to
+// its return. Operations take microseconds but can be seconds apart, so the axis spaces events evenly instead
+// of to scale. The proof depends only on the order of the events, which is preserved.
 import type { TopLevelSpec } from 'vega-lite';
 import type { Annotation, Proof, Results } from '../results/schema.js';
 import { boxLayer, type ChartLayer, type PlacedText, textLayer } from './chart-layer.js';

@@ -12,7 +12,10 @@ export function isDefiniteStatus(status: number): boolean {
   return definiteStatuses.has(status);
 }
 
-/** Whether a socket error happened before there was a connection. The code alone cannot tell: EHOSTUNREACH also occurs later. */
+/**
+ * Whether a socket error happened before the connection was established. The error code is not enough to
+ * decide this, because EHOSTUNREACH also occurs on established connections.
+ */
 export function isConnectError(error: unknown): boolean {
   // Node.js reports an AggregateError when every address of a host name fails.
   if (error instanceof AggregateError) return error.errors.every(isConnectError);

@@ -87,7 +87,8 @@ export const dynamodbDriver = keyValueDriver({
 async function openTable(workerId: number, options: DriverOptions): Promise<Table> {
   const settings = readSettings('dynamodb', settingsSchema, options);
   const { table } = settings;
-  // The warning concerns future SDK versions, and would be printed above every error and report.
+  // Silence the SDK's warning that future SDK versions will drop this Node.js version. It would be printed
+  // above every error and report.
   process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
   const sdk = await importPackage<Sdk>('dynamodb', '@aws-sdk/client-dynamodb@3');
   const endpoints = options.endpoints.length === 0 ? [undefined] : options.endpoints;
@@ -121,7 +122,10 @@ async function openTable(workerId: number, options: DriverOptions): Promise<Tabl
   }
 }
 
-/** Returns undefined if the table has items that DynamoDB has not counted yet; it updates its count about every six hours. */
+/**
+ * Returns undefined if the table has items that DynamoDB has not counted yet. DynamoDB updates the count
+ * about every six hours.
+ */
 async function countItems({ sdk, settings, clients, failover }: Table): Promise<number | undefined> {
   const client = clients[failover.pick(0)]!;
   const TableName = settings.table;
@@ -190,7 +194,8 @@ function openError(error: SdkError, place: string, endpoint: Endpoint | undefine
   const status = $metadata?.httpStatusCode;
   if (status !== undefined && !isServing(error))
     return new UnreachableError(`DynamoDB in ${place} is unavailable (status ${status}); try again later`);
-  // The SDK has no error name for an HTML page, a redirect or any other reply that is not DynamoDB's.
+  // The SDK reports these generic error names for a reply that is not from DynamoDB, such as an HTML page or
+  // a redirect.
   if (endpoint !== undefined && status !== undefined && /^(SyntaxError|Unknown(Error)?)$/.test(name))
     return new Error(foreignMessage(endpoint, 'DynamoDB', `status ${status} with a body in another format`));
   if (status !== undefined)
@@ -225,7 +230,7 @@ async function prepareTable({ sdk, client, place, workerId, table }: TableOption
     sdk.waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1 }, { TableName: table });
   const exists = async (): Promise<boolean> => {
     try {
-      // A table serves requests in its other states, such as UPDATING.
+      // Only CREATING requires a wait. A table serves requests in other states, such as UPDATING.
       if ((await describe())?.TableStatus === 'CREATING') await untilActive();
       return true;
     } catch (error) {
@@ -245,7 +250,7 @@ async function prepareTable({ sdk, client, place, workerId, table }: TableOption
         }),
       )
       .catch((error: Error) => {
-        // Another load thread is already creating it.
+        // ResourceInUseException means that another load thread is already creating the table.
         if (error.name !== 'ResourceInUseException') throw error;
       });
     await untilActive();
@@ -268,7 +273,7 @@ async function prepareTable({ sdk, client, place, workerId, table }: TableOption
 /** DynamoDB compares numbers by value, so "007" and "7.0" would be the same item as "7". */
 const canonicalNumber = /^(?!-0$)-?(?:0|[1-9]\d*)(?:\.\d*[1-9])?$/;
 
-/** Returns undefined for a key that would collide with another one in the attribute's type. */
+/** Returns undefined if converting the key to the attribute's type could make it equal to a different key. */
 function encodeKey(key: Buffer, type: KeyAttribute['type']): AttributeValue | undefined {
   if (type === 'B') return { B: key };
   const text = key.toString();
@@ -284,7 +289,8 @@ function operationsOn(
   const unusableKey = badKey(
     `the table's key must be ${attribute.type === 'S' ? 'valid UTF-8' : 'a number without padding'}; use another key generator, or a table with a binary key`,
   );
-  // The SDK's own timeout stops counting when the response headers arrive.
+  // The driver needs its own timeout, because the SDK's timeout ends when the response headers arrive and
+  // does not cover the body.
   let timeout = new AbortController();
   const attempt = async (
     key: Buffer,

@@ -60,7 +60,7 @@ function nameTemporaryFolder(): string {
 }
 
 export function openError(path: string, error: unknown): Error {
-  // Further lines of the message point into the store's own source code.
+  // Keep only the first line of the message. The other lines refer to the store's source code.
   const [reason] = (error as Error).message.split('\n');
   return new Error(`cannot open ${path} (${reason}); pass another path with --endpoint`);
 }

@@ -24,7 +24,10 @@ export interface EtcdCluster {
   readonly secure: SecureOptions | undefined;
   readonly login: Required<Login> | undefined;
   readonly failover: Failover;
-  /** The token, or the pending request for it. It is shared because etcd is slow to check a password. */
+  /**
+   * The authentication token, or the pending request for it. Workers share the token because etcd is slow to
+   * check a password.
+   */
   readonly token: { current?: Promise<string | Failed> };
   close(): Promise<void>;
 }
@@ -39,7 +42,8 @@ export function etcdCluster(
   serializable: boolean,
 ): EtcdCluster {
   const probes = new HttpClient(options, secure);
-  // A linearizable read also keeps a member that is cut off from the leader marked as down.
+  // If the probe is a linearizable read, it also fails on a member that is cut off from the leader, so that
+  // member stays marked as down.
   const probe = { path: rangePath, headers, body: JSON.stringify({ key: probeKey, serializable }) };
   const failover = new Failover(options.endpoints.length, async (member) =>
     isServing(await probes.post(member, probe)),
@@ -92,7 +96,10 @@ export class EtcdClient {
     return this.#http.disconnect();
   }
 
-  /** Resolves with an empty token if authentication is disabled on the server; etcd's own clients also continue then. */
+  /**
+   * Resolves with an empty token if authentication is disabled on the server. etcd's official clients also
+   * continue in that case.
+   */
   async #authenticate(member: number, { user: name, password }: Required<Login>): Promise<string | Failed> {
     const reply = await this.#post(member, '/v3/auth/authenticate', { name, password });
     if (!('kind' in reply)) return reply.token ?? '';
@@ -145,9 +152,13 @@ function parseObject(text: string): (EtcdReply & { code?: unknown }) | undefined
 
 const grpc = { invalidArgument: 3, permissionDenied: 7, resourceExhausted: 8, unauthenticated: 16 };
 
-/** The gRPC code decides, because the HTTP status for it varies between versions of the gateway. */
+/**
+ * Whether the error proves that the request had no effect. This uses the gRPC code, because the corresponding
+ * HTTP status varies between versions of the gateway.
+ */
 function isDefiniteGrpcError(code: number, text: string): boolean {
-  // "database space exceeded" has this code too, and etcd applies the write that crosses the quota before it reports that.
+  // "database space exceeded" also has this code, but is not definite: etcd applies the write that exceeds
+  // the quota before it reports the error.
   if (code === grpc.resourceExhausted) return /too many requests|larger than max/.test(text);
   return code === grpc.invalidArgument || code === grpc.permissionDenied || code === grpc.unauthenticated;
 }

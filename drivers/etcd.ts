@@ -74,7 +74,7 @@ export const etcdDriver = keyValueDriver({
 async function checkMember(client: EtcdClient, cluster: EtcdCluster, member: number): Promise<void> {
   const reply = await client.sendUnmeasured(rangePath, { key: probeKey, serializable: true }, member);
   if (!('kind' in reply)) return;
-  // A user may be denied this key and still be allowed the keys of the run.
+  // The user may lack permission for the probe key, but still have permission for the keys that the run uses.
   if (cluster.login !== undefined && /permission denied/.test(reply.message ?? '')) return;
   throw openError(reply, cluster.options.endpoints[member]!, cluster.secure !== undefined);
 }
@@ -169,7 +169,10 @@ function openError({ code, message = code }: Failed, endpoint: Endpoint, isSecur
     : new Error(tlsProblem);
 }
 
-/** The key's last delete happened at or before this revision, which lets `--verify` identify that delete. */
+/**
+ * Returns the store's revision at the time of the reply. The key's last delete happened at or before this
+ * revision, which lets `--verify` identify the delete.
+ */
 function deletionAt({ header }: EtcdReply): { deletion?: number } {
   return header?.revision === undefined ? {} : { deletion: Number(header.revision) };
 }

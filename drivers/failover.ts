@@ -16,7 +16,10 @@ export class Failover {
   #openError: UnreachableError | undefined;
   #isClosed = false;
 
-  /** `probe` sends a read-only request to an endpoint that is down, and resolves with whether it serves again. */
+  /**
+   * `probe` sends a read-only request to an endpoint that is down, and resolves with true if the endpoint has
+   * recovered.
+   */
   constructor(count: number, probe: (endpoint: number) => Promise<boolean>) {
     this.#count = count;
     this.#probe = probe;
@@ -24,8 +27,9 @@ export class Failover {
   }
 
   /**
-   * Returns the endpoint for a worker's next request. Worker i uses endpoint i modulo their number, as in basho_bench. While
-   * that endpoint is down, its workers are spread evenly over the others.
+   * Returns the endpoint for a worker's next request. Worker i uses endpoint i modulo the number of
+   * endpoints, as in basho_bench. While that endpoint is down, its workers are spread evenly over the
+   * endpoints that are up.
    */
   pick(worker: number): number {
     const home = worker % this.#count;
@@ -34,7 +38,10 @@ export class Failover {
     return up[Math.floor(worker / this.#count) % up.length]!;
   }
 
-  /** Avoids an endpoint until a probe succeeds. The first probe is immediate, so one lost request barely shifts the load. */
+  /**
+   * Avoids an endpoint until a probe succeeds. The first probe is sent immediately, so a single lost request
+   * diverts the load only briefly.
+   */
   markDown(endpoint: number): void {
     if (this.#count === 1 || this.#isClosed || !this.#up.includes(endpoint)) return;
     this.#up = this.#up.filter((other) => other !== endpoint);
@@ -42,8 +49,8 @@ export class Failover {
   }
 
   /**
-   * Calls `attempt` with the worker's endpoint, and then with the others for as long as it throws `UnreachableError`. Any
-   * other error, such as a wrong password, is not a reason to fail over.
+   * Calls `attempt` with the worker's endpoint, and tries the next endpoint whenever `attempt` throws
+   * `UnreachableError`. Any other error, such as a wrong password, is not a reason to fail over.
    */
   async open<T>(worker: number, attempt: (endpoint: number) => Promise<T>): Promise<T> {
     const tried = new Set<number>();
@@ -77,7 +84,10 @@ export class Failover {
 
 const warned = new Set<string>();
 
-/** Warns once per thread that a session opened without one of its endpoints, which no failed request would reveal. */
+/**
+ * Warns, once per thread, that an endpoint was unreachable when the session opened. No request goes to that
+ * endpoint, so the user would otherwise not notice.
+ */
 export function warnUnreachable(error: unknown): void {
   const [problem = ''] = reasonOf(error).split(';');
   if (warned.has(problem)) return;

@@ -1,9 +1,10 @@
-// Finds and deletes the keys under a prefix with SCAN, before and after the load. It uses a session of the
-// driver itself, so credentials, TLS and routing are the same as for the load.
+// Finds and deletes the keys under a prefix with SCAN, before and after the load. The scan uses a regular
+// session of the driver, so credentials, TLS and routing are the same as for the load.
 //
-// It scans the whole keyspace, because random keys and custom commands cannot be enumerated, and because only
-// a full scan proves that nobody else uses the prefix. This is safe on a large shared store: a page takes the
-// server less than a millisecond, and only one is requested at a time.
+// The whole keyspace is scanned, because the keys of random generators and custom commands cannot be
+// enumerated, and because only a full scan proves that nobody else uses the prefix. This is safe on a large
+// shared store: each SCAN call takes the server less than a millisecond, and only one call is in flight at a
+// time.
 import {
   type ByteSlots,
   type Driver,
@@ -49,8 +50,8 @@ interface ScanOptions {
 }
 
 /**
- * Opens one server, or a cluster in which any node can scan all keys. `countKeys` is available only with a
- * `database`.
+ * Opens a scan of one server, or of a cluster in which any node can scan all keys. `countKeys` is available
+ * only if `database` is given.
  */
 export async function openKeyScan({
   openTicketed,
@@ -163,14 +164,20 @@ class CommandSender implements TicketedContext {
     this.#session = session;
   }
 
-  /** `given` fills the slots. Rejects on an error reply or a timeout. */
+  /**
+   * Sends one command, with `given` as the values of its placeholders. Rejects on an error reply or a
+   * timeout.
+   */
   async send(command: number, given: readonly (Buffer | undefined)[]): Promise<readonly Buffer[]> {
     const reply = this.#submit(0, command, given);
     this.#session!.flush();
     return reply;
   }
 
-  /** Returns how many of the keys existed. SCAN may return a key twice, or one that has expired since. */
+  /**
+   * Deletes the keys and returns how many existed. That may be fewer than `keys.length`, because SCAN may
+   * return a key twice, and a key may have expired since the scan.
+   */
   async deleteAll(keys: readonly Buffer[]): Promise<number> {
     this.#missing = 0;
     for (let from = 0; from < keys.length; from += deletesAtOnce) {

@@ -117,8 +117,8 @@ const createTries = 50;
 const createPauseMs = 100;
 
 /**
- * Creates a missing bucket or table. Worker 1 creates it, so that the announcement is printed once. The other workers wait,
- * and create it themselves only if it does not appear.
+ * Creates a missing bucket or table. Worker 1 creates it, so that the message about the creation is printed
+ * only once. The other workers wait, and create it themselves only if it does not appear in time.
  */
 export async function createOnce(
   workerId: number,

@@ -63,7 +63,10 @@ export const leveldbDriver = embeddedDriver({
   },
 });
 
-/** When LevelDB creates a database, it deletes every file in the folder that is named like one of its own, such as `2024.log`. */
+/**
+ * Rejects a folder in which creating a database would destroy files. LevelDB deletes every file whose name
+ * looks like a LevelDB file, such as `2024.log`.
+ */
 async function checkFolder(path: string): Promise<void> {
   const names = await readdir(path).catch((): string[] => []);
   const endangered = names.includes('CURRENT')

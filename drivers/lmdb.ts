@@ -41,14 +41,16 @@ export const lmdbDriver = embeddedDriver({
         if (sync) await database.flushed;
         return ok;
       } catch (error) {
-        // The cause arrives in a second promise, whose rejection would otherwise crash the thread.
+        // The package reports the cause through a second promise, `commitError`. Its rejection would crash
+        // the thread if it were not handled.
         const { commitError } = error as { commitError?: Promise<never> };
         commitError?.catch(() => {});
         return failureOf(error, false);
       }
     };
     const read = (run: () => Outcome): Outcome => {
-      // The package would reuse a snapshot until its next timer, and miss commits of other threads and processes.
+      // Start a new read snapshot. Otherwise the package would reuse the old one until a timer resets it, and
+      // reads would miss the commits of other threads and processes.
       database.resetReadTxn();
       try {
         return run();

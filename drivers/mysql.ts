@@ -1,5 +1,6 @@
-// The mysql driver: a key-value table in MySQL or MariaDB, plus any statement of the user. The `mysql2` package authenticates,
-// and then the driver speaks the protocol itself. docs/reference/drivers/sql.md describes the semantics.
+// The mysql driver: a key-value table in MySQL or MariaDB, plus custom SQL statements. The `mysql2` package
+// authenticates, and then the driver speaks the protocol itself. docs/reference/drivers/sql.md describes the
+// semantics.
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
 import { foundKeysMax, readSettings } from './key-value.js';
 import { endpointFromEnvironment } from './sql/login-socket.js';
@@ -9,7 +10,7 @@ import type { SqlTemplate } from './sql/statement.js';
 import { tableDriver } from './table-driver.js';
 import type { TableQueries } from './table-maintenance.js';
 
-/** Holds the table when the user names no database. */
+/** The database for the table if the user does not specify one. */
 const ownDatabase = 'rkv_bench';
 
 export const mysqlDriver = tableDriver({

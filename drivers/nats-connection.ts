@@ -37,7 +37,8 @@ export async function openNatsConnection({
     return await nats.connect({ ...options, ...(await loginOptions({ user, pass }, nats)), ...tls });
   } catch (error) {
     const { message } = error as Error;
-    // A server that requires a certificate says so after the handshake, when the client has stopped reading.
+    // A timeout may mean that the server requires a client certificate. The server reports that only after
+    // the TLS handshake, when the client has stopped reading.
     if (message !== 'timeout' || process.env.NATS_CERT || secure?.cert !== undefined) throw error;
     throw new Error(`${message}; if the server requires a certificate, set NATS_CERT and NATS_KEY`);
   }
@@ -45,7 +46,7 @@ export async function openNatsConnection({
 
 const portDefault = 4222;
 
-/** Something accepted the connection, but stayed silent or did not greet like a NATS server. */
+/** The peer accepted the connection, but sent nothing, or sent something other than a NATS greeting. */
 export class GreetingError extends Error {
   override readonly name = 'GreetingError';
   readonly kind: 'silent' | 'foreign';

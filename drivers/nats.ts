@@ -31,7 +31,10 @@ const settingsSchema = loginSettings.extend({
     .string()
     .regex(/^[-\w]+$/)
     .default('rkv_bench'),
-  /** These apply to a new bucket, and must match an existing one. */
+  /**
+   * These two settings are used to create a bucket. If the bucket already exists, they must match its
+   * configuration.
+   */
   storage: z.enum(['file', 'memory']).optional(),
   replicas: z.number().int().min(1).max(5).optional(),
 });
@@ -76,7 +79,10 @@ async function openStore(workerId: number, options: DriverOptions): Promise<KeyV
   }
 }
 
-/** Orders the endpoints for the client to try, starting with the worker's own or the next one that responds. */
+/**
+ * Returns the endpoints in the order in which the client should try them. The first is the endpoint assigned
+ * to the worker or, if that one is down, the next one that responds.
+ */
 async function liveEndpointFirst(workerId: number, options: DriverOptions): Promise<Endpoint[]> {
   const { endpoints, timeoutMs } = options;
   const startingAt = (offset: number) =>
@@ -101,7 +107,8 @@ async function connect(
   { timeoutMs }: DriverOptions,
 ): Promise<NatsConnection> {
   const hasPassword = settings.password !== undefined || settings.passwordFile !== undefined;
-  // Errors in these files already say what to do.
+  // Errors from reading the password and TLS files already contain advice, so their messages are passed on
+  // unchanged.
   const [login, secure] = await Promise.all([
     hasPassword ? loginOf(settings, { password: 'NATS_PASSWORD' }) : undefined,
     secureOptionsOf(settings.tls),
@@ -120,7 +127,8 @@ async function connect(
     ignoreClusterUpdates: true,
     reconnectTimeWait: 250,
     maxReconnectAttempts: -1,
-    // The client leaves a server after two unanswered pings. By default, it would stay with a stalled one for minutes.
+    // The client disconnects from a server after two unanswered pings. With the default interval, it would
+    // stay connected to a stalled server for minutes.
     ...(endpoints.length > 1 && { pingInterval: Math.min(120_000, Math.max(1000, timeoutMs / 2)) }),
   });
 }
@@ -128,7 +136,10 @@ async function connect(
 /** The longest delay that `setTimeout` accepts. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** Replaces the client's default request timeout of 5 s, which can only be set on a JetStream client. */
+/**
+ * Creates a JetStream client with the given request timeout. The default of 5 s can be changed only on such a
+ * client.
+ */
 function jetstreamWithTimeout(connection: NatsConnection, timeoutMs: number): Kvm['js'] {
   // `@nats-io/jetstream` is a dependency of `@nats-io/kv`, so strict package managers resolve it only from there.
   const requireFromKv = createRequire(createRequire(import.meta.url).resolve('@nats-io/kv'));
@@ -150,7 +161,7 @@ function openError(endpoint: Endpoint, error: Error): Error {
     return new Error(
       `JetStream is not enabled on ${server}, and KV buckets need it; start nats-server with -js`,
     );
-  // The messages below give their own advice, which replaces the text after the semicolon.
+  // Drop the advice after the semicolon, because the messages below add their own.
   const reason = message.split(';')[0]!;
   if (!(error instanceof GreetingError)) return new Error(unreachableMessage(endpoint, reason));
   return new Error(
@@ -208,7 +219,8 @@ function operationsOn(bucket: KV, connection: NatsConnection): KeyValueStore['op
       if (type === 'reconnect') isConnected = true;
       if (type !== 'disconnect' && type !== 'close') continue;
       isConnected = false;
-      // The client does not resend these requests, and would leave them waiting until they time out.
+      // Fail the requests in flight. The client does not resend them, so they would otherwise wait until they
+      // time out.
       for (const settle of inFlight) settle(connectionLost);
     }
   })();

@@ -1,5 +1,6 @@
-// The postgres driver: a key-value table in PostgreSQL, plus any statement of the user. The `pg` package authenticates, and
-// then the driver speaks the protocol itself. docs/reference/drivers/sql.md describes the semantics.
+// The postgres driver: a key-value table in PostgreSQL, plus custom SQL statements. The `pg` package
+// authenticates, and then the driver speaks the protocol itself. docs/reference/drivers/sql.md describes the
+// semantics.
 import { keySlot, valueSlot } from '../bench/commands/command-template.js';
 import type { DriverOptions } from '../bench/driver.js';
 import { foundKeysMax, readSettings } from './key-value.js';
@@ -51,8 +52,9 @@ function ownStatements(table: string, lengthSlot: number): Readonly<Record<strin
 }
 
 /**
- * Concurrent CREATE TABLE IF NOT EXISTS statements can fail, so they take this advisory lock. It ends with the transaction,
- * because a session lock would stay behind in a pooler's connection.
+ * The ID of an advisory lock that serializes CREATE TABLE IF NOT EXISTS statements, which can fail if they
+ * run concurrently. The lock is transaction-scoped, because a session-scoped lock would remain held on a
+ * pooler's server connection.
  */
 const createLock = 7_265_222;
 

@@ -45,8 +45,8 @@ export const redisDriver = defineDriver({
     if (cluster !== undefined) {
       const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch(
         (error) => {
-          // A single-master cluster behind a tunnel announces an unreachable address, but works as a plain
-          // server.
+          // A single-master cluster behind a tunnel announces an unreachable address, but can still be used
+          // as a standalone server.
           const isOne = cluster.shards.length === 1 && error instanceof UnreachableMasterError;
           if (!isOne || readsFromReplicas) throw error;
         },

@@ -1,7 +1,8 @@
-// The rkv driver: sends each operation over RESP to the node that owns its key, with the cluster's own n, r
-// and w. While a node is down, its keys go to the next live node, since any node can coordinate. Membership
-// changes are picked up within 250 ms. `UNCERTAIN`, and any error code that the driver does not know, means
-// that a write may have taken effect.
+// The rkv driver: sends each operation over RESP to the node that owns its key, and uses the cluster's
+// configured replication factor (n) and quorums (r and w). While a node is down, requests for its keys go to
+// the next live node, since any node can coordinate a request. Membership changes are picked up within 250
+// ms. `UNCERTAIN`, and any error code that the driver does not know, means that a write may have taken
+// effect.
 import {
   type Driver,
   type DriverOptions,
@@ -122,7 +123,7 @@ async function openSession(
       const owner = isAlone ? 0 : ownerOf(keys.buffers[ticket]!, keys.start[ticket]!, keys.end[ticket]!);
       return readyConnection(connections, firstConnections, owner, ticket % perNode);
     },
-    // A node may be down from the start, and the others then serve its keys.
+    // A node may be down from the start. The other nodes then serve its keys.
     opensWithSome: true,
     hasVersions: true,
     isDefinite: (error) =>
@@ -150,8 +151,8 @@ async function openSession(
 }
 
 /**
- * Returns the ticket's connection to the owner, or to the next live member. If all are down, it falls back to
- * the owner.
+ * Returns the worker's connection to the key's owner or, if the owner is down, to the next live member. If
+ * all members are down, returns the connection to the owner.
  */
 function readyConnection(
   connections: readonly RespConnection[],

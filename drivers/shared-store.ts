@@ -2,7 +2,10 @@
 import type { DriverOptions } from '../bench/driver.js';
 import type { KeyValueStore } from './key-value.js';
 
-/** Returns the resource for a place (such as a path) and the run's settings. The first caller opens it; the last one closes it. */
+/**
+ * Returns the resource for a location (such as a path) and the run's settings. The first caller opens the
+ * resource, and it is closed when the last user calls `close`.
+ */
 type Share<T> = (place: string, options: DriverOptions, open: () => Promise<T>) => Promise<T>;
 
 /** Each caller gets a shallow copy with its own `close`, so `T` must be a plain object. */

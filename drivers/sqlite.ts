@@ -7,7 +7,10 @@ import { endOfPrefix, foundKeysMax, importPackage, type KeyValueStore, scanLengt
 import { announce } from './sql/announce.js';
 
 const settings = z.strictObject({
-  /** It has no default, because WAL mode is stored in the file and affects every program that opens it. */
+  /**
+   * There is no default, because WAL mode is stored in the file and affects every program that opens the
+   * file.
+   */
   journalMode: z.enum(['delete', 'truncate', 'persist', 'memory', 'wal', 'off']).optional(),
   synchronous: z.enum(['off', 'normal', 'full', 'extra']).default('full'),
   table: z
@@ -48,7 +51,7 @@ export const sqliteDriver = embeddedDriver({
       database = new Client(path, { timeout: Math.min(Math.ceil(timeoutMs), busyTimeoutMsMax) });
       if (journalMode !== undefined) setJournalMode(database, journalMode);
       database.pragma(`synchronous = ${synchronous}`);
-      // Without an endpoint, the file is a temporary one of rkv's own.
+      // Without an endpoint, rkv uses a temporary file, so the new table is not worth announcing.
       if (ensureTable(database, table) && endpoints.length > 0)
         announce(`Created table ${table} in ${path}.`);
       return storeOf(database, table);
@@ -59,7 +62,10 @@ export const sqliteDriver = embeddedDriver({
   },
 });
 
-/** SQLite reports a mode that it cannot use by returning the old one. */
+/**
+ * Sets the journal mode, and throws if that fails. SQLite reports a mode that it cannot use only by returning
+ * the old mode.
+ */
 function setJournalMode(database: Database, wanted: string): void {
   const mode = database.pragma(`journal_mode = ${wanted}`, { simple: true });
   if (mode !== wanted) throw new Error(`it stays in journal mode ${mode} instead of ${wanted}`);
@@ -122,7 +128,10 @@ function found(value: Buffer | undefined): Outcome {
   return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
 }
 
-/** SQLite raises these before a write, or undoes the write. Other errors, such as those of the disk, may follow a commit. */
+/**
+ * With these errors, SQLite has either not started the write or undone it. Other errors, such as disk errors,
+ * may follow a commit.
+ */
 const noEffect = /^SQLITE_(BUSY|LOCKED|READONLY|CONSTRAINT_(?!TRIGGER)|TOOBIG|MISMATCH)/;
 
 function attempt(run: () => Outcome): Outcome {

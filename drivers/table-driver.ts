@@ -1,5 +1,5 @@
-// Builds a driver for a SQL server: built-in operations on a key-value table, plus any statement of the user. A `SqlStore`
-// supplies what differs between servers.
+// Builds a driver for a SQL server: built-in operations on a key-value table, plus custom SQL statements. A
+// `SqlStore` supplies the parts that differ between servers.
 import type { SqlDialect } from '../bench/commands/sql-text.js';
 import { type Driver, type DriverOptions, defineDriver } from '../bench/driver.js';
 import { scanLength } from './key-value.js';
@@ -11,7 +11,10 @@ import { ensureTable, type TableQueries, tableMaintenance } from './table-mainte
 
 /** One kind of server, configured for a run. */
 interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
-  /** The built-in operations. `scan` takes its row count from the slot `lengthSlot`. */
+  /**
+   * Returns the statements of the built-in operations. `lengthSlot` is the placeholder index of the row limit
+   * of `scan`.
+   */
   statements(lengthSlot: number): Readonly<Record<string, SqlTemplate>>;
   readonly queries: TableQueries;
 }

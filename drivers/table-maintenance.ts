@@ -1,5 +1,5 @@
-// Work on the key-value table outside the load: creating it, counting its rows, and finding or deleting the keys with a
-// prefix, which form a range of the primary key. Only `ensureTable` creates anything.
+// Maintains the key-value table outside the load: creates the table, counts its rows, and finds or deletes
+// the keys with a prefix. Those keys form a range of the primary key. Only `ensureTable` creates anything.
 import type { DriverOptions, StoreMaintenance } from '../bench/driver.js';
 import { reasonOf } from '../platform/rkv-error.js';
 import { endOfPrefix } from './key-value.js';
@@ -15,9 +15,12 @@ export interface TableQueries {
   readonly prelude?: string;
   /** Returns null or no row if the table does not exist. */
   readonly exists: string;
-  /** Must succeed when several connections run them at the same time. */
+  /**
+   * The statements that create the table. They must succeed even if several connections run them at the same
+   * time.
+   */
   readonly create: readonly string[];
-  /** Returns the server's estimate of the number of rows, which is negative if it has none. */
+  /** Returns the server's estimate of the number of rows, or a negative number if it has no estimate. */
   readonly count: string;
   /** Returns the first few keys that match the condition `range`. */
   find(range: string): string;
@@ -48,7 +51,8 @@ export function withQueryDeadline(client: SqlClient, timeoutMs: number): TableCl
       return withDeadline(reply, limitMs, message);
     },
     async close() {
-      // The caller is already reporting the deadline or an interruption, which matters more than a failed cancellation.
+      // Ignore a failed cancellation. The caller is already reporting a timeout or an interruption, which
+      // matters more.
       if (running > 0) await withDeadline(client.cancel(), cancelMsMax, '').catch(() => {});
       await client.close();
     },
@@ -64,7 +68,10 @@ async function hasTable(client: TableClient, { prelude, exists }: TableQueries):
   return (await client.query(exists)).rows[0]?.found != null;
 }
 
-/** Checks first, because CREATE TABLE IF NOT EXISTS needs the privilege to create even when the table exists. */
+/**
+ * Creates the table if it is missing. Existence is checked first, because CREATE TABLE IF NOT EXISTS needs
+ * the CREATE privilege even when the table exists.
+ */
 export async function ensureTable(
   connect: Connect,
   queries: TableQueries,

@@ -6,7 +6,9 @@ import type { PanelSource, PlannedPanel } from './panel-stack.js';
 import type { PanelContent } from './time-panel.js';
 import { failuresOf, latencyOf, lineOf, rateOf } from './window-lines.js';
 
-/** The overview has a latency panel for this many operations. The others are reached through their buttons. */
+/**
+ * The overview has latency panels for at most this many operations. Buttons select the remaining operations.
+ */
 const overviewOperationsMax = 4;
 
 type MetricOf = (operation: number | undefined) => (window: PageWindow) => number | null;

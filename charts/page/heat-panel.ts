@@ -1,6 +1,6 @@
-// The latency heat map has one column per window and one cell per latency bucket. Color shows the number
-// of operations. It is rendered to an offscreen image with one pixel per column and then scaled, so that zooming
-// needs no recount.
+// The latency heat map has one column per time window and one cell per latency bucket. Color shows the number
+// of operations. The map is rendered to an offscreen image with one pixel per column and then scaled, so
+// zooming does not have to recompute the counts.
 import type uPlot from 'uplot';
 import { stepUs } from '../../results/latency-steps.js';
 import { channelsOf, heatChannels } from '../heat-color.js';
@@ -10,7 +10,7 @@ import type { HeatColumn } from './page-run.js';
 import type { Line } from './time-panel.js';
 
 export class HeatMapImage {
-  /** The color key, which `update` keeps current. */
+  /** The color legend. `update` refreshes it. */
   readonly key: HTMLElement = element('div', { className: 'heat-key' });
   readonly #picture = document.createElement('canvas');
   #spans: readonly EvenSpan[] = [];
@@ -99,7 +99,7 @@ function colorKey(most: number): HTMLElement[] {
   return [element('span', {}, 'Operations per cell (log scale)'), scale];
 }
 
-/** A run of adjacent columns with equal duration, which can be drawn in one call. */
+/** A sequence of adjacent columns of equal duration, which can be drawn in one call. */
 interface EvenSpan {
   first: number;
   count: number;

@@ -1,5 +1,5 @@
-// Colors and number formats of the page. The colors match the PNG charts (charts/theme.ts), with lighter ones
-// in dark mode.
+// Colors and number formats of the page. The colors match the PNG charts (charts/theme.ts). Dark mode uses
+// lighter variants.
 import { heatColors, inkColors, runColors } from '../theme.js';
 
 interface Ink {
@@ -42,7 +42,8 @@ export function ink(): Ink {
 /** Returns a different color for every run of a comparison. The first six match the PNG charts. */
 export function runColor(index: number): string {
   if (index === 0) return ink().strong;
-  // Steps of the golden angle never repeat a hue, and keep consecutive hues far apart.
+  // Advancing the hue by the golden angle (137.5 degrees) never repeats a hue, and keeps consecutive hues far
+  // apart.
   return runColors[index] ?? `hsl(${((index - runColors.length) * 137.508 + 325) % 360} 65% 50%)`;
 }
 

@@ -8,7 +8,7 @@ import {
   type PageWindow,
 } from './page-run.js';
 
-/** Any more columns would be narrower than a pixel on a laptop screen. */
+/** With more columns than this, each column would be narrower than a pixel on a laptop screen. */
 const heatColumnsMax = 900;
 const figures = ['ok', 'failed', 'p50', 'p99', 'max'] as const;
 
@@ -21,8 +21,8 @@ export interface PackedRun {
   readonly offered: readonly (number | null)[];
   readonly operations: readonly Packed<(typeof figures)[number]>[];
   /**
-   * Each column has its time range and, per operation, the lowest latency bucket followed by the counts from
-   * that bucket up.
+   * Each column stores its time range and one array per operation. The array holds the index of the lowest
+   * latency bucket, followed by the counts of that bucket and the higher ones.
    */
   readonly heat: readonly (readonly [from: number, to: number, ...counts: number[][]])[];
 }

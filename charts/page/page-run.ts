@@ -18,7 +18,7 @@ export interface PageRun {
   readonly activity: PageActivity;
   readonly windows: readonly PageWindow[];
   readonly heat: readonly HeatColumn[];
-  /** The spans to shade: warm-up, faults and recoveries. */
+  /** The time spans that the charts shade: warm-up, faults and recoveries. */
   readonly annotations: readonly Annotation[];
   readonly violations: readonly PageViolation[];
   readonly log: readonly LogLine[];
@@ -26,7 +26,7 @@ export interface PageRun {
   readonly verdict: { readonly kind: string; readonly reasons: readonly string[] } | null;
   /** The totals and the conclusion from results.json. Omitted until the run has written that file. */
   readonly summary?: RunSummary;
-  /** The state of the bundled cluster, or null for other stores. */
+  /** The state of rkv's own cluster server, or null for other stores. */
   readonly cluster: PageCluster | null;
   /** The previous run with the same name. */
   readonly last?: PageRun;
@@ -41,7 +41,7 @@ interface PagePhases {
   readonly coolDownSeconds: number;
 }
 
-/** The end time of a span that is still open. */
+/** The placeholder end time of an annotation that has not ended yet. */
 export const untilNow = Number.MAX_SAFE_INTEGER;
 
 export type PageActivity = 'preparing' | 'running' | 'verifying' | 'drawing' | 'ended';
@@ -49,7 +49,7 @@ export type PageActivity = 'preparing' | 'running' | 'verifying' | 'drawing' | '
 export interface PageWindow {
   readonly from: number;
   readonly to: number;
-  /** Operations due per second, or null in a closed loop. */
+  /** The number of operations scheduled per second, or null in a closed loop. */
   readonly offered: number | null;
   /** The entries are in the order of `PageRun.operations`. */
   readonly operations: readonly PageOperation[];
@@ -68,7 +68,10 @@ export interface PageOperation {
 export interface HeatColumn {
   readonly from: number;
   readonly to: number;
-  /** For each operation, alternating latency bucket (results/latency-steps.ts) and count. */
+  /**
+   * For each operation, a flat list of pairs: a latency bucket (see results/latency-steps.ts), then its
+   * count.
+   */
   readonly counts: readonly (readonly number[])[];
 }
 
@@ -95,12 +98,17 @@ export interface PageCluster {
 export interface RunSummary extends Pick<Conclusion, 'outcome' | 'headline'> {
   readonly tone: Tone;
   readonly opsPerSecond: number;
-  /** The p99 response time of all operations. Null if none succeeded, or if timeouts reach into it. */
+  /**
+   * The p99 response time of all operations. Null if none succeeded, or if so many got no reply that the true
+   * p99 is unknown.
+   */
   readonly p99Ms: number | null;
   readonly failed: number;
 }
 
-/** The color of a conclusion. `qualified` means that it passed, but a check that was not required did not. */
+/**
+ * Selects the color of a conclusion. `qualified` means that the run passed, but an optional check did not.
+ */
 export type Tone = Conclusion['outcome'] | 'qualified';
 
 export function toneOf({ outcome, checks }: Conclusion): Tone {
@@ -126,7 +134,10 @@ export interface SweepEntry {
   /** The start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly load: string;
-  /** Which store leads where on the main metric, and what limits that answer. */
+  /**
+   * A summary of which store is best on the main metric at which parameter values. `cautions` lists the
+   * caveats.
+   */
   readonly answer: string;
   readonly cautions: readonly string[];
   readonly runs: number;
@@ -143,7 +154,7 @@ export interface PageComparison {
   /** The first run is the baseline. */
   readonly runs: readonly ComparedRun[];
   readonly warnings: readonly string[];
-  /** Explains the intervals. */
+  /** Text that explains the confidence intervals. */
   readonly note: string;
 }
 

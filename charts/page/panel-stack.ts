@@ -29,8 +29,8 @@ export class PanelStack {
   }
 
   /**
-   * Draws the panels. Call this once the element is in the document, which gives them their width. `recolor`
-   * is called when the user switches between light and dark mode.
+   * Draws the panels. Call this after `element` is in the document, because the panels take their width from
+   * it. `recolor` is called when the user switches between light and dark mode.
    */
   show(recolor?: () => void): void {
     this.#build();

@@ -1,5 +1,5 @@
-// Draws the ring of the bundled cluster. Each partition is an arc in its owner's color, which fills with the
-// new owner's color during a handoff. Members that are down are hatched.
+// Draws the hash ring of rkv's own cluster server. Each partition is an arc in its owner's color. During a
+// handoff, the arc fills with the new owner's color. Members that are down are hatched.
 import { element } from './dom.js';
 import { ink } from './ink.js';
 import type { PageCluster } from './page-run.js';

@@ -1,5 +1,5 @@
 // The time series panels of one run: throughput, errors, latency and the heat map, for all operations or for
-// one. The previous run with the same name is drawn behind it.
+// one. The previous run with the same name is drawn in the background.
 import type uPlot from 'uplot';
 import { latencySeries, offeredColor, outcomeColors } from '../theme.js';
 import { HeatMapImage } from './heat-panel.js';
@@ -10,7 +10,7 @@ import type { Line, PanelContent } from './time-panel.js';
 import { failuresOf, latencyOf, lineOf, rateOf } from './window-lines.js';
 
 export class RunCharts implements PanelSource {
-  /** A live page replaces this with each update. */
+  /** A live page replaces this object on each update. */
   run: PageRun;
   readonly #heat = new HeatMapImage();
 
@@ -63,7 +63,7 @@ export class RunCharts implements PanelSource {
 
   #content(lines: readonly Line[]): PanelContent {
     const { windows, violations } = this.run;
-    // A span that is still open is drawn up to the latest window.
+    // An annotation that has not ended yet is drawn up to the latest window.
     const now = windows.at(-1)?.to ?? 0;
     const annotations = this.run.annotations.map((one) =>
       one.toSeconds === untilNow ? { ...one, toSeconds: Math.max(now, one.fromSeconds) } : one,
@@ -85,7 +85,10 @@ export class RunCharts implements PanelSource {
     ];
   }
 
-  /** Shows several percentiles for one operation, or the p99 of each, since percentiles cannot be added. */
+  /**
+   * Returns several percentiles for a single operation. For several operations, returns the p99 of each,
+   * because percentiles cannot be combined.
+   */
   #latencies(single: number | undefined): Line[] {
     const { windows, operations } = this.run;
     if (single === undefined)

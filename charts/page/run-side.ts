@@ -1,4 +1,5 @@
-// The sidebar, with the ring of the bundled cluster and the event log, newest first.
+// The sidebar. It shows the hash ring of rkv's own cluster server, and the event log with the newest entry
+// first.
 import { element } from './dom.js';
 import type { LogLine, PageRun } from './page-run.js';
 import { RingPanel } from './ring-panel.js';

@@ -12,7 +12,7 @@ interface Heading {
   /** The sort key. */
   readonly value: (run: RunEntry) => string | number;
   readonly shown: (run: RunEntry) => string;
-  /** A second, smaller line. */
+  /** Returns the text of a second, smaller line in the cell. */
   readonly detail?: (run: RunEntry) => string;
 }
 
@@ -23,7 +23,9 @@ const started: Heading = {
   shown: ({ startedAt }) => formatStart(startedAt),
 };
 
-/** The numbers and the verdict come before the columns of free text, which wrap to fit the window. */
+/**
+ * The numbers and the verdict come first. The free-text columns follow, and wrap to fit the browser window.
+ */
 const headings: readonly Heading[] = [
   {
     text: 'Name',

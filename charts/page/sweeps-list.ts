@@ -1,10 +1,13 @@
-// The list of stored sweeps, newest first. Each entry gives the sweep's answer and links to its report.
+// The list of stored sweeps, newest first. Each entry summarizes the result of a sweep and links to its
+// report.
 import { element } from './dom.js';
 import { formatStart } from './ink.js';
 import { filePath, sweepRunsPath } from './links.js';
 import type { SweepEntry } from './page-run.js';
 
-/** Older sweeps are collapsed, so that the runs below them stay within reach. */
+/**
+ * Only this many sweeps are expanded, so that the list of runs below them is visible without much scrolling.
+ */
 const expandedMax = 3;
 
 export function sweepsList(sweeps: readonly SweepEntry[]): HTMLElement {

@@ -71,7 +71,7 @@ export class PanelGroup {
     for (const panel of this.#panels) panel.step(by);
   }
 
-  /** Removes the panels, and keeps the zoom for the next ones. */
+  /** Removes the panels. The zoom is kept for the panels that are added next. */
   clear(): void {
     for (const panel of this.#panels) panel.destroy();
     this.#panels.length = 0;
@@ -236,7 +236,7 @@ function timeText(seconds: number): string {
   return `${Number(seconds.toFixed(2)).toLocaleString('en-US')} s`;
 }
 
-/** Aligns all lines on one list of times, as uPlot requires. Lines of the same run already share theirs. */
+/** Aligns all lines on one list of times, as uPlot requires. Lines of the same run already share one list. */
 function alignedData(lines: readonly Line[]): uPlot.AlignedData {
   const [first] = lines;
   if (first === undefined) return [[], []];
@@ -247,8 +247,8 @@ function alignedData(lines: readonly Line[]): uPlot.AlignedData {
 }
 
 /**
- * Finds a line's own point near the crosshair. The windows of different runs end at different times, so after
- * alignment each line is undefined at the times of the others.
+ * Returns the index nearest to the crosshair at which a line has a value. The windows of different runs end
+ * at different times, so after alignment a line is undefined at the times that come from other runs.
  */
 function nearestPoint({ data }: uPlot, series: number, index: number): number {
   for (let distance = 0; distance < data.length; distance++)

@@ -11,7 +11,7 @@ export function compactSvg(svg: string): string {
     });
 }
 
-/** Smaller groups are not worth merging, and their cells might overlap. */
+/** Groups with fewer cells are not merged. Merging would save little, and their cells might overlap. */
 const cellsMin = 100;
 
 function byColor(whole: string, group: string, cells: string): string {

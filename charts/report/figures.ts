@@ -12,8 +12,8 @@ export interface Figure {
 const overTime = /^(?:summary|latency|throughput|heatmap) of /;
 
 /**
- * Inlines an SVG. Its ids get a prefix, so that one chart cannot use another's clip path. Per-point
- * descriptions and excess digits make up most of its size, and are removed.
+ * Inlines an SVG. The element IDs get a prefix, so that one chart cannot use another chart's clip path.
+ * Per-point descriptions and excess digits are removed, because they make up most of the SVG's size.
  */
 export function inlineFigure({ title, svg }: Figure, index: number): Html {
   const own = compactSvg(

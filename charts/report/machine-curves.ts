@@ -9,7 +9,7 @@ interface Panel {
   readonly title: string;
   readonly source: string;
   readonly metric: string;
-  /** The minimum value at the top of the axis. */
+  /** The axis extends at least to this value. */
   readonly least: number;
   readonly format: (value: number) => string;
 }
@@ -59,7 +59,7 @@ const panels: readonly Panel[] = [
 ];
 
 const sizePx = { width: 400, height: 90, margin: 4 } as const;
-/** A longer series is downsampled to its maximum in each pixel. */
+/** A series with more points is downsampled by taking the maximum for each pixel. */
 const pointsMax = sizePx.width;
 
 export function machineCurvesSection(curves: readonly MachineCurve[], endSeconds: number): Html {

@@ -206,7 +206,10 @@ export function verificationSection({ verification }: Results): Html {
   );
 }
 
-/** The maximum number of violations listed. violations.csv is also only a sample. */
+/**
+ * The maximum number of violations that the report lists. violations.csv does not contain all violations
+ * either.
+ */
 const violationsMax = 100;
 
 export function violationsSection({ violations = [] }: RunTables): Html {

@@ -1,4 +1,5 @@
-// The report's section on the store: what it is, how it was configured, and what the load cost it.
+// The report's section on the store: its identity, its configuration, and the resources that it used under
+// the load.
 import { formatMetric, type Metric, metricValue, parseMetric } from '../../bench/statistics/index.js';
 import type { Results, StoreReport } from '../../results/schema.js';
 import { facts, type Html, html, nothing, section } from './html.js';
@@ -6,7 +7,10 @@ import { count } from './sections.js';
 
 type Fact = readonly [name: string, value: string | undefined];
 
-/** These are computed as for thresholds and sweeps, so that all of them show the same number. */
+/**
+ * These metrics are computed by the same code that thresholds and sweeps use, so the numbers agree
+ * everywhere.
+ */
 const costMetrics = {
   store_cpu_us_per_op: 'CPU time per operation',
   store_bytes_per_key: 'memory per key',

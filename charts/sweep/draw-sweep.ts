@@ -38,7 +38,10 @@ export async function sweepReportOf(sweep: Sweep): Promise<string> {
   return sweepPage({ sweep, figures, otherFiles: [], style: (await readReportAssets()).style });
 }
 
-/** The report has every page of the main metric, which comes first, and the first page of the other charts. */
+/**
+ * The report includes every page of the main metric's chart, and only the first page of the other charts. The
+ * main chart is listed first, so its page numbers equal their positions in the list.
+ */
 function isInReport({ page }: SweepChart, position: number): boolean {
   return page === 0 || page === position;
 }

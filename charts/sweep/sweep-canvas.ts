@@ -20,7 +20,7 @@ type Position = readonly [xPx: number, yPx: number];
 
 const cross = 'M-1,-1L1,1M1,-1L-1,1';
 
-/** The shape shows the verdict, so that the colour is free to show the store. */
+/** A point's shape shows the verdict, because its colour already identifies the store. */
 const verdictMarks: Readonly<Record<SweepVerdict, { shape: string; meaning: string }>> = {
   VALID: { shape: 'circle', meaning: 'valid' },
   UNSTABLE: { shape: 'circle', meaning: 'unstable' },
@@ -41,7 +41,7 @@ export class SweepCanvas {
     this.#head = header(title, description, chartSize.widthPx);
   }
 
-  /** Later lines cover earlier ones. */
+  /** Draws a line on top of the lines that were drawn before. */
   line([xPx, yPx]: Position, [toXPx, toYPx]: Position, stroke: Stroke): void {
     this.#rules.push({ xPx, yPx, toXPx, toYPx, opacity: 1, ...stroke });
   }
@@ -56,7 +56,10 @@ export class SweepCanvas {
     this.#texts.push({ text: printable(text), xPx, yPx, sizePx: 12, color: inkColors.text, ...style });
   }
 
-  /** Draws the key to the colours and to the verdicts that occur. Returns the position of its lower edge. */
+  /**
+   * Draws the legend for the colours and for the verdicts that occur. Returns the y position of its lower
+   * edge.
+   */
   legend(series: readonly { name: string; color: string }[], verdicts: readonly SweepVerdict[]): number {
     const doubts = new Map(verdicts.map((verdict) => [verdictMarks[verdict].meaning, verdict]));
     if (doubts.size === 1) doubts.delete(verdictMarks.VALID.meaning);

@@ -21,7 +21,7 @@ export interface SweepChart {
   /** The name of the PNG file. */
   readonly file: string;
   readonly title: string;
-  /** Counts from 0. A chart with many panels has several pages. */
+  /** The page number, from 0. A chart with many panels has several pages. */
   readonly page: number;
   spec(): TopLevelSpec;
 }
@@ -78,7 +78,7 @@ function estimatesOf(panels: readonly SweepPanel[], metric: SweepMetric): Estima
   return panels.flatMap(cellsOf).flatMap(({ estimates }) => estimates[metric] ?? []);
 }
 
-/** Panels share an axis, so that they can be compared, unless that would shrink one by more than this factor. */
+/** Panels share an axis so that they can be compared, unless their maxima differ by more than this factor. */
 const sharedAxisSpan = 4;
 
 function scaleFor(panel: SweepPanel, { panels }: Page, metric: SweepMetric): Scale {
@@ -176,7 +176,7 @@ function metricChart(
     const roomPx = widthPx / across.values.length;
     const isDense = roomPx < 14;
     for (const [i, { color, cells }] of panel.series.entries()) {
-      // The series are shifted slightly, so that their intervals and marks do not hide each other.
+      // Each series is shifted sideways by a few pixels, so that error bars and points do not overlap.
       const shiftPx = (i - (panel.series.length - 1) / 2) * Math.min(5, roomPx / 4 / panel.series.length);
       let previous: [number, number] | undefined;
       for (const { step, cell } of cells.toSorted((a, b) => xPx(a.step) - xPx(b.step))) {
@@ -207,7 +207,10 @@ function metricChart(
   });
 }
 
-/** With more values than this, the points are not labelled or connected, because that would hide them. */
+/**
+ * If the parameter has more values than this, labels and connecting lines are omitted, because they would
+ * hide the points.
+ */
 const labelledValuesMax = 8;
 
 function tradeOffChart(page: Page, across: SweepLayout['across']): TopLevelSpec {

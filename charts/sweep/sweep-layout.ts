@@ -15,7 +15,7 @@ export interface SweepPanel {
 }
 
 export interface SweepLayout {
-  /** Undefined if nothing has more than one value. */
+  /** The parameter on the horizontal axis. Undefined if no parameter has more than one value. */
   readonly across: Sweep['parameters'][number] | undefined;
   /** Each page becomes one image. There is always at least one page, with at least one panel. */
   readonly pages: readonly (readonly SweepPanel[])[];
@@ -24,10 +24,13 @@ export interface SweepLayout {
 /** More panels than this would be too small to read, so they continue in another image. */
 const panelsPerPage = 12;
 
-/** No store is a baseline, so black comes last. */
+/** Black marks the baseline in other charts. A sweep has no baseline, so black is used last. */
 const seriesColors = [2, 3, 4, 1, 5, 0].map((i) => runColors[i]!);
 
-/** Beyond the palette, hues advance by the golden angle, which keeps neighbours apart. */
+/**
+ * When the palette runs out, the hue advances by the golden angle (137.5 degrees), which keeps consecutive
+ * colours distinct.
+ */
 function seriesColor(index: number): string {
   return seriesColors[index] ?? `hsl(${Math.round((index * 137.5 + 215) % 360)}, 55%, 45%)`;
 }
@@ -35,11 +38,12 @@ function seriesColor(index: number): string {
 export function sweepLayout({ parameters, points, stores, cells }: Sweep): SweepLayout {
   const sizeOf = (i: number): number => parameters[i]!.values.length;
   const varied = [...parameters.keys()].filter((i) => sizeOf(i) > 1);
-  // The first parameter goes across, unless that needs several pages and another one needs fewer panels.
+  // The first varied parameter goes on the horizontal axis. If the panels would then not fit on one page, the
+  // parameter with the most values is used instead.
   const fits = varied[0] === undefined || points.length / sizeOf(varied[0]) <= panelsPerPage;
   const across = fits ? varied[0] : varied.toSorted((a, b) => sizeOf(b) - sizeOf(a))[0];
   const others = varied.filter((i) => i !== across);
-  // A single store leaves the colours free for another parameter.
+  // With a single store, colours are not needed to tell stores apart, so they can show another parameter.
   const lines = stores.length === 1 ? others.find((i) => sizeOf(i) <= seriesColors.length) : undefined;
   const setting = (i: number, value: string): string => `${parameters[i]!.name}=${value}`;
   const names =

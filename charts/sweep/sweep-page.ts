@@ -1,4 +1,5 @@
-// Builds the report.html of a sweep: one file without scripts that can be mailed as it is. The answer comes first.
+// Builds the report.html of a sweep: one self-contained file without scripts that can be sent by email. The
+// report starts with a summary of the result.
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import type { Sweep } from '../../results/sweep.js';
 import { methodText, storesTable, sweepTable, sweepTitle, tableLegend } from '../../results/sweep-text.js';
@@ -7,7 +8,7 @@ import { facts, type Html, html, nothing, section, table } from '../report/html.
 
 interface SweepPageContent {
   readonly sweep: Sweep;
-  /** The first figure opens the report. */
+  /** The first figure is shown at the top of the report. */
   readonly figures: readonly Figure[];
   /** The PNG files of the charts that are not in `figures`. */
   readonly otherFiles: readonly string[];
@@ -15,7 +16,10 @@ interface SweepPageContent {
   readonly style: string;
 }
 
-/** A longer table starts collapsed, so that the method stays in reach. */
+/**
+ * A table with more rows starts collapsed, so that readers need not scroll far to reach the section on the
+ * method.
+ */
 const openRowsMax = 60;
 
 const ownStyle = `
@@ -72,7 +76,7 @@ ${section('More charts', ...charts, links.length === 0 ? nothing : html`<p>The r
 `.html;
 }
 
-/** Sets the metric's name, with which each paragraph of the answer starts, in bold. */
+/** Each paragraph of the summary starts with a metric's name and a colon. This makes that label bold. */
 function withLabel(text: string): Html {
   const end = text.indexOf(':') + 1;
   return html`<b>${text.slice(0, end)}</b>${text.slice(end)}`;

@@ -12,10 +12,16 @@ export interface Scale {
 }
 
 const logarithmic = ' (logarithmic axis)';
-/** An interval may extend an axis by this factor. A wider one is cut off, so that it does not flatten the lines. */
+/**
+ * A confidence interval may extend an axis by at most this factor. A wider interval is clipped, because a
+ * longer axis would flatten the lines.
+ */
 const intervalRoom = 1.25;
 
-/** By default, latencies get a logarithmic axis. Every other axis starts at zero, so that heights are proportional. */
+/**
+ * By default, latencies get a logarithmic axis. Every other axis starts at zero, so that heights are
+ * proportional to values.
+ */
 export function metricScale(
   metric: SweepMetric,
   estimates: readonly { value: number; high?: number | null }[],
@@ -58,7 +64,10 @@ const logarithmicSpan = 8;
 /** The share of the axis that stays free at each end. */
 const inset = 0.06;
 
-/** Places the values of a parameter, which it takes by index. Numbers keep their distances, and anything else is evenly spaced. */
+/**
+ * Returns a scale whose `place` takes an index into `values`. Numeric values are positioned by magnitude, and
+ * other values are evenly spaced.
+ */
 export function parameterScale(values: readonly string[]): Scale & { isNumeric: boolean } {
   const numeric = numbersOf(values);
   const numbers = numeric?.numbers ?? values.map((_, i) => i);
@@ -90,7 +99,10 @@ export function parameterScale(values: readonly string[]): Scale & { isNumeric: 
 
 const ticksMax = 12;
 
-/** If there are many values, only the round ones are labeled, provided that there are enough of them. */
+/**
+ * Selects the values to label. If there are many values and at least three are round numbers, only the round
+ * ones and the first are labeled.
+ */
 function roundFilter(sorted: readonly number[]): (value: number) => boolean {
   const round = countAxis(sorted.at(-1)!, ticksMax / 2).ticks.map(({ value }) => value);
   const isEnough = sorted.length > ticksMax && sorted.filter((value) => round.includes(value)).length >= 3;

@@ -142,7 +142,10 @@ export function sampleResults(changes: Partial<Pick<Results, 'verdict' | 'annota
   });
 }
 
-/** Returns a percentile curve with a long tail: latency grows tenfold for every two nines. */
+/**
+ * Returns a percentile curve with a long tail: latency grows tenfold from p90 to p99.9, again to p99.999, and
+ * so on.
+ */
 export function sampleSpectrum(
   operation: string,
   time: PercentileRow['time'],
@@ -157,8 +160,8 @@ export function sampleSpectrum(
 }
 
 /**
- * Returns a bimodal distribution in which a tenth of the operations are slow. The stall is empty, and the
- * window after it holds the operations that waited.
+ * Returns a bimodal distribution in which a tenth of the operations are slow. Windows during the stall are
+ * empty, and the next window holds the operations that waited.
  */
 export function sampleWindows(windows = 12): HistogramWindow[] {
   return Array.from({ length: windows }, (_, i) => {
@@ -177,7 +180,9 @@ export function sampleWindows(windows = 12): HistogramWindow[] {
   });
 }
 
-/** The run lasts 12 s, so the last violation comes from the final audit. */
+/**
+ * The run lasts 12 s, so the last violation is one that was found when the keys were read back after the run.
+ */
 export const sampleViolations: readonly ViolationRow[] = [
   { seconds: 5.2, kind: 'read-your-writes', key: '7', detail: 'older' },
   { seconds: 6.9, kind: 'monotonic-reads', key: '8', detail: 'older' },

@@ -7,7 +7,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** The probability that a chunk of bytes, in either direction, is the last one on its connection. */
+/** The probability that the connection is cut at a given chunk of bytes, in either direction. */
 const cutProbability = 0.05;
 /** The share of cuts that also drop all other connections and refuse new ones for `outageMs`, like a restart. */
 const outageShare = 0.3;
@@ -83,7 +83,10 @@ export class CuttingProxy {
     return this.#random.next() / 2 ** 32;
   }
 
-  /** Both sides still receive the bytes that were already forwarded. */
+  /**
+   * Closes a client's connection and its connection to the store. Both sides still receive the bytes that
+   * were already forwarded.
+   */
   #drop(client: Socket): void {
     this.#links.get(client)?.destroySoon();
     this.#links.delete(client);

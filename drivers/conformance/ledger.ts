@@ -1,5 +1,6 @@
-// The ledger test: runs the real load loop against a store, and compares what rkv reports with what the store counted.
-// Every acknowledged write was applied, and no write that was reported as a definite failure was.
+// The ledger test runs a real load against a store, and compares what rkv reports with what the store
+// counted. It checks that every acknowledged write was applied, and that no write reported as a definite
+// failure was applied.
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -40,14 +41,17 @@ export interface LedgerOptions {
 interface LedgerScenario {
   /** Routes the load through a proxy that cuts connections. */
   cuts?: boolean;
-  /** Makes the cuts in this running proxy instead, which may be anywhere between the driver and the store. */
+  /**
+   * A running proxy to use instead of starting a new one. It may be anywhere between the driver and the
+   * store.
+   */
   proxy?: CuttingProxy;
   /** An operation to run after the write, as the second step of the same operation. */
   secondStep?: string;
   retryOn?: 'definite' | 'any';
 }
 
-/** The two sides of one run: what rkv reported, and what the store counted. */
+/** The counts of one run: what rkv reported, and what the store counted. */
 interface Ledger extends StoreCounts {
   ok: number;
   /** Failed attempts that may have had an effect. */
@@ -100,7 +104,10 @@ export function driverLedger(name: string, driver: Driver, options: LedgerOption
   }
 }
 
-/** Lists the ways in which the two sides disagree, or in which the run did not exercise its scenario. */
+/**
+ * Lists the mismatches between rkv's counts and the store's counts. Also reports a run that did not exercise
+ * its scenario.
+ */
 export function ledgerProblems(ledger: Ledger, scenario: LedgerScenario): string[] {
   const { ok, unknown, attempts, applied, requests, cuts } = ledger;
   const isHealthy = !scenario.cuts && scenario.secondStep === undefined;
@@ -120,7 +127,7 @@ export function ledgerProblems(ledger: Ledger, scenario: LedgerScenario): string
   return checks.filter(([isWrong]) => isWrong).map(([, problem]) => problem);
 }
 
-/** Runs one scenario and returns both sides of the ledger. */
+/** Runs one scenario, and returns the counts of both rkv and the store. */
 export async function runLedger(
   driver: Driver,
   options: LedgerOptions,
@@ -174,7 +181,7 @@ function loadOf({ write = 'put' }: LedgerOptions, { secondStep, retryOn }: Ledge
     secondStep === undefined
       ? [{ name: write }]
       : [
-          // The pause gives a cut the time to fall between the two steps.
+          // The pause makes it possible for a connection to be cut between the two steps.
           { name: 'ledger_steps', steps: [write, { wait: '1ms' }, secondStep] },
           { name: write, weight: 0 },
           { name: secondStep, weight: 0 },
@@ -215,7 +222,10 @@ function cutOnceOpen(driver: Driver, proxy: CuttingProxy): Driver {
   return wrapped;
 }
 
-/** A request whose connection was cut may still be running in the store when the run ends. */
+/**
+ * Waits until the counts stop changing, because a request whose connection was cut may still be running in
+ * the store when the run ends.
+ */
 async function settledCounts(count: () => StoreCounts | Promise<StoreCounts>): Promise<StoreCounts> {
   let last = await count();
   for (let tries = 0; tries < 100; tries++) {

@@ -11,11 +11,14 @@ import type { HttpRequest } from './request.js';
 
 export interface ServerCheck extends SocketAddress {
   readonly context: TicketedContext;
-  /** A GET or HEAD without generated parts. */
+  /** A GET or HEAD request that contains no generated keys or values. */
   readonly request: HttpRequest;
 }
 
-/** Resolves with the indexes of the unreachable servers. Rejects if that is all of them, or if any server is unusable. */
+/**
+ * Resolves with the indexes of the unreachable servers. Rejects if all servers are unreachable, or if any
+ * server is unusable.
+ */
 export async function checkServers(checks: readonly ServerCheck[]): Promise<number[]> {
   const outcomes = await Promise.allSettled(checks.map(checkServer));
   const failed = outcomes.flatMap((outcome, index) =>
@@ -42,7 +45,7 @@ export async function checkServer({ request, ...options }: ServerCheck): Promise
   }
 }
 
-/** How much of a page is read to recognize it. */
+/** The number of bytes of an HTML page that are read to tell what kind of page it is. */
 const pageBytesMax = 64 * 1024;
 
 class CheckProtocol implements WireProtocol {
@@ -91,7 +94,10 @@ class CheckProtocol implements WireProtocol {
   }
 }
 
-/** Server errors may be temporary. Redirects, rejected credentials and HTML pages in place of values are not. */
+/**
+ * A server error (5xx) may be temporary, so the server counts as usable. A redirect, rejected credentials or
+ * an HTML page instead of a value makes it unusable.
+ */
 function isUsable(
   { status, isHtml }: ReplyReader,
   text: string,

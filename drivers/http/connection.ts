@@ -1,12 +1,16 @@
-// An HTTP/1.1 connection with one request in flight. A server may close it after a reply or while it is idle: that is not
-// a failure, and the next request reconnects. A request that is in flight when it closes fails.
+// An HTTP/1.1 connection with one request in flight. A server may close the connection after a reply or while
+// it is idle. That is not a failure, and the next request reconnects. A request fails if the connection
+// closes while the request is in flight.
 import type { TicketedContext } from '../../bench/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
 import type { SocketAddress } from '../wire/open-socket.js';
 import { ReplyReader } from './reply-reader.js';
 
-/** Like `ReplyListener`, with the ticket that the reply belongs to. */
+/**
+ * Like `ReplyListener`, but each callback also receives `ticket`, the index of the worker that sent the
+ * request.
+ */
 export interface ReplyHandlers {
   onHead(ticket: number, reader: ReplyReader): number;
   onBody(ticket: number, body: Buffer, reader: ReplyReader): void;
@@ -17,7 +21,10 @@ export class HttpConnection implements WireProtocol {
   readonly server = 'an HTTP server';
   readonly wire: WireConnection;
   readonly #reader: ReplyReader;
-  /** Whether the current socket has carried a reply. A server that closes sockets without one is retried with a backoff. */
+  /**
+   * Whether the current socket has received a reply. If a server closes sockets without replying, reconnects
+   * use a backoff.
+   */
   #hasReplied = false;
   #idleSeconds = 0;
 
@@ -60,7 +67,10 @@ export class HttpConnection implements WireProtocol {
     return (isEnded && this.#reader.end()) || (this.#hasReplied && this.#reader.isBetweenReplies);
   }
 
-  /** Call it every second. Leaves an idle connection before the server's Keep-Alive timeout can race with a request. */
+  /**
+   * Must be called every second. Stops using an idle connection shortly before the server's Keep-Alive
+   * timeout, so that no request is sent just as the server closes the connection.
+   */
   tick(): void {
     const { keepAliveSeconds } = this.#reader;
     const isIdle = this.#hasReplied && this.wire.ready && this.wire.nextTicket === noTicket;

@@ -1,5 +1,6 @@
-// Caches the last reply head and its parsed fields. Most servers send identical heads until the Date header changes, and
-// comparing a head takes about a quarter of the work of parsing it.
+// Caches the head (status line and headers) of the last reply, and its parsed fields. Most servers send
+// identical heads until the Date header changes, and comparing a head takes about a quarter of the work of
+// parsing it.
 import { ViewedSource } from '../wire/byte-writer.js';
 
 const headBytesMax = 1024;

@@ -8,7 +8,10 @@ import { type Headers, type HttpRequest, httpRequest, writtenRequest } from './r
 export interface HttpSettings {
   readonly context: TicketedContext;
   readonly secure: SocketAddress['secure'];
-  /** The path of a value: literal text, and the slot index of the key. */
+  /**
+   * The URL path of a stored value. Strings are literal text, and a number is the key's index in
+   * `TicketedContext.slots`.
+   */
   readonly path: readonly (string | number)[];
   /** Headers for all requests, except Host. */
   readonly headers: Headers;
@@ -19,9 +22,9 @@ type Address = Pick<SocketAddress, 'host' | 'port'>;
 /** One request of an operation, and how to interpret its reply. */
 export interface Exchange {
   readonly request: HttpRequest;
-  /** The ticket result for status 404, or undefined if that is a failure. */
+  /** The result that status 404 counts as, such as `ticketMissing`. Undefined if 404 is a failure. */
   readonly notFound: number | undefined;
-  /** What `--verify` takes it for. Custom commands are not verified. */
+  /** How `--verify` treats the request. Custom commands are not verified. */
   readonly role: 'read' | 'write' | 'command';
   readonly outcomes: Outcomes | undefined;
   /** False if an earlier request of the operation may already have taken effect. */
@@ -72,7 +75,10 @@ export function exchangesOf(settings: HttpSettings, endpoint: Address): (Exchang
   });
 }
 
-/** Replaces generated parts in the request that checks a server, and names the header that marks that request. */
+/**
+ * Used in the request that checks a server before the load: as the text that replaces generated keys and
+ * values, and as the name of a header that identifies the request.
+ */
 const checkMarker = 'rkv-check';
 
 /** Returns a read-only request for checking a server: the load's first GET, or else its first request as a HEAD. */

@@ -1,4 +1,5 @@
-// Decides what a reply counts as. 2xx is a success, and so is 304, which only a user's own header can ask for.
+// Classifies HTTP replies. 2xx is a success. So is 304, which occurs only if the user has added a conditional
+// header.
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
 import { missingFailure } from '../../bench/commands/outcomes.js';
 import { type TicketedContext, ticketOk } from '../../bench/driver.js';
@@ -7,17 +8,20 @@ import { describeReply } from './describe-reply.js';
 import type { Exchange } from './operations.js';
 import { noBody, type ReplyReader } from './reply-reader.js';
 
-/** The result of a request after which the operation's next request is sent. */
+/** A result that means the operation is not complete, and its next request must be sent. */
 export const sendNext = -1;
 
-/** How much of an error's body is read for its message. */
+/** The number of bytes of an error reply's body that are read for the error message. */
 const messageBytesMax = 4096;
 const decodedBytesMax = 256 * 1024 * 1024;
 const statusCount = 1000;
 
 export class Replies {
   readonly #context: TicketedContext;
-  /** The registered failure for each status, or 0. The second half is for requests that are not first in their operation. */
+  /**
+   * Caches the result of `TicketedContext.failure` for each status, or 0 if there is none yet. The second
+   * half of the array is for requests that are not the first of their operation.
+   */
   readonly #failures = new Int32Array(2 * statusCount);
   /** The start of the current error reply's body. */
   #text = '';
@@ -46,7 +50,7 @@ export class Replies {
     else this.#text = decoded.toString('utf8', 0, messageBytesMax);
   }
 
-  /** Returns the ticket result of the operation, or `sendNext`. */
+  /** Returns the result to pass to `TicketedContext.complete`, or `sendNext`. */
   resultOf(exchange: Exchange, reader: ReplyReader): number {
     const { status } = reader;
     const { next, notFound, outcomes } = exchange;
@@ -60,7 +64,8 @@ export class Replies {
         ? notFound
         : this.#context.failure(missingFailure.code, false, missingFailure.message);
     }
-    // The load loop applies the user's outcomes only to the result of the whole operation.
+    // The load loop applies `--outcome` overrides only to the final result of an operation, so overrides for
+    // earlier requests are applied here.
     if (next !== undefined && (outcomes?.[`http_${status}`] ?? 'failed') !== 'failed') return sendNext;
     const slot = slotOf(exchange, status);
     this.#failures[slot] ||= this.#context.failure(
@@ -76,14 +81,18 @@ function slotOf({ isFirst }: Exchange, status: number): number {
   return isFirst ? status : statusCount + status;
 }
 
-/** Undoes a Content-Encoding. Returns undefined for an unsupported one, so that the read counts as unchecked and not corrupt. */
+/**
+ * Decodes a body according to its Content-Encoding. Returns undefined for an unsupported encoding, so that
+ * the read counts as unchecked rather than corrupt.
+ */
 function decodeBody(body: Buffer, encoding: string): Buffer | undefined {
   if (encoding === '' || encoding === 'identity') return body;
   if (!/^(?:gzip|x-gzip|deflate|br)$/.test(encoding)) return undefined;
   try {
     return (encoding === 'br' ? brotliDecompressSync : unzipSync)(body, { maxOutputLength: decodedBytesMax });
   } catch {
-    // Object stores return the Content-Encoding that a value was uploaded with, whatever its bytes are.
+    // Object stores return the Content-Encoding that a value was uploaded with, even if the bytes are not
+    // encoded that way.
     return body;
   }
 }

@@ -27,10 +27,10 @@ const trailer = 4;
 const body = 5;
 const chunk = 6;
 const bodyUntilClose = 7;
-/** The last reply is complete, and the server will close the connection. */
+/** The last reply is complete and the server will close the connection, so no more bytes are expected. */
 const nothing = 8;
 
-/** The limit for all headers of a reply together. */
+/** The maximum total size of the headers of a reply. */
 const headBytesMax = 256 * 1024;
 const unknownLength = -1;
 const LF = 10;
@@ -53,7 +53,7 @@ const names = {
 const tokens = { close: Buffer.from('close'), keepAlive: names.keepAlive, chunked: Buffer.from('chunked') };
 const html = Buffer.from('text/html');
 
-/** All readers of a thread share it, so that it stays in the CPU cache. */
+/** All readers of a thread share this cached reply head, so that it stays in the CPU cache. */
 const known = new KnownHead();
 
 export class ReplyReader {
@@ -268,7 +268,7 @@ export class ReplyReader {
   #endHead(): void {
     const { status } = this;
     if (status < 200) {
-      // The final reply follows an informational one, such as 103 Early Hints.
+      // An informational reply, such as 103 Early Hints, is skipped, because the final reply follows it.
       if (status === 101) throw new ReplyProtocolError('the server switched to another protocol');
       this.#state = statusLine;
       return;

@@ -1,5 +1,5 @@
-// The workers of a load thread on HTTP servers. Each worker has its own connection, and sends the requests of an operation
-// one at a time. Every request is sent at most once.
+// Runs the workers of a load thread against HTTP servers. Each worker has its own connection, and sends the
+// requests of an operation one at a time. Every request is sent at most once.
 import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
 import { Failover } from '../failover.js';
 import { writeRequest } from '../wire/byte-writer.js';
@@ -36,15 +36,18 @@ class HttpSession implements TicketedSession, ReplyHandlers {
   readonly #replies: Replies;
   readonly #failover: Failover;
   readonly #checks: readonly ServerCheck[];
-  /** By endpoint and operation. Each endpoint has its own templates, because the Host header differs. */
+  /**
+   * Indexed by endpoint, then by operation. Each endpoint has its own request templates, because the Host
+   * header differs.
+   */
   readonly #exchanges: readonly (readonly (Exchange | undefined)[])[];
   readonly #connectionContexts: readonly TicketedContext[];
-  /** By endpoint and ticket. A worker connects to a second endpoint only when it fails over. */
+  /** Indexed by endpoint, then by worker. A worker connects to a second endpoint only when it fails over. */
   readonly #connections: (HttpConnection | undefined)[][];
-  /** By ticket: the current request and its connection. */
+  /** The current request of each worker, and the connection that the request uses. */
   readonly #exchange: Exchange[] = [];
   readonly #wire: WireConnection[] = [];
-  /** The first `#unflushedCount` of these have a request to send. */
+  /** The first `#unflushedCount` entries are the connections that have a request to send. */
   readonly #unflushed: WireConnection[] = [];
   #unflushedCount = 0;
   readonly #idleTimer: NodeJS.Timeout;
@@ -142,7 +145,7 @@ class HttpSession implements TicketedSession, ReplyHandlers {
       return;
     }
     this.#write(ticket);
-    // The load loop flushes only what it has submitted itself.
+    // Flush here, because the load loop flushes only the requests that it submitted itself.
     wire.flush();
   }
 
@@ -159,7 +162,10 @@ class HttpSession implements TicketedSession, ReplyHandlers {
     }
   }
 
-  /** The server has just passed its check, so a connection that fails now is retried, and its operations report the error. */
+  /**
+   * The server has just responded to `checkServers`, so a failure to connect is not fatal. The connection
+   * keeps retrying, and its operations report the error meanwhile.
+   */
   async #openConnection(ticket: number): Promise<void> {
     const { wire } = this.#addConnection(this.#failover.pick(ticket), ticket);
     await wire.open().catch((error: unknown) => {
@@ -177,8 +183,9 @@ class HttpSession implements TicketedSession, ReplyHandlers {
   }
 
   /**
-   * The context for the connections to one endpoint. It intercepts the failures that they raise themselves, to start a
-   * failover, and because a request that was never sent may follow one of the same operation that took effect.
+   * Returns the context for the connections to one endpoint. The context intercepts connection failures for
+   * two reasons. It marks the endpoint as down, which starts a failover. It also makes the failure indefinite
+   * if an earlier request of the same operation may have taken effect.
    */
   #connectionContext(endpoint: number): TicketedContext {
     const context = this.#context;

@@ -21,7 +21,7 @@ interface BinaryRequest {
   /** The header and the extras, with zeros for generated fields. */
   readonly head: TextHead;
   readonly extrasBytes: number;
-  /** The fields of the head that are generated. */
+  /** The numeric fields of `head` whose values are generated for each request. */
   readonly drawnNumbers: readonly DrawnNumber[];
   readonly key: MeasuredWord;
   readonly value: MeasuredWord;
@@ -59,11 +59,11 @@ interface Layout {
 }
 
 const storing = { roles: ['key', firstExtra, secondExtra, 'value'], extras: Buffer.alloc(8) } as const;
-/** append and prepend keep the item's existing flags and expiry. */
+/** The flags and expiry arguments are ignored, because append and prepend keep those of the existing item. */
 const joining = { roles: ['key', 'ignored', 'ignored', 'value'] } as const;
 /**
- * The extras are the delta, the initial value and the expiry. An expiry of 0xffffffff makes a missing key a
- * miss.
+ * The extras are the delta, the initial value and the expiry. With an expiry of 0xffffffff, a missing key is
+ * reported as a miss instead of being created.
  */
 const counting = {
   roles: ['key', amount],
@@ -175,7 +175,7 @@ function writeNumber(packet: Buffer, { at, bytes, min = 0 }: NumberPlace, text: 
   return true;
 }
 
-/** Whether the numbers generated for `ticket` fit their fields. */
+/** Whether the numbers generated for worker `ticket` fit their fields. */
 export function hasNumbers({ requests }: BinaryCommand, ticket: number): boolean {
   for (const { drawnNumbers } of requests)
     for (const { word, bytes, min = 0 } of drawnNumbers) {
@@ -185,7 +185,7 @@ export function hasNumbers({ requests }: BinaryCommand, ticket: number): boolean
   return true;
 }
 
-/** Writes a request, filling in the data generated for `ticket`. */
+/** Writes a request, filling in the data generated for worker `ticket`. */
 export function writeBinaryRequest(writer: ByteWriter, request: BinaryRequest, ticket: number): void {
   const { head, extrasBytes, drawnNumbers, key, value, body } = request;
   const start = writer.end;

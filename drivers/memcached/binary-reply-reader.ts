@@ -40,8 +40,8 @@ export class BinaryReplyReader {
     takesBeginning: () => false,
   });
   /**
-   * The combined result of a command's quiet requests so far. The reply to the no-op after them ends the
-   * command.
+   * The combined result so far of a command's quiet requests, which get no reply on a miss. The command ends
+   * with the reply to the no-op that follows these requests.
    */
   #found: number = reply.none;
   #problem = '';

@@ -5,8 +5,8 @@ import { type ByteWriter, TextHead, ViewedSource } from '../wire/byte-writer.js'
 import { isKey } from './command.js';
 
 /**
- * Writes the request for `ticket`. Returns false without writing if the key is invalid, or key and value
- * exceed `bytesMax`.
+ * Writes the request of worker `ticket`. Returns false without writing if the key is invalid, or if key and
+ * value together exceed `bytesMax`.
  */
 export type BuiltInWriter = (writer: ByteWriter, ticket: number, bytesMax: number) => boolean;
 

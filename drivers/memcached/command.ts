@@ -16,9 +16,15 @@ import {
 export interface MemcachedCommand {
   readonly words: readonly RequestWord[];
   readonly request: TextRequest;
-  /** The keys, which decide the servers of a pool. Only retrieval commands have several, as their last words. */
+  /**
+   * The keys, which determine the servers of a pool that receive the command. Only retrieval commands have
+   * several keys, and these are their last words.
+   */
   readonly keys: readonly RequestWord[];
-  /** The words with generated parts, except the value. They are checked before each request. */
+  /**
+   * The words that contain placeholders, except the value. Their generated content is validated before each
+   * request.
+   */
   readonly drawnWords: readonly MeasuredWord[];
   readonly drawnNumbers: readonly { readonly word: RequestWord; readonly max: number }[];
   /** The item that the command stores. */
@@ -27,9 +33,12 @@ export interface MemcachedCommand {
 
 /** The maximum length of a key. The driver applies it to every word. */
 export const wordBytesMax = 250;
-/** Has 1 for each byte that is allowed in a key. */
+/** A lookup table with a 1 for each byte that is allowed in a key. */
 const wordBytes = Uint8Array.from({ length: 256 }, (_, byte) => (byte > 32 && byte !== 127 ? 1 : 0));
-/** With more, memcached rejects a meta command without skipping its value. */
+/**
+ * memcached rejects a meta command with more flags than this, and then reads the command's value as further
+ * commands.
+ */
 const metaFlagsMax = 16;
 
 const numberRanges = {
@@ -162,7 +171,10 @@ function encode(line: readonly RequestWord[], value: RequestWord | undefined, le
   return builder.text('\r\n').build();
 }
 
-/** Whether the words generated for `ticket` are valid: not empty, not too long, and without spaces or control characters. */
+/**
+ * Whether the words generated for worker `ticket` are valid: not empty, not too long, and without spaces or
+ * control characters.
+ */
 export function hasWords({ drawnWords }: MemcachedCommand, ticket: number): boolean {
   for (const word of drawnWords) {
     const bytes = bytesOf(word, ticket);
@@ -171,7 +183,7 @@ export function hasWords({ drawnWords }: MemcachedCommand, ticket: number): bool
   return true;
 }
 
-/** Whether the numeric arguments generated for `ticket` are integers in range. */
+/** Whether the numeric arguments generated for worker `ticket` are integers in range. */
 export function hasIntegers({ drawnNumbers }: MemcachedCommand, ticket: number): boolean {
   for (const { word, max } of drawnNumbers) if (!(integerOf(word, ticket) <= max)) return false;
   return true;

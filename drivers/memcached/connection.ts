@@ -16,14 +16,17 @@ export type MemcachedConnection = WireConnection<MemcachedWriter>;
 
 /** Marks a handshake command in the queue of expected replies. */
 const ownCommand = -1;
-/** A pipelined command that is not the last of its request is queued as `firstPart - ticket`. */
+/**
+ * The queue of expected replies holds worker indexes (`ticket`). A pipelined command that is not the last of
+ * its request is encoded there as `firstPart - ticket`.
+ */
 const firstPart = -2;
 
-/** What the connections to a server have learned about it. */
+/** The properties of a server that its connections have detected. */
 export interface ServerTraits {
   /**
-   * True if the server closed the connection after a text greeting. Undefined until the first greeting has a
-   * result.
+   * True if the server closed the connection after the first text command of the handshake, which means that
+   * it supports only the binary protocol. Undefined until a handshake has got that far.
    */
   speaksBinary: boolean | undefined;
   /** The server's item size limit (-I), including the key. It is infinite if a proxy does not report it. */
@@ -40,13 +43,19 @@ interface MemcachedOptions
   server: ServerTraits;
   /** The maximum number of commands in one request. */
   commandsMax: number;
-  /** The load uses `ms`. A server without meta commands would run its value as commands, so the handshake checks for them. */
+  /**
+   * True if the load uses the meta command `ms`. The handshake then checks that the server supports meta
+   * commands, because an older server would run the value of `ms` as commands.
+   */
   needsMeta: boolean;
   replies: ReplyHandlers;
 }
 
 export interface ReplyHandlers {
-  /** The last reply for `ticket`. `kind` is a member of `reply`, and `text` is `ReplyReader.text`. */
+  /**
+   * Called with the last reply to the request of worker `ticket`. `kind` is a member of `reply`, and `text`
+   * is `ReplyReader.text`.
+   */
   onReply(ticket: number, kind: number, text: string): void;
   /** Like `onReply`, for a pipelined command that is not the last of its request. */
   onPart(ticket: number, kind: number, text: string): void;
@@ -68,8 +77,8 @@ export function memcachedConnection(options: MemcachedOptions): MemcachedConnect
 }
 
 /**
- * Records that `ticket` awaits the reply to the command just written, and that more commands of its request
- * follow.
+ * Records that worker `ticket` awaits the reply to the command just written, and that more commands of the
+ * same request follow.
  */
 export function expectPart(connection: MemcachedConnection, ticket: number): void {
   connection.expect(firstPart - ticket);
@@ -151,7 +160,7 @@ class MemcachedProtocol implements WireProtocol {
     this.#step = step;
     this.#connection.writer.raw(request);
     this.#connection.expect(ownCommand);
-    // The load loop does not flush requests that are written in response to a reply.
+    // Flush here, because the load loop does not flush requests that are written in response to a reply.
     if (step !== 'greeting') this.#connection.flush();
   }
 

@@ -10,7 +10,10 @@ import {
 
 const itemsLine = /^STAT curr_items (\d+)/;
 
-/** Opens a session of the driver itself, so that it uses the same credentials and TLS settings as the load. */
+/**
+ * Opens a regular session of the driver, so that counting uses the same credentials and TLS settings as the
+ * load.
+ */
 export async function openItemCount(
   openTicketed: NonNullable<Driver['openTicketed']>,
   options: DriverOptions,

@@ -14,7 +14,8 @@ interface Server {
 export function ketamaRing(
   servers: readonly Server[],
 ): (bytes: Buffer, start: number, end: number) => number {
-  // The C implementations compute this in single precision, which yields 39 for some pool sizes.
+  // Use single precision, as the C implementations do. For some pool sizes, the rounding yields 39 digests
+  // per server instead of 40.
   const share = Math.fround(Math.fround(1 / servers.length) * digestsPerServer);
   const digests = Math.floor(Math.fround(share * servers.length));
   const points = servers
@@ -28,7 +29,7 @@ export function ketamaRing(
   const positions = Uint32Array.from(points, ({ position }) => position);
   const owners = Uint16Array.from(points, ({ server }) => server);
   return (bytes, start, end) => {
-    // A string is several times cheaper to create than a Buffer.
+    // The digest is requested as a string, which is several times cheaper to create than a Buffer.
     const digest = hash('md5', bytes.subarray(start, end), 'binary');
     const position =
       (digest.charCodeAt(0) |

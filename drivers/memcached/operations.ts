@@ -31,7 +31,7 @@ const builtInOf = (
   delete: { words: [['delete'], [0]], results: resultsOf({ deleted: ticketOk, notFound: ticketOk }) },
   get_own_puts: get,
 });
-/** A custom command that found nothing to do counts as missing. */
+/** A custom command counts as `missing` if it found no item to act on or changed nothing. */
 const customResults = resultsOf({
   values: ticketOk,
   stored: ticketOk,
@@ -44,7 +44,10 @@ const customResults = resultsOf({
 
 export const memcachedOperations: readonly string[] = Object.keys(builtInOf(0));
 
-/** Returns an entry for each operation of the load. It is undefined for one with steps, which is never sent itself. */
+/**
+ * Returns an entry for each operation of the load. The entry is undefined for a multi-step operation, because
+ * only its steps are sent.
+ */
 export function operationsOf({
   operations,
   slots,

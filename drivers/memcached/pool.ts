@@ -21,7 +21,7 @@ export async function openMemcachedSession(options: PoolOptions): Promise<Ticket
   const { endpoints, connections } = context.options;
   const operations = operationsOf(context);
   const servers = [...new Map(endpoints.map((one) => [placeOf(one), one])).values()].map((endpoint) => {
-    // Repeating an endpoint multiplies its shared connections.
+    // An endpoint that is listed n times gets n times as many shared connections.
     const repeats = endpoints.filter((one) => placeOf(one) === placeOf(endpoint)).length;
     const connectionCount = connectionsPerNode(context) * (connections === 'per-worker' ? 1 : repeats);
     return { ...options, operations, endpoint, connectionCount };
@@ -34,11 +34,14 @@ export async function openMemcachedSession(options: PoolOptions): Promise<Ticket
 
 /** The keys of one operation. */
 interface Placement {
-  /** For each key of all commands in order, returns its server for a given ticket. */
+  /**
+   * One function per key, in command order. Each returns the server that owns the key generated for worker
+   * `ticket`.
+   */
   readonly serversOf: readonly ((ticket: number) => number)[];
   /** The index of each command's first key, followed by the number of keys. */
   readonly firstKeys: readonly number[];
-  /** Some command has no key. */
+  /** True if some command has no key, so that the operation goes to every server. */
   readonly isBroadcast: boolean;
 }
 
@@ -49,7 +52,7 @@ class PoolSession implements TicketedSession {
   readonly #placements: readonly Placement[];
   readonly #serverCount: number;
   readonly #keysMax: number;
-  /** These arrays are indexed by ticket. */
+  /** These arrays are indexed by worker (`ticket`). */
   readonly #operationOf: Int32Array;
   readonly #pendingCounts: Int32Array;
   readonly #results: Int32Array;
@@ -58,7 +61,10 @@ class PoolSession implements TicketedSession {
   readonly #keyServers: Uint16Array;
   /** Whether a server has yet to reply, at `ticket * serverCount + server`. */
   readonly #isPending: Uint8Array;
-  /** The definite failures so far, each with a function that registers it as indefinite. */
+  /**
+   * Maps each definite failure to a function that returns the same failure as an indefinite one. That is
+   * needed when an operation has taken effect on another server.
+   */
   readonly #definite = new Map<number, () => number>();
 
   constructor(context: TicketedContext, servers: readonly ServerSessionOptions[]) {
@@ -157,7 +163,10 @@ class PoolSession implements TicketedSession {
     };
   }
 
-  /** The first failure decides the result. Otherwise the last command does, which is ok if any server had a hit. */
+  /**
+   * Records one server's result. The first failure becomes the result of the operation. Without a failure,
+   * the result is that of the last command, which is ok if any server had a hit.
+   */
   #complete(server: number, ticket: number, result: number): void {
     this.#isPending[ticket * this.#serverCount + server] = 0;
     if (result < ticketFailed || !this.#definite.has(result)) this.#hasEffect[ticket] = 1;

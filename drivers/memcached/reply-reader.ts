@@ -1,8 +1,9 @@
 // A streaming parser for memcached's text protocol. It reports only the kind of each reply, and allocates
-// nothing per reply. Values are skipped or passed on in place.
+// nothing per reply. Values are skipped, or passed to the listener without being copied unless they span
+// chunks.
 //
-// The first word of a line decides what follows. VALUE and VA are followed by a data block. VALUE, STAT and
-// similar lines continue until END. Any other line is a complete reply.
+// The first word of a line decides what follows. VALUE and VA are followed by a data block. Replies with
+// VALUE, STAT and similar lines continue until END. Any other line is a complete reply.
 
 export const reply = {
   /** The reply has one or more values. */
@@ -81,7 +82,7 @@ function wordAt(buffer: Buffer, start: number, wordEnd: number): Word | undefine
   return undefined;
 }
 
-/** A longer line must belong to another protocol. */
+/** A longer line means that the server speaks a different protocol. */
 const lineBytesMax = 64 * 1024;
 const LF = 10;
 const CR = 13;

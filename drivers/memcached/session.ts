@@ -24,7 +24,10 @@ export interface ServerSessionOptions {
   connectionCount: number;
   login: Login | undefined;
   secure: SecureOptions | undefined;
-  /** In a pool, whether this server owns a key of a command, both given by position. Without `key`, whether it owns any. */
+  /**
+   * Set in a pool. Returns whether this server owns a key, given the index of a command and the index of the
+   * key in it. If `key` is omitted, returns whether this server owns any key of the command.
+   */
   owns?: (ticket: number, command: number, key?: number) => boolean;
 }
 
@@ -71,11 +74,14 @@ class CommandFlow implements ReplyHandlers {
   readonly #context: TicketedContext;
   readonly #operations: ServerSessionOptions['operations'];
   readonly #owns: ServerSessionOptions['owns'];
-  /** The first failure of a pipelined command, by ticket. */
+  /** For each worker, the first failure among its pipelined commands. */
   readonly #failures = new Map<number, number>();
   /** The binary form of each operation's commands, if the server needs it. */
   #binaryCommands: readonly (readonly BinaryCommand[])[] = [];
-  /** Retrieval commands with several keys, in pieces: the start of the line, then each key. */
+  /**
+   * Templates for retrieval commands with several keys: one for the start of the line, then one per key. They
+   * let a server in a pool receive only the keys that it owns.
+   */
   readonly #pieces = new Map<MemcachedCommand, readonly TextRequest[]>();
 
   constructor({ context, operations, owns }: ServerSessionOptions) {
@@ -103,7 +109,8 @@ class CommandFlow implements ReplyHandlers {
     }
     const { commands, writeText } = operation;
     const { writer } = connection;
-    // The previous operation may have lost its connection between two replies.
+    // Clear a stale failure, which remains if the worker's previous operation lost its connection between two
+    // replies.
     if (this.#failures.size > 0) this.#failures.delete(ticket);
     const bytesMax = (this.server.itemBytesMax ?? Number.POSITIVE_INFINITY) - itemOverheadBytes;
     if (!writer.speaksBinary && writeText?.(writer, ticket, bytesMax) === true) {
@@ -145,7 +152,8 @@ class CommandFlow implements ReplyHandlers {
     const result = results[kind]!;
     if (result !== unexpected) return result;
     const [code = 'error'] = text.split(' ', 1);
-    // In a pipeline, the other commands may have taken effect.
+    // The failure is definite only for a single command. In a pipeline, the other commands may have taken
+    // effect.
     return this.#context.failure(code, kind === reply.refused && commands.length === 1, text);
   }
 
@@ -173,7 +181,7 @@ class CommandFlow implements ReplyHandlers {
         writeBinaryRequest(writer, requests[key]!, ticket);
   }
 
-  /** Returns a failure if the command must not be sent with the data generated for `ticket`. */
+  /** Returns a failure if the command must not be sent with the data generated for worker `ticket`. */
   #validate(
     command: MemcachedCommand,
     binary: BinaryCommand | undefined,

@@ -1,6 +1,6 @@
-// Finds the keys of custom commands, which decide the hash slot of an operation. COMMAND GETKEYS provides
-// them, including those of module commands. All keys of an operation must map to the same slot, whatever is
-// generated.
+// Finds the keys of custom commands, because the keys determine the hash slot of an operation. COMMAND
+// GETKEYS identifies the keys, even for module commands. All keys of an operation must map to the same slot,
+// whatever values their placeholders take.
 import { keySlot as ticketKey } from '../../bench/commands/command-template.js';
 import type { ByteSlots, TicketedOperation } from '../../bench/driver.js';
 import type { ConnectionUse } from '../resp/connection-commands.js';
@@ -20,7 +20,9 @@ export interface CommandRoute {
   readonly key: Word | undefined;
   /** All commands can run on a replica. */
   readonly isReadOnly: boolean;
-  /** Set for commands that affect a whole server, and must therefore run on each of these nodes. */
+  /**
+   * Set for commands that affect a whole server. Says whether they must run on every master or on every node.
+   */
   readonly everyOf?: 'masters' | 'nodes';
 }
 
@@ -29,8 +31,8 @@ const ofEveryMaster = /^(?:FLUSH(?:DB|ALL)|FUNCTION (?:LOAD|DELETE|FLUSH|RESTORE
 const ofEveryNode = /^(?:SCRIPT (?:LOAD|FLUSH)|CONFIG (?:SET|RESETSTAT))(?: |$)/i;
 
 /**
- * Returns the route of each operation, or undefined for one that is routed by its ticket's key. Rejects if an
- * operation has keys in different slots.
+ * Returns the route of each operation. The route is undefined for an operation that is routed by the worker's
+ * generated key. Rejects if an operation has keys in different slots.
  */
 export async function commandRoutes(
   operations: readonly TicketedOperation[],
@@ -66,7 +68,7 @@ export async function commandRoutes(
   });
 }
 
-/** Returns a function that computes the hash slot of a word for a given ticket. */
+/** Returns a function that computes the hash slot of a word, using the data generated for worker `ticket`. */
 export function slotOfWord(word: Word, slots: readonly ByteSlots[]): (ticket: number) => number {
   return wordHasher(requestWord(word, slots), keySlot);
 }
@@ -92,7 +94,10 @@ function keysOf(command: Commands[number], reply: ReplyValue | undefined): Word[
 
 const trials = [1, 2, 3];
 
-/** Different keys always share a slot only if they have the same hash tag. */
+/**
+ * Throws unless the keys map to the same slot for several sample placeholder values. Different keys are
+ * guaranteed to share a slot only if they have the same hash tag.
+ */
 function checkSlots(subject: string, keys: readonly Word[]): void {
   for (const trial of trials) {
     const [first = 0, ...others] = keys.map((word) => slotOfText(sampleOf(word, trial)));

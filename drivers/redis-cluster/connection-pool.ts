@@ -1,6 +1,6 @@
 // The connection pool for `--connections per-worker`. A worker needs one connection at a time, and borrows
-// the most recently returned one. The number in active use thus stays close to the number of workers, and
-// they stay in the CPU cache.
+// the most recently returned one. This keeps the number of connections in active use close to the number of
+// workers, so that their state stays in the CPU cache.
 
 /** A stack with the indexes of one node's idle connections. */
 export type IdleConnections = number[];
@@ -10,7 +10,10 @@ export function idleConnections(count: number): IdleConnections {
 }
 
 export class ConnectionPool {
-  /** For each ticket, the node that it borrowed from. `#indexes` has the connection. */
+  /**
+   * For each worker, the stack of the node that its connection was borrowed from. `#indexes` holds the index
+   * of that connection.
+   */
   readonly #lenders: (IdleConnections | undefined)[];
   readonly #indexes: Int32Array;
 
@@ -25,8 +28,8 @@ export class ConnectionPool {
   }
 
   /**
-   * The ticket keeps the connection until it borrows from another node. It must have no request in flight at
-   * that point.
+   * Returns the index of a connection for worker `ticket`. The worker keeps the connection until it borrows
+   * from another node, and must have no request in flight at that point.
    */
   borrow(idle: IdleConnections, ticket: number): number {
     const lender = this.#lenders[ticket];

@@ -49,7 +49,7 @@ export async function findCluster(
   throw unreachable ?? new Error('no endpoint was given');
 }
 
-/** A Sentinel implements neither CLUSTER nor any data command. */
+/** Throws if the endpoint is a Redis Sentinel, which implements neither CLUSTER nor any data command. */
 async function refuseSentinel(endpoint: NodeEndpoint, access: ServerAccess): Promise<void> {
   const [role] = await askServer({
     ...endpoint,

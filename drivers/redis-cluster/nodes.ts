@@ -19,7 +19,7 @@ const openedAtOnce = 32;
 
 export interface ClusterNode {
   readonly endpoint: NodeEndpoint;
-  /** Tickets share these connections, unless there is one per ticket. */
+  /** Workers share these connections, unless there is one per worker. */
   readonly connections: readonly RespConnection[];
   readonly idle: IdleConnections;
   /** The first `unsentCount` entries are the connections with unflushed commands. */
@@ -37,8 +37,8 @@ interface ClusterNodesOptions extends ServerAccess {
   /** The number of connections to each node. */
   perNode: number;
   /**
-   * Lets any ticket borrow any connection. This requires one per ticket, and operations that keep no
-   * connection state.
+   * Lets any worker borrow any connection. This requires as many connections per node as there are workers,
+   * and operations that keep no state on the connection.
    */
   isPooled: boolean;
   connectionTo(endpoint: NodeEndpoint): RespConnection;
@@ -71,7 +71,7 @@ export class ClusterNodes {
     return this.#masters.at(slot);
   }
 
-  /** Returns an available replica for the slot, if any. A given ticket always prefers the same one. */
+  /** Returns an available replica for the slot, if any. A given worker always prefers the same replica. */
   replicaOf(slot: number, ticket: number): ClusterNode | undefined {
     const replicas = this.#replicas[slot]!;
     for (let i = 0; i < replicas.length; i++) {
@@ -89,12 +89,12 @@ export class ClusterNodes {
     }));
   }
 
-  /** Returns the connection to the node that the ticket holds, or would get next. */
+  /** Returns the connection to this node that worker `ticket` holds, or would get next. */
   connectionOf({ connections, idle }: ClusterNode, ticket: number): RespConnection {
     return connections[this.#pool?.peek(idle, ticket) ?? ticket % connections.length]!;
   }
 
-  /** Returns the connection for the ticket's next request. The ticket must have no request in flight. */
+  /** Returns the connection for the next request of worker `ticket`, which must have no request in flight. */
   takeConnection({ connections, idle }: ClusterNode, ticket: number): RespConnection {
     return connections[this.#pool?.borrow(idle, ticket) ?? ticket % connections.length]!;
   }
@@ -142,7 +142,8 @@ export class ClusterNodes {
       const failure = lost.find((node) => node.failure !== undefined)?.failure;
       if (lost.length === 0) return;
       if (failure !== undefined && !(failure instanceof UnreachableError)) throw failure;
-      // A replica may be about to take over from a master that has just died.
+      // If only some masters are unreachable, keep retrying, because a replica may be about to replace a
+      // master that has just died.
       if (lost.length === masters.length || performance.now() > endMs)
         throw unreachableMaster(lost[0]!, failure);
       await new Promise((resolve) => setTimeout(resolve, readPauseMs));
@@ -189,7 +190,7 @@ export class ClusterNodes {
       const shards = shardsOf(reply, endpoint);
       if (shards !== undefined && shards.length > 0 && !this.#isClosed) this.#apply(shards);
     } catch {
-      // The next reload asks another node.
+      // Ignore the error. The next reload asks another node.
     } finally {
       this.#isReading = false;
       this.#readMs = performance.now();
@@ -234,8 +235,8 @@ async function openAll(
 }
 
 /**
- * A node with no slots and no open connections has left or died. One that is still connected may be needed
- * again.
+ * Whether a node has no open connections and no pending requests. Such a node has left the cluster or died if
+ * it also has no slots. A node that is still connected may be needed again.
  */
 function isIdle({ connections }: ClusterNode): boolean {
   return connections.every(({ ready, nextTicket }) => !ready && nextTicket === noTicket);
@@ -246,7 +247,8 @@ async function closeNode({ connections }: ClusterNode): Promise<void> {
 }
 
 /**
- * Clusters in containers often announce addresses that are reachable only from inside the container network.
+ * A master is unreachable at the address that the cluster announces. This is common with clusters in
+ * containers, whose addresses work only inside the container network.
  */
 export class UnreachableMasterError extends Error {
   override readonly name = 'UnreachableMasterError';

@@ -3,9 +3,8 @@
 import { announcedEndpoint, type NodeEndpoint } from './slot-map.js';
 
 /**
- * - moved: the slot belongs to that node.
- * - ask: the slot is migrating, and this key has already moved. Only this command goes there, preceded by
- * ASKING.
+ * - moved: the slot belongs to the node `to`.
+ * - ask: the slot is migrating, and the key has moved. Only this command goes to `to`, preceded by ASKING.
  * - later: the node is temporarily unable to serve the command.
  */
 type Redirection =

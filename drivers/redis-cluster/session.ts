@@ -70,7 +70,10 @@ export async function openClusterSession(options: ClusterSessionOptions): Promis
 
 /** Each array is indexed by operation. */
 interface Routing {
-  /** Computes the slot for a ticket. It is undefined for operations that use the ticket's key. */
+  /**
+   * Computes the hash slot for worker `ticket`. Undefined for operations that are routed by the worker's
+   * generated key.
+   */
   readonly slotOf: readonly (((ticket: number) => number) | undefined)[];
   /** Whether custom commands can run on a replica. It is undefined for built-in operations. */
   readonly isReadOnly: readonly (boolean | undefined)[];
@@ -100,17 +103,17 @@ class ClusterSession implements TicketedSession {
   readonly #slotOf: Routing['slotOf'];
   readonly #everyOf: Routing['everyOf'];
   /**
-   * For each ticket that runs a command on every node, the nodes that have not replied yet. The first has it
-   * in flight.
+   * For each worker that runs a command on every node, the nodes that have not replied yet. The command is in
+   * flight on the first node of the list.
    */
   readonly #targets = new Map<number, Target[]>();
   /** For each operation, whether it goes to replicas. */
   readonly #isForReplicas: readonly boolean[];
-  /** For each ticket, the node that has its request in flight. */
+  /** For each worker, the node on which its request is in flight. */
   readonly #nodeOf: (ClusterNode | undefined)[];
   /**
-   * For each ticket, when its operation was first rejected or found no node. It is 0 if that has not
-   * happened.
+   * For each worker, the time at which its operation was first rejected or found no available node. 0 if
+   * neither has happened.
    */
   readonly #refusedMs: Float64Array;
   readonly #redirections: Uint32Array;
@@ -169,7 +172,8 @@ class ClusterSession implements TicketedSession {
     this.#refusedMs[ticket] = 0;
     if (this.#everyOf[operation] !== undefined) this.#targets.set(ticket, this.#targetsOf(operation));
     const request = this.#operations.requests[operation];
-    // A pinned step never waits or moves: `write` fails it if its socket is gone.
+    // A step that continues a transaction or WATCH must use the same socket as the previous step, so it is
+    // never delayed or rerouted. `write` fails the step if that socket has closed.
     const isPinned = request?.pin === continuesPin;
     const node = isPinned ? this.#nodeOf[ticket] : this.#route(ticket, operation);
     const connection = node && this.nodes.takeConnection(node, ticket);
@@ -201,7 +205,7 @@ class ClusterSession implements TicketedSession {
   }
 
   expire(ticket: number): void {
-    // A held operation is failed by the next `#retry`.
+    // If the operation is waiting for a node, the next call of `#retry` fails it.
     if (this.#held.has(ticket)) this.#expired.add(ticket);
     else
       this.nodes
@@ -220,7 +224,7 @@ class ClusterSession implements TicketedSession {
     const { buffers, start, end } = this.#context.keys;
     const slot =
       slotOf === undefined ? keySlot(buffers[ticket]!, start[ticket]!, end[ticket]!) : slotOf(ticket);
-    // After a replica has rejected a request, it goes to the master.
+    // A request that a replica has rejected is resent to the master.
     const replica =
       this.#isForReplicas[operation] === true && this.#refusedMs[ticket] === 0
         ? this.nodes.replicaOf(slot, ticket)
@@ -238,7 +242,10 @@ class ClusterSession implements TicketedSession {
       ]);
   }
 
-  /** A replica that is down is replaced by its master, for which repeating these commands is harmless. */
+  /**
+   * Returns the next node for a cluster-wide command. If a replica is down, the command goes to its master
+   * again, which is harmless for these commands.
+   */
   #nextTarget(ticket: number): ClusterNode | undefined {
     const { slot, replica } = this.#targets.get(ticket)![0]!;
     const isUp = replica !== undefined && this.nodes.connectionOf(replica, ticket).ready;
@@ -265,12 +272,14 @@ class ClusterSession implements TicketedSession {
       isDefinite ? redirectionOf(text, node.endpoint) : undefined,
     );
     const [first] = redirections;
-    // Even if this operation fails, the next one must find the slot.
+    // Update the slot map even if this operation is not resent, so that the next operation goes to the right
+    // node.
     for (const one of redirections) if (one?.kind === 'moved') this.nodes.move(one.slot, one.to);
     if (first === undefined || redirections.includes(undefined) || pin === continuesPin) return false;
     const isAtomic = pin !== unpinned || commands.some(({ line }) => isControlCommand(line));
     const isWhole = isAtomic || errors.length === commands.length;
-    // Resending only some commands must not reorder them. After ASK, the others were for different keys.
+    // Resending only some commands must not change their order, so the failed commands must be the last ones.
+    // ASK is an exception, because the commands that succeeded were for different keys.
     const keepsOrder = first.kind === 'ask' || errors[0]!.command === commands.length - errors.length;
     if (isAtomic ? !hadNoEffect(commands, errors) : !keepsOrder) return false;
     this.#operations.release(ticket);
@@ -329,7 +338,7 @@ class ClusterSession implements TicketedSession {
     this.#timer ??= setTimeout(() => this.#retry(), retryPauseMs);
   }
 
-  /** Resends the held operations, and fails those that are about to time out. */
+  /** Resends the operations that are waiting for a node, and fails those that are about to time out. */
   #retry(): void {
     this.#timer = undefined;
     // Fail them just before the load loop would report a timeout, which is less informative.

@@ -1,5 +1,6 @@
-// Maps each slot to its owner. A table of all slots does not fit in the CPU cache, and owners usually hold
-// long ranges, so a small table covers every block of slots that has a single owner.
+// Maps each hash slot to its owner. A table of all slots does not fit in the CPU cache, so lookups first try
+// a small table with one entry per block of slots. That entry is set if the whole block has one owner, which
+// is usual because nodes own long ranges.
 import { slotCount } from './key-slot.js';
 
 const blockBits = 7;

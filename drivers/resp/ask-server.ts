@@ -39,7 +39,7 @@ export async function askServer(options: AskOptions): Promise<readonly ReplyValu
   const replied = new Promise<readonly ReplyValue[]>((resolve, reject) => {
     settle = { resolve, reject };
   });
-  replied.catch(() => {}); // It may fail before anybody waits for it.
+  replied.catch(() => {}); // Avoids an unhandled rejection before the promise is awaited.
   const connection = new WireConnection({
     host,
     port,
@@ -70,7 +70,10 @@ export async function askServer(options: AskOptions): Promise<readonly ReplyValu
   }
 }
 
-/** The connection reports a loss only for requests with a ticket, so the commands use an arbitrary one. */
+/**
+ * `WireConnection` reports a lost connection only for requests that have a worker index (`ticket`), so these
+ * commands use an arbitrary index.
+ */
 const questionTicket = 0;
 
 /** Returns a minimal context that only reports the loss of the connection. */

@@ -21,7 +21,7 @@ const valueSource = new ViewedSource();
 const valueHead = new TextHead('\r\n$', '\r\n');
 
 export class CommandWriter extends ByteWriter {
-  /** Writes a command whose only argument is the key of `ticket`. */
+  /** Writes a command whose only argument is the key generated for worker `ticket`. */
   keyCommand(head: TextHead, keys: ByteSlots, ticket: number): void {
     const start = keys.start[ticket]!;
     const bytes = keys.end[ticket]! - start;
@@ -32,7 +32,7 @@ export class CommandWriter extends ByteWriter {
     this.end += 2;
   }
 
-  /** Writes a command whose arguments are the key and value of `ticket`. */
+  /** Writes a command whose arguments are the key and value generated for worker `ticket`. */
   keyValueCommand(head: TextHead, keys: ByteSlots, values: ByteSlots, ticket: number): void {
     const keyStart = keys.start[ticket]!;
     const keyBytes = keys.end[ticket]! - keyStart;

@@ -1,11 +1,15 @@
-// Checks how custom commands use their connection. Workers may share a connection, and it may be reopened at any time, so no
-// operation may leave state on it. Within an operation, a transaction or a WATCH may span steps; those steps are then pinned.
+// Checks how custom commands use their connection. Workers may share a connection, and it may be reopened at
+// any time, so no operation may leave state on it. Within an operation, a transaction or a WATCH may span
+// several steps. Such steps are called pinned, because they must all run on the same socket.
 import type { StoreCommand } from '../../bench/commands/command-template.js';
 import type { TicketedContext, TicketedOperation } from '../../bench/driver.js';
 
 /** How one entry of `TicketedContext.operations` uses its connection. */
 export interface ConnectionUse {
-  /** The steps that must run on one socket, this one included. Usually that is only the operation itself. */
+  /**
+   * The indexes of the steps that must run on the same socket, including this entry. Usually the list holds
+   * only this entry.
+   */
   readonly pinnedSteps: readonly number[];
   /** The command that clears the state which this step leaves for the next one. */
   readonly release: 'DISCARD' | 'UNWATCH' | undefined;
@@ -19,7 +23,7 @@ const withoutOneReply = /^([PS]?(UN)?SUBSCRIBE|MONITOR|P?SYNC|QUIT|CLIENT REPLY|
 const blocking =
   /^(B[LR]POP|BRPOPLPUSH|BLMOVE|B[LZ]MPOP|BZPOP(MIN|MAX)|WAIT(AOF)?|XREAD(GROUP)?( .*)? BLOCK)( |$)/s;
 
-/** Commands that change a connection until it closes, and what to do instead. */
+/** Commands whose effect lasts until the connection closes, each with advice for the user. */
 const connectionSettings: readonly (readonly [RegExp, string])[] = [
   [/^SELECT(?= )/, 'put the database in the URL (redis://host/3), or switch back within the same command'],
   [/^AUTH(?= )/, 'use --user and --password-file'],
@@ -30,7 +34,10 @@ const connectionSettings: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Returns the use of each operation. Throws an error for a command that this load cannot measure correctly. */
+/**
+ * Returns how each operation uses its connection. Throws for a command that this load cannot measure
+ * correctly.
+ */
 export function checkConnectionCommands(load: Load, database = 0): ConnectionUse[] {
   const { operations } = load;
   const texts = operations.map(({ commands = [] }) => commands.map(commandLine));
@@ -52,7 +59,10 @@ export function checkConnectionCommands(load: Load, database = 0): ConnectionUse
   return uses;
 }
 
-/** An operation with steps is never sent itself. It has no commands, and no name that the driver knows. */
+/**
+ * Whether this is a multi-step operation, of which only the steps are sent. Such an operation has no commands
+ * and no built-in name.
+ */
 function hasSteps({ name, commands }: TicketedOperation): boolean {
   return commands === undefined && !/^(get|put|delete|get_own_puts)$/.test(name);
 }
@@ -63,7 +73,8 @@ function checkSettings(requests: readonly (readonly string[])[], database: numbe
       const last = texts.findLast((text) => pattern.test(text));
       if (last === undefined || last === `SELECT ${database}`) continue;
       const [name] = pattern.exec(last)!;
-      // If every request starts by making the setting, none depends on what another one left.
+      // The setting is allowed if every request starts with the same command, because then no request depends
+      // on the state that an earlier request left.
       if (requests.every((other) => other.length > 1 && other[0]!.startsWith(name))) continue;
       throw new Error(`${name} changes the connection for the operations that follow it; ${advice}`);
     }
@@ -77,7 +88,8 @@ function checkOperation(load: Load, first: number, steps: readonly (readonly str
   let isWatching = false;
   let pinnedSteps: number[] = [];
   for (const [at, texts] of steps.entries()) {
-    // WAIT refers to the earlier writes of its connection.
+    // WAIT applies to the earlier writes on its connection, so it must use the same socket as the previous
+    // steps.
     if (!isInTransaction && !isWatching && !/^WAIT(AOF)? /.test(texts[0] ?? '')) pinnedSteps = [];
     pinnedSteps.push(first + at);
     if (isInTransaction && texts.length === 0 && load.observe !== undefined)

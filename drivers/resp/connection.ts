@@ -1,5 +1,5 @@
-// A RESP connection. It performs the handshake, and passes each reply to the handlers of the ticket that it
-// belongs to.
+// A RESP connection. It performs the handshake, and passes each reply to the handlers together with `ticket`,
+// the index of the worker that sent the request.
 import { WireConnection, type WireOptions, type WireProtocol } from '../wire/connection.js';
 import type { Login } from '../wire/login.js';
 import { CommandWriter } from './command-writer.js';
@@ -12,7 +12,10 @@ export type RespConnection = WireConnection<CommandWriter>;
 const handshakeCommand = -1;
 /** Marks a command whose reply is ignored. */
 const silentCommand = -2;
-/** A pipelined command that is not the last of its request is queued as `firstPart - ticket`. */
+/**
+ * The queue of expected replies holds worker indexes (`ticket`). A pipelined command that is not the last of
+ * its request is encoded there as `firstPart - ticket`.
+ */
 const firstPart = -3;
 
 interface RespOptions extends Pick<WireOptions<CommandWriter>, 'host' | 'port' | 'secure' | 'context'> {
@@ -28,14 +31,20 @@ interface RespOptions extends Pick<WireOptions<CommandWriter>, 'host' | 'port' |
 }
 
 export interface ReplyHandlers {
-  /** The last reply for `ticket`: replyValue, replyNull, replyEmpty or replyZero. */
+  /**
+   * Called with the last reply to the request of worker `ticket`: replyValue, replyNull, replyEmpty or
+   * replyZero.
+   */
   onReply(ticket: number, reply: number): void;
   /**
    * Called for each bulk string of a reply, before `onReply`. `left` is described at `OnValue` in
    * reply-reader.ts.
    */
   onValue?: ((ticket: number, source: Buffer, start: number, end: number, left: number) => void) | undefined;
-  /** An error reply for `ticket`: replyError or replyNestedError. The text starts with the error code. */
+  /**
+   * Called with an error reply for worker `ticket`: replyError or replyNestedError. The text starts with the
+   * error code.
+   */
   onErrorReply(ticket: number, reply: number, text: string): void;
   /** A reply to a pipelined command that is not the last one of its request. */
   onPart(ticket: number, reply: number, error: string | undefined): void;
@@ -51,14 +60,14 @@ export function respConnection(options: RespOptions): RespConnection {
     context,
     writer: new CommandWriter(),
     protocol: (connection) => new RespProtocol(connection, handshake, options.replies),
-    // Each ticket may also await the reply to a DISCARD or UNWATCH.
+    // Each worker may also await the reply to a DISCARD or UNWATCH.
     inFlightMax: context.workers * (commandsMax + 1) + handshake.length,
   });
 }
 
 /**
- * Records that `ticket` awaits the reply to the command just written, and that more commands of its request
- * follow.
+ * Records that worker `ticket` awaits the reply to the command just written, and that more commands of the
+ * same request follow.
  */
 export function expectPart(connection: RespConnection, ticket: number): void {
   connection.expect(firstPart - ticket);

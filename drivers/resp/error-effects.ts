@@ -14,20 +14,32 @@ export interface CommandError {
 /** The code for an EXEC that ran nothing because a watched key had changed. */
 export const abortedCode = 'transaction_aborted';
 
-/** Redis sends these before it dispatches a command. */
+/** Redis sends these errors before it runs a command. */
 const beforeDispatch =
   /^(?:(?:MOVED|ASK) \d+ \S+$|CROSSSLOT Keys|TRYAGAIN Multiple keys|CLUSTERDOWN (?:The cluster|Hash slot)|NOSCRIPT No matching|NOAUTH Authentication|EXECABORT Transaction|ERR (?:unknown command|wrong number of arguments|Function not found))/;
-/** Errors of `redis.call` end like this since Redis 7, and contain `user_script` before that. */
+/**
+ * Matches an error raised inside a script. Errors of `redis.call` contain ` script: ` since Redis 7, and
+ * `user_script` in older versions.
+ */
 const fromScript = / script: |user_(?:script|function)/;
 
-/** A single command fails with these before it changes anything. UNAVAILABLE comes from an rkv server. */
+/**
+ * A single command that fails with one of these errors has changed nothing. UNAVAILABLE comes from an rkv
+ * server.
+ */
 const rejection =
   /^(?:WRONGTYPE|NOAUTH|NOPERM|WRONGPASS|OOM|READONLY|LOADING|BUSY|MISCONF|NOREPLICAS|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|UNBLOCKED|BUSYKEY|BUSYGROUP|NOGROUP|UNAVAILABLE)\b/;
-/** Proxies also use ERR (twemproxy sends `ERR unknown` for a lost reply), so only these texts of Redis count. */
+/**
+ * Proxies also use ERR (twemproxy sends `ERR unknown` for a lost reply), so only these specific Redis
+ * messages prove that a command had no effect.
+ */
 const invalidRequest =
   /^ERR (?:syntax error|(?:hash )?value is (?:not an? |out of range)|invalid expire time|no such key|(?:index|offset is) out of range|increment or decrement would overflow|string exceeds maximum|min or max is not|The ID specified in XADD)/;
 
-/** Scripts, module commands, and writes of several keys, which a proxy may split among servers. */
+/**
+ * Commands that may fail after a partial effect: scripts, module commands, and multi-key writes, which a
+ * proxy may split among servers.
+ */
 const compound = /^(?:EVAL(?:SHA)? |FCALL |\w+\.\w|MSET \S+ \S+ |(?:DEL|UNLINK) \S+ )/;
 
 /** Whether a Redis error reply proves that its command had no effect. `command` is a result of `commandLine`. */
@@ -37,7 +49,10 @@ export function isDefiniteRedisError(error: string, command: string): boolean {
   return !compound.test(command) && (rejection.test(error) || invalidRequest.test(error));
 }
 
-/** Whether a command only affects its connection. Such a command makes no sense on another node than its neighbors. */
+/**
+ * Whether a command only affects its connection. Such a command must go to the same node as the commands
+ * before and after it.
+ */
 export function isControlCommand(command: string): boolean {
   return /^(?:MULTI|EXEC|DISCARD|WATCH|UNWATCH|WAIT|WAITAOF|SELECT)(?: |$)/.test(command);
 }

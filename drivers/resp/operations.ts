@@ -37,11 +37,11 @@ interface ResendOptions {
 }
 
 const asking = commandOf('ASKING');
-/** A session that has the slot map follows MOVED, so this error means that the map could not be read. */
+/** A cluster session follows MOVED, so the user sees a MOVED error only if the slot map could not be read. */
 const movedHint = ' (to use a cluster, the user needs permission to run CLUSTER SLOTS)';
 
 export class RespOperations implements ReplyHandlers {
-  /** The operation that each ticket has in flight. The session sets it. */
+  /** The operation that each worker has in flight. The session sets the entries. */
   readonly operationOf: Int32Array;
   /** The maximum number of commands in one request. */
   readonly commandsMax: number;
@@ -51,16 +51,16 @@ export class RespOperations implements ReplyHandlers {
   readonly #options: RespOperationsOptions;
   readonly #context: TicketedContext;
   readonly #hasVersions: boolean;
-  /** The result of the integer reply 0, for each operation. */
+  /** For each operation, the result that the integer reply 0 counts as. */
   readonly #zeroResults: readonly number[];
-  /** For each ticket, whether its [value, version] reply had a value. */
+  /** For each worker, whether its [value, version] reply had a value. */
   readonly #hasValue: Uint8Array;
-  /** For each ticket, how many replies to its custom commands have arrived. */
+  /** For each worker, how many replies to its custom commands have arrived. */
   readonly #replyCounts: Int32Array;
   readonly #errors = new Map<number, CommandError[]>();
-  /** The positions of the commands in flight, for tickets that resent only some of them. */
+  /** The positions of the commands in flight, for each worker that resent only some of its commands. */
   readonly #resent = new Map<number, readonly number[]>();
-  /** The socket that holds a ticket's transaction or WATCH. */
+  /** For each worker with an open transaction or WATCH, the socket on which it was started. */
   readonly #pins = new Map<number, { connection: RespConnection; generation: number }>();
 
   constructor(options: RespOperationsOptions) {
@@ -92,7 +92,8 @@ export class RespOperations implements ReplyHandlers {
       throw new Error(this.uses[operation]!.problem ?? missing);
     }
     if (request.pin !== unpinned && !this.#pin(target, ticket, request)) return;
-    // The previous operation may have lost its connection between two replies.
+    // Clear stale errors, which remain if the worker's previous operation lost its connection between two
+    // replies.
     if (this.#errors.size > 0) this.#errors.delete(ticket);
     const { written } = request;
     if (written !== undefined) {
@@ -113,7 +114,7 @@ export class RespOperations implements ReplyHandlers {
     if (request.isVersioned) this.#hasValue[ticket] = 0;
   };
 
-  /** Writes commands again that had no effect. */
+  /** Resends commands that had no effect. */
   writeAgain(target: RespConnection, ticket: number, { only, isAsking }: ResendOptions): void {
     const request = this.#requestOf(ticket);
     const { written, commands } = request;
@@ -143,7 +144,7 @@ export class RespOperations implements ReplyHandlers {
     }
   }
 
-  /** Discards the transaction or WATCH that the last step of `ticket` left open. */
+  /** Discards the transaction or WATCH that the last step of worker `ticket` left open. */
   readonly release = (ticket: number): void => {
     const pin = this.#pins.get(ticket);
     this.#pins.delete(ticket);
@@ -183,7 +184,10 @@ export class RespOperations implements ReplyHandlers {
     this.#replyCounts[ticket]!++;
   }
 
-  /** The version identifies the delete that emptied a key. */
+  /**
+   * Handles a [value, version] reply. If the key has no value, the version identifies the delete that removed
+   * it.
+   */
   readonly #onVersionedValue: ReplyHandlers['onValue'] = (ticket, source, start, end, left) => {
     if (left === 2) {
       this.#hasValue[ticket] = 1;
@@ -191,7 +195,10 @@ export class RespOperations implements ReplyHandlers {
     } else this.#context.observeDeletion!(ticket, source, start, end);
   };
 
-  /** Records the socket of a first step. For a later step, fails the operation and returns false if that socket is gone. */
+  /**
+   * Keeps the steps of a transaction on one socket. The first step records the socket. If that socket has
+   * closed by a later step, this fails the operation and returns false.
+   */
   #pin(target: RespConnection, ticket: number, request: RespRequest): boolean {
     if (request.pin === startsPin) {
       this.#pins.set(ticket, { connection: target, generation: target.generation });

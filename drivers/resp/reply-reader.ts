@@ -21,8 +21,8 @@ const lineBytesMax = 64 * 1024;
 const depthMax = 32;
 
 /**
- * A length must fit in a double exactly. An integer reply may have 64 bits, but it only matters whether it is
- * 0.
+ * A length must be exactly representable as a double. An integer reply may have 64 bits, but the lost
+ * precision is harmless because the reply is only compared with 0.
  */
 const lengthDigitsMax = 15;
 const integerDigitsMax = 19;
@@ -52,13 +52,13 @@ export class ReplyReader {
   #skipBytes = 0;
   /** The start of a header line that continues in the next chunk. */
   #carried: Buffer | undefined;
-  /** The number of elements remaining in each open array, outermost first. */
+  /** The number of elements remaining in each array that is being parsed, outermost first. */
   readonly #open: number[] = [];
-  /** The number of open arrays. It is kept separately so that most replies never touch `#open`. */
+  /** The current nesting depth of arrays. It is kept separately so that most replies never touch `#open`. */
   #depth = 0;
-  /** An open array contains an error. */
+  /** Whether the array that is being parsed contains an error. */
   #hasErrorInside = false;
-  /** An open array contains something other than nulls. */
+  /** Whether the array that is being parsed contains something other than nulls. */
   #hasValueInside = false;
 
   /**
@@ -184,7 +184,10 @@ export class ReplyReader {
     else this.#open[this.#depth++] = elements;
   }
 
-  /** Completes an element, and every array of which it is the last. */
+  /**
+   * Records a complete element. If it is the last one of its array, this also completes that array, and so on
+   * outwards.
+   */
   #element(reply: number): void {
     let result = reply;
     while (this.#depth > 0) {

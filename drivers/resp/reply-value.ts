@@ -14,7 +14,10 @@ export class ErrorReply {
   }
 }
 
-/** For comparison, a slot map with 16384 ranges of three nodes each is about 4 MB. */
+/**
+ * The maximum size of a reply. For comparison, a slot map with 16384 ranges of three nodes each is about 4
+ * MB.
+ */
 const unreadBytesMax = 64 * 1024 * 1024;
 const depthMax = 32;
 const incomplete = Symbol('incomplete');

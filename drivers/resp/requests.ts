@@ -24,7 +24,10 @@ export interface RespRequest extends BuiltInCommand {
   /** The templates of custom commands, which replace the built-in one. */
   readonly written: readonly TextRequest[] | undefined;
   readonly commands: readonly PipelinedCommand[];
-  /** The position among steps that must share a socket. It is 0 for most requests. */
+  /**
+   * Whether the request starts or continues a sequence of steps that must share a socket. Most requests are
+   * `unpinned`.
+   */
   readonly pin: typeof unpinned | typeof startsPin | typeof continuesPin;
   readonly use: ConnectionUse;
 }
@@ -65,7 +68,10 @@ const versioned = new Map([
 /** The built-in operations of the RESP drivers. */
 export const operationNames: readonly string[] = [...plain.keys()];
 
-/** Returns the request of each operation, or undefined for one that must not be sent itself. */
+/**
+ * Returns the request of each operation. The entry is undefined for an operation that cannot be sent on its
+ * own, such as a multi-step operation.
+ */
 export function respRequests(
   context: TicketedContext,
   { hasVersions, database }: { hasVersions: boolean; database: number | undefined },

@@ -15,9 +15,12 @@ interface Endpoint {
 interface RespSessionOptions extends Omit<RespOperationsOptions, 'onErrors'>, ServerAccess {
   /** The endpoint of each connection. An endpoint may appear several times. */
   endpoints: readonly Endpoint[];
-  /** Returns the index of the connection for the operation of `ticket`. */
+  /** Returns the index of the connection to use for the operation of worker `ticket`. */
   route(ticket: number, connections: readonly RespConnection[]): number;
-  /** Opens as soon as one server is reachable, and connects to the others later. By default all must be reachable. */
+  /**
+   * If true, the session opens as soon as one server is reachable, and connects to the remaining servers
+   * later. By default, all servers must be reachable.
+   */
   opensWithSome?: boolean;
 }
 

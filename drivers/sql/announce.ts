@@ -1,11 +1,15 @@
-// Tells the user about a decision of a driver. Every worker of every load thread may make it, but it is printed once.
+// Prints a notice from a driver. Every worker of every load thread may announce the same message, but it is
+// printed only once.
 import { createHash } from 'node:crypto';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 const dataKey = 'rkv: announcements';
 const messagesMax = 64;
 
-/** Holds the hash of each printed message. The main thread loads the driver first, so load threads inherit its memory. */
+/**
+ * Shared memory with the hash of each printed message. The main thread loads the driver first and creates the
+ * buffer, and load threads inherit it.
+ */
 const memory = (getEnvironmentData(dataKey) as SharedArrayBuffer) ?? new SharedArrayBuffer(4 * messagesMax);
 setEnvironmentData(dataKey, memory);
 const printed = new Int32Array(memory);

@@ -11,7 +11,7 @@ export interface QueryResult {
   readonly changed: number;
 }
 
-/** What the login found out about the server session. */
+/** Properties of the server session that are detected at login. */
 export interface SqlSessionInfo {
   /** A pooler may hand the server session to other clients between transactions. */
   readonly isPooled: boolean;
@@ -22,14 +22,14 @@ export interface SqlSessionInfo {
 
 export interface SqlClient extends SqlSessionInfo {
   query(text: string, values?: readonly unknown[]): Promise<QueryResult>;
-  /** Returns the socket. The library reads no more from it. */
+  /** Detaches the socket from the library and returns it. The library no longer reads from the socket. */
   takeOver(): Socket;
   /** Stops the running statement through a second connection, and rejects if that fails. Close this connection afterwards. */
   cancel(): Promise<void>;
   close(): void | Promise<void>;
 }
 
-/** Rejects with a message for the user. */
+/** Opens an authenticated connection. Rejects with a message for the user if that fails. */
 export type Connect = (endpoint: SqlEndpoint) => Promise<SqlClient>;
 
 /** How long a cancellation may take before its connection is simply closed. */

@@ -17,7 +17,7 @@ const readBufferBytes = 64 * 1024;
 export class LoginSocket {
   /** The client library connects this socket. */
   readonly socket: Socket;
-  /** Something accepted the connection, though not necessarily the expected kind of server. */
+  /** True once the connection was accepted, even if the peer is not the expected kind of server. */
   wasConnected = false;
   #isTakenOver = false;
 
@@ -38,7 +38,7 @@ export class LoginSocket {
 
   /** Stops the library from reading. `stream` is the library's own stream, which wraps this socket when TLS is on. */
   takeOver(stream: Socket): Socket {
-    // The close event has already fired or is about to, so the new owner could wait for it forever.
+    // The close event has already fired or is about to fire, so the caller could miss it and wait forever.
     if (stream.destroyed) throw new Error('the server closed the connection right after the login');
     stream.removeAllListeners('data');
     this.#isTakenOver = stream === this.socket;

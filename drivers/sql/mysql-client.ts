@@ -77,7 +77,10 @@ export async function mysqlConnector(settings: Settings, timeoutMs: number): Pro
 
 const originQuery = 'SELECT host AS origin FROM information_schema.processlist WHERE id = ?';
 
-/** Applies the session variables. `origin` is the client address as the server sees it, or undefined if it does not say. */
+/**
+ * Applies the session variables. The returned `origin` is the client address as the server sees it, or
+ * undefined if the server does not report it.
+ */
 async function startSession(
   login: Login,
   sessionVariables: string | undefined,
@@ -90,7 +93,8 @@ async function startSession(
   const autocommit = Number(rows[0]?.autocommit) !== 0;
   if (!autocommit)
     announce('autocommit is off, so rkv ends each operation with a COMMIT, which counts toward its latency.');
-  // Behind a proxy that makes up connection ids, this finds no row. Other servers with this protocol may lack the table.
+  // Behind a proxy that assigns its own connection ids, this query finds no row. MySQL-compatible servers may
+  // lack the table.
   const found = await login
     .query(`${originQuery} AND id = CONNECTION_ID()`, [login.id])
     .catch((error: QueryError) => {
@@ -100,11 +104,17 @@ async function startSession(
   return { origin: found?.rows[0]?.origin, autocommit };
 }
 
-/** A load balancer may send the second connection to another server, so it takes a few attempts to find the right one. */
+/**
+ * KILL is sent over a second connection, which a load balancer may route to a different server. Reaching the
+ * right server can therefore take several attempts.
+ */
 const killAttemptsMax = 4;
 const unknownThread = 1094;
 
-/** Ids are only unique within one run of one server, so a connection is killed only if its client address matches too. */
+/**
+ * Kills connection `id` only if its client address equals `origin`. The id alone is not enough, because
+ * another server or a restarted one may use the same id.
+ */
 async function kill(logIn: () => Promise<Login>, id: number, origin: unknown): Promise<void> {
   for (let attempt = 0; origin !== undefined && attempt < killAttemptsMax; attempt++) {
     const other = await logIn();
@@ -123,7 +133,10 @@ async function kill(logIn: () => Promise<Login>, id: number, origin: unknown): P
 /** Turns off extensions that change the packets the driver handles itself, and the server's access to local files. */
 const flags = ['-CLIENT_QUERY_ATTRIBUTES', '-SESSION_TRACK', '-LOCAL_FILES', 'PS_MULTI_RESULTS'];
 
-/** On these hosts there is no network on which an attacker could substitute the server's public key. */
+/**
+ * Matches loopback hosts. Traffic to them crosses no network, so no attacker can substitute the server's
+ * public key.
+ */
 const loopback = /^(?:127(?:\.\d+){3}|::1|localhost)$/;
 
 async function loginFunction(settings: Settings): Promise<LogIn> {
@@ -138,7 +151,7 @@ async function loginFunction(settings: Settings): Promise<LogIn> {
   const attempt = async (endpoint: SqlEndpoint, connectTimeout: number, ssl?: object): Promise<Login> => {
     const socket = new LoginSocket();
     const client = mysql.createConnection({
-      // This only names the server for TLS. `stream` makes the connection.
+      // `host` is used only as the server name for TLS. `stream` makes the connection.
       host: secure?.serverName ?? endpoint.host,
       // MySQL accepts a cleartext password over a Unix socket, as it does over TLS.
       socketPath: endpoint.host.startsWith('/') ? endpoint.host : undefined,
@@ -146,7 +159,8 @@ async function loginFunction(settings: Settings): Promise<LogIn> {
       stream: () => openSocket(socket.socket, endpoint),
       ...(ssl && { ssl: { ...ssl, minVersion: 'TLSv1.2' } }),
     });
-    // Older versions of mysql2 always request the key, and would warn about this as an option.
+    // Set this after construction, because older versions of mysql2 would warn about an unknown option. Those
+    // versions always request the key.
     client.config.allowPublicKeyRetrieval = settings.allowPublicKeyRetrieval ?? loopback.test(endpoint.host);
     try {
       await new Promise<void>((resolve, reject) => {
@@ -190,7 +204,7 @@ function openSocket(socket: Socket, { host, port }: SqlEndpoint): Socket {
   return socket.setNoDelay(true).connect(port, host);
 }
 
-/** Socket errors have negative numbers. */
+/** Whether the error came from the server. Socket errors have a negative `errno`. */
 function isServerError({ errno = 0 }: QueryError): boolean {
   return errno > 0;
 }
@@ -207,7 +221,8 @@ const hintsByErrno: Readonly<Record<number, string>> = {
 function connectError(endpoint: SqlEndpoint, error: QueryError, wasConnected: boolean): Error {
   const { errno = 0, code, message } = error;
   const server = `the MySQL server on ${placeOf(endpoint)}`;
-  // A MySQL server speaks first, and sends an error before it closes a connection.
+  // A MySQL server sends a greeting first, and sends an error before it closes a connection. A peer that does
+  // not is probably something else.
   if (wasConnected && message.startsWith('connect ETIMEDOUT'))
     return new Error(silenceMessage(endpoint, 'sends no greeting', 'MySQL'));
   if (wasConnected && /^(Connection lost|Got packets|Warning)/.test(message))

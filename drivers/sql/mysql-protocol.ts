@@ -21,7 +21,7 @@ const okPacket = 0x00;
 const fileRequest = 0xfb;
 const eofPacket = 0xfe;
 const errorPacket = 0xff;
-/** A longer packet that starts with the EOF byte is a row. */
+/** The maximum size of an EOF packet. A longer packet that starts with the EOF byte is a row. */
 const eofBytesMax = 8;
 
 const inTransactionStatus = 0x0001;
@@ -43,8 +43,9 @@ const lengthBytesMax = 9;
 /** These errors mean that the statement cannot be prepared, but can run as plain text. */
 const unpreparable = new Set([1295, 1243]);
 /**
- * Only these errors are known to reject a statement or roll it back. Kills, shutdowns, commit errors and the errors of
- * proxies are absent on purpose. The SQLSTATE classes cover invalid data, constraints, deadlocks, syntax, privileges and SIGNAL.
+ * Only these errors are known to reject a statement or roll it back. Errors from kills, shutdowns, commits
+ * and proxies are deliberately not listed. The SQLSTATE classes cover invalid data, constraints, deadlocks,
+ * syntax, privileges and SIGNAL.
  */
 const rolledBackStates = /^(2[12358]|3D|40(?!003)|4[245])/;
 const rolledBackCodes = new Set([
@@ -89,7 +90,7 @@ export class MysqlProtocol implements SqlProtocol {
   readonly #prepared: (PreparedStatement | undefined)[] = [];
   /** The index of the statement that is being prepared. */
   #next = 0;
-  /** Collects that statement's id and parameter types from the server's reply. */
+  /** Collects the id and parameter types of the statement that is being prepared. */
   #preparing: { id: number; types: number[]; parametersLeft: number } | undefined;
   /** A COM_STMT_PREPARE is in flight, either during the handshake or for a statement's first use. */
   #isPreparing = false;
@@ -100,9 +101,12 @@ export class MysqlProtocol implements SqlProtocol {
   #packetsToSkip = 0;
   #isInRows = false;
   #rows = 0;
-  /** The status flags of the last OK or EOF packet. Until the first one, autocommit is assumed to be off. */
+  /**
+   * The status flags of the last OK or EOF packet. Until the first such packet arrives, autocommit is assumed
+   * to be off.
+   */
   #status = 0;
-  /** The packets received so far of a payload that spans several. */
+  /** The packets received so far, if a payload spans several packets. */
   #parts: Buffer[] = [];
 
   constructor(connection: WireConnection, statements: readonly SqlStatement[], replies: SqlReplies) {
@@ -171,7 +175,8 @@ export class MysqlProtocol implements SqlProtocol {
 
   endTransaction(command: 'COMMIT' | 'ROLLBACK'): void {
     this.#running = command === 'COMMIT' ? 'end' : 'rollback';
-    // These override the server's completion_type, which could start a new transaction or close the connection.
+    // NO CHAIN and NO RELEASE override the server's completion_type, which could start a new transaction or
+    // close the connection.
     this.#connection.writer.raw(commandOf(queryCommand, `${command} AND NO CHAIN NO RELEASE`));
   }
 
@@ -330,7 +335,10 @@ export class MysqlProtocol implements SqlProtocol {
     else this.#finish(error, (this.#status & autocommitStatus) === 0 ? 'implicit' : 'open');
   }
 
-  /** An error packet has no status flags. Only an atomic statement in autocommit mode is known to leave no transaction. */
+  /**
+   * An error packet has no status flags, so the transaction state must be inferred. Only an `atomic`
+   * statement in autocommit mode is known to leave no transaction open.
+   */
   #finishWithError(error: SqlError): void {
     const wasIdle = (this.#status & (inTransactionStatus | autocommitStatus)) === autocommitStatus;
     this.#finish(error, wasIdle && this.#running === 'atomic' ? 'idle' : 'open');
@@ -359,7 +367,10 @@ export class MysqlProtocol implements SqlProtocol {
     else this.#refuse(error);
   }
 
-  /** A statement that cannot be prepared fails the handshake or, on first use, its operation. */
+  /**
+   * Handles a statement that cannot be prepared. During the handshake, this fails the connection. For a
+   * statement that is prepared on first use, it fails the operation.
+   */
   #refuse(error: SqlError): void {
     if (this.#isOpen) {
       this.#isPreparing = false;
@@ -379,7 +390,7 @@ export class MysqlProtocol implements SqlProtocol {
     const statement = this.#statements[this.#next]!;
     if (parametersLeft !== statement.parameters.length) {
       const message = parameterMismatch(parametersLeft, statement);
-      // The definitions that follow would be mistaken for the next reply.
+      // Drop the connection, because the definitions that follow would be mistaken for the next reply.
       if (this.#isOpen) throw new Error(message);
       this.#refuse({ code: 'refused', definite: true, message });
       return;
@@ -424,9 +435,10 @@ function skipInteger(bytes: Buffer, at: number): number {
 }
 
 /**
- * Chooses a parameter's type from the last fields of its definition: character set, length, type, flags and decimals. MariaDB
- * reports no types there, so it gets text, which it converts as the column requires. An integer compared with a text column
- * would make it scan the whole column.
+ * Chooses a parameter's type from the last fields of its definition: character set, length, type, flags and
+ * decimals. MariaDB reports no types there, so parameters are sent as text, which MariaDB converts as the
+ * column requires. Text is the safe choice, because comparing an integer with a text column would force a
+ * full scan.
  */
 function typeOf(definition: Buffer, end: number, { isCount, isValue }: SqlParameter): number {
   const [charset, type] = [definition.readUInt16LE(end - 12), definition[end - 6]!];

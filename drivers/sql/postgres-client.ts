@@ -68,7 +68,10 @@ interface Login {
   readonly socket: LoginSocket;
 }
 
-/** A host that is down or of the wrong kind, so the next one is tried. A rejected login ends the search, as in libpq. */
+/**
+ * The host is down or does not match `targetSessionAttrs`, so the next host is tried. After a rejected login,
+ * no further host is tried, as in libpq.
+ */
 class UnusableHostError extends Error {}
 
 /** Settings that are absent come from PGUSER and PGDATABASE. `pg` itself reads PGOPTIONS, PGPASSWORD and ~/.pgpass. */
@@ -122,7 +125,10 @@ function announcePooler(endpoint: SqlEndpoint): void {
   );
 }
 
-/** A pooler gives its clients a made-up process id, because it routes their cancel requests itself. */
+/**
+ * Queries the server's role, and detects a pooler. A pooler routes cancel requests itself, so the process id
+ * that it gives to clients differs from `pg_backend_pid()`.
+ */
 async function describeServer(client: PgClient): Promise<{ isProxied: boolean; attributes: Target[] }> {
   const columns = `pg_backend_pid() AS pid, pg_is_in_recovery() AS standby, current_setting('transaction_read_only') AS read_only`;
   try {
@@ -132,7 +138,7 @@ async function describeServer(client: PgClient): Promise<{ isProxied: boolean; a
       attributes: [standby ? 'standby' : 'primary', read_only === 'on' ? 'read-only' : 'read-write'],
     };
   } catch (error) {
-    // A server that only speaks PostgreSQL's protocol may lack these functions.
+    // A PostgreSQL-compatible server may lack these functions.
     if (/^(42|0A|XX)/.test((error as { code?: string }).code ?? ''))
       return { isProxied: false, attributes: [] };
     throw error;
@@ -141,7 +147,8 @@ async function describeServer(client: PgClient): Promise<{ isProxied: boolean; a
 
 function clientOf({ client, socket }: Login, endpoint: SqlEndpoint, session: SqlSessionInfo): SqlClient {
   const { host, port } = socketDirectoryOf(endpoint);
-  // A host name may have several addresses, and only this one knows the session.
+  // Send cancel requests to the connected IP address. A host name may resolve to several servers, and only
+  // this one knows the session.
   const address = host.startsWith('/')
     ? { path: `${host}/.s.PGSQL.${port}` }
     : { host: socket.socket.remoteAddress ?? host, port };
@@ -159,7 +166,10 @@ function clientOf({ client, socket }: Login, endpoint: SqlEndpoint, session: Sql
 
 const cancelRequestCode = 80_877_102;
 
-/** The request needs no login and no free connection slot. The server sends no reply, and closes once it has acted. */
+/**
+ * Sends a CancelRequest, which needs no login and no free connection slot. The server sends no reply, and
+ * closes the connection after it has handled the request.
+ */
 function sendCancelRequest(address: NetConnectOpts, { processID, secretKey }: PgClient): Promise<void> {
   const request = Buffer.alloc(16);
   for (const [index, field] of [request.length, cancelRequestCode, processID, secretKey].entries())
@@ -176,7 +186,7 @@ function sendCancelRequest(address: NetConnectOpts, { processID, secretKey }: Pg
   });
 }
 
-/** Fills in what the `tls` setting leaves out from PGSSLMODE, PGSSLROOTCERT, PGSSLCERT and PGSSLKEY. */
+/** Completes the `tls` setting with values from PGSSLMODE, PGSSLROOTCERT, PGSSLCERT and PGSSLKEY. */
 function tlsOf({ tls, preferTls }: Settings): Settings['tls'] {
   const { PGSSLMODE = '', PGSSLROOTCERT: ca, PGSSLCERT: cert, PGSSLKEY: key } = process.env;
   const wanted = tls ?? (preferTls !== true && /^(require|verify-)/.test(PGSSLMODE));
@@ -270,7 +280,7 @@ function connectError(endpoint: SqlEndpoint, error: unknown, wasConnected: boole
   }
   if (wasConnected && message.startsWith('timeout expired'))
     return new UnusableHostError(silenceMessage(endpoint, 'sends no reply', 'PostgreSQL'));
-  // PostgreSQL would have sent an error before closing the connection.
+  // PostgreSQL sends an error before it closes a connection, so this is a different kind of server.
   if (wasConnected && /^(Received unexpected|Connection terminated)/.test(message))
     return new UnusableHostError(foreignMessage(endpoint, 'PostgreSQL'));
   return new UnusableHostError(unreachableMessage(endpoint, message || 'no reply'));

@@ -1,7 +1,8 @@
-// The part of PostgreSQL's extended query protocol (version 3) that a load needs, after a client library has authenticated.
-// An operation is one Bind, Execute and Sync. Rows are counted, not decoded.
-// Invariant: a Bind can only reach a statement with the intended text, even if a pooler switches server sessions. Named
-// statements carry a hash of their text, and the unnamed statement is parsed in the same batch as its Bind.
+// The part of PostgreSQL's extended query protocol (version 3) that a load needs, after a client library has
+// authenticated. An operation is one Bind, Execute and Sync. Rows are counted, not decoded.
+// Invariant: a Bind never runs the wrong statement, even if a pooler switches server sessions. The name of a
+// prepared statement contains a hash of its text, and the unnamed statement is parsed in the same batch as
+// its Bind.
 // https://www.postgresql.org/docs/current/protocol-message-formats.html
 import { createHash } from 'node:crypto';
 import { type EncodedWords, TextHead } from '../wire/byte-writer.js';
@@ -12,14 +13,15 @@ import type { SqlError, SqlProtocol, SqlReplies } from './worker.js';
 
 /** A message starts with a type byte and a four-byte length. */
 const headerBytes = 5;
-/** This is the server's own limit. */
+/** PostgreSQL has the same limit on the size of a message. */
 const messageBytesMax = 2 ** 30;
 /** Parameters of this type are sent in binary. All others are sent as text, which the server parses. */
 const byteaType = 17;
 
 /**
- * The SQLSTATEs with which the server aborts a statement before it commits. Any other error may follow a commit: connection
- * errors (08), which poolers also use for their own, 40003, shutdowns (57P), and system or internal errors (58, XX).
+ * The SQLSTATEs with which the server aborts a statement before it commits. Any other error may follow a
+ * commit: connection errors (08, which poolers also use for their own errors), unknown completion (40003),
+ * shutdowns (57P), and system or internal errors (58, XX).
  * https://www.postgresql.org/docs/current/errcodes-appendix.html
  */
 const abortedStates = /^(0[9ABFLPZ]|2[0-8BDF]|3[489BDF]|40(?!003)|4[24]|5[345]|57014|72|P0)/;
@@ -61,7 +63,10 @@ export class PostgresProtocol implements SqlProtocol {
   /** The statements whose descriptions are outstanding, in request order. */
   readonly #awaited: number[] = [];
   #isPreparing = false;
-  /** A statement that is being prepared on first use, and runs when that is done. */
+  /**
+   * The index of a statement that is being prepared on first use. The statement runs as soon as it is
+   * prepared.
+   */
   #late: number | undefined;
   #running: SqlStatement | undefined;
   #rows = 0;
@@ -99,7 +104,8 @@ export class PostgresProtocol implements SqlProtocol {
   #prepare(index: number): void {
     const { writer } = this.#connection;
     const name = this.#nameOf(index);
-    // The name may be taken by another operation with the same text, or in a pooled session by an earlier client.
+    // Close any existing statement with this name first. It may come from another operation with the same
+    // text or, in a pooled session, from an earlier client.
     if (name !== '') writer.raw(messageOf('C', `S${name}\0`));
     writer.raw(parseMessage(name, this.#statements[index]!.text, []));
     writer.raw(messageOf('D', `S${name}\0`));
@@ -209,7 +215,7 @@ export class PostgresProtocol implements SqlProtocol {
     // A procedure may have committed before it failed, unless it failed while being prepared.
     const isAtomic = this.#late !== undefined || this.#running?.kind !== 'other';
     this.#error = { code, definite: isAtomic && abortedStates.test(code), message: message + hint };
-    // After these, the server closes the connection without a ReadyForQuery.
+    // After FATAL or PANIC, the server closes the connection without a ReadyForQuery.
     if (severity === 'FATAL' || severity === 'PANIC') this.#connection.abandon(message);
     // The server skips everything after the first statement that it rejects.
     else if (this.#isPreparing) this.#refuse(this.#awaited[0]!, message);

@@ -1,4 +1,5 @@
-// Slots for the row count of each `scan`. The count is derived from the generated value, which need not be a number.
+// Provides the LIMIT parameter of each `scan` as `ByteSlots`, with one entry per worker. The limit is derived
+// from the generated value, which need not be a number.
 import type { ByteSlots, TicketedContext } from '../../bench/driver.js';
 
 /** This leaves room for the digits of any safe integer. */
@@ -6,7 +7,7 @@ const slotBytes = 20;
 
 interface ScanLengths {
   readonly slots: ByteSlots;
-  /** Writes the length into the slot of `ticket`, if the operation is a scan. */
+  /** If the operation is a scan, stores its row limit in the entry of worker `ticket`. */
   readonly fill: (ticket: number, operation: number) => void;
 }
 

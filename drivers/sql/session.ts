@@ -1,5 +1,5 @@
-// The workers of one load thread on a SQL server. Each has its own connection, because a server runs the statements of a
-// connection one at a time.
+// Runs the workers of one load thread on a SQL server. Each worker has its own connection, because a server
+// runs the statements of a connection one at a time.
 import type { TicketedSession } from '../../bench/driver.js';
 import { openWireSession } from '../wire/session.js';
 import { SqlWorker, type SqlWorkerOptions } from './worker.js';
@@ -7,15 +7,21 @@ import { SqlWorker, type SqlWorkerOptions } from './worker.js';
 interface SqlSessionOptions extends SqlWorkerOptions {
   /** The driver's name, for error messages. */
   readonly driver: string;
-  /** Fills the slots that the driver added, before an operation is written. */
+  /**
+   * Computes the parameters that the driver adds itself, such as a scan's row limit, before an operation is
+   * written.
+   */
   fillSlots(ticket: number, operation: number): void;
 }
 
-/** Opens all connections. If one fails, it closes the others and rejects with a message for the user. */
+/**
+ * Opens all connections. If one fails, closes the remaining connections and rejects with a message for the
+ * user.
+ */
 export async function openSqlSession(options: SqlSessionOptions): Promise<TicketedSession> {
   const { driver, context, statements, fillSlots } = options;
   const { endpoints } = context.options;
-  // Worker i uses endpoint i modulo their number, as in basho_bench.
+  // Worker i uses endpoint i modulo the number of endpoints, as in basho_bench.
   const workers = Array.from(
     { length: context.workers },
     (_, ticket) => new SqlWorker(ticket, endpoints[ticket % endpoints.length]!, options),

@@ -13,6 +13,9 @@ export const sqlSettings = loginSettings.extend({
     .default('rkv_bench'),
   /** Defaults to the timeout of an operation. */
   connectTimeoutMs: z.number().int().positive().max(3_600_000).optional(),
-  /** Without `tls`: encrypts if the server offers TLS, and does not verify its certificate, as `sslmode=prefer` does. */
+  /**
+   * Applies if `tls` is not set. Uses TLS if the server offers it, without verifying the certificate, like
+   * `sslmode=prefer`.
+   */
   preferTls: z.boolean().optional(),
 });

@@ -15,7 +15,7 @@ import { ViewedSource } from '../wire/byte-writer.js';
 export interface SqlParameter {
   readonly slots: ByteSlots;
   readonly source: ViewedSource;
-  /** Values may be arbitrary bytes. All other parameters are text. */
+  /** True for a generated value, which may be arbitrary bytes. All other parameters are text. */
   readonly isValue: boolean;
   /** The parameter follows LIMIT or OFFSET, where some servers accept only integers. */
   readonly isCount: boolean;
@@ -26,18 +26,21 @@ export interface SqlStatement {
   readonly text: string;
   readonly parameters: readonly SqlParameter[];
   /**
-   * - `begin`, `end`: it begins or ends a transaction.
-   * - `atomic`: it cannot commit part of its work, and has no effect if the server rejects it.
-   * - `other`: it may commit or open transactions by itself, as procedures and MySQL's DDL do.
+   * - `begin`, `end`: the statement begins or ends a transaction.
+   * - `atomic`: the statement cannot commit part of its work, and has no effect if the server rejects it.
+   * - `other`: the statement may commit or open transactions by itself, as procedures and MySQL's DDL do.
    */
   readonly kind: 'begin' | 'end' | 'atomic' | 'other';
   /** A query that finds no row counts as missing. */
   readonly isQuery: boolean;
-  /** It leaves state, such as a setting or a temporary table, in its session. */
+  /** Whether the statement leaves state in its session, such as a setting or a temporary table. */
   readonly changesSession: boolean;
-  /** `--verify` checks the value in its only column. */
+  /** Whether `--verify` checks the value that the statement returns in its only column. */
   readonly isObserved: boolean;
-  /** It follows a schema change, so it is prepared on first use instead of on connect. */
+  /**
+   * Whether the statement follows a schema change, and is therefore prepared on first use instead of on
+   * connect.
+   */
   readonly isLate: boolean;
 }
 
@@ -47,11 +50,13 @@ export interface SqlOperation {
   readonly end: number;
   readonly isFirstStep: boolean;
   readonly isLastStep: boolean;
-  /** It begins a transaction that a later step has to commit. */
+  /** Whether the operation begins a transaction that a later step has to commit. */
   readonly leavesOpen: boolean;
 }
 
-/** A statement as literal text and slot numbers. */
+/**
+ * A statement as a list of literal text and placeholders. A number is an index into `StatementOptions.slots`.
+ */
 export type SqlTemplate = readonly (string | number)[];
 
 export interface SqlStatements {
@@ -64,7 +69,7 @@ interface StatementOptions {
   readonly dialect: SqlDialect;
   /** The driver's built-in operations by name. */
   readonly own: Readonly<Record<string, SqlTemplate>>;
-  /** The slots that the numbers in templates refer to. */
+  /** The generated data for each placeholder index in a template. */
   readonly slots: readonly ByteSlots[];
   /** Returns the marker for the parameter with this zero-based index. */
   marker(index: number): string;
@@ -87,7 +92,8 @@ export function statementsOf(context: TicketedContext, options: StatementOptions
       leavesOpen: own.findLast(({ kind }) => kind === 'begin' || kind === 'end')?.kind === 'begin',
     };
   });
-  // With steps, a lone BEGIN may be listed only to define a step. The worker catches an open transaction at run time.
+  // In a load with multi-step operations, a lone BEGIN may be listed only to define a step. The check is then
+  // skipped, and the worker detects a transaction left open at run time.
   const hasSteps = context.operations.some(({ step }) => step !== undefined);
   if (!hasSteps && operations.some((operation) => operation?.leavesOpen))
     throw new Error(`an operation begins a transaction and does not end it; ${commitHint}`);
@@ -97,7 +103,10 @@ export function statementsOf(context: TicketedContext, options: StatementOptions
 }
 
 const schemaChange = /^(?:CREATE|ALTER|DROP|RENAME|USE|SET)\b/;
-/** MariaDB's `SET STATEMENT ... FOR` can wrap any other statement. */
+/**
+ * Matches the statements of kind `atomic`. MariaDB's `SET STATEMENT ... FOR` is excluded, because it can wrap
+ * any other statement.
+ */
 const atomic =
   /^[( ]*(?:SELECT|INSERT|UPDATE|DELETE|REPLACE|MERGE|WITH|VALUES|TABLE|SHOW|COPY|SAVEPOINT|RELEASE|ROLLBACK|SET(?! STATEMENT))\b/;
 const beforeCount = /\b(?:limit|offset)\s+(?:\S+\s*,\s*)?$/i;
@@ -146,7 +155,10 @@ function statementOf(
   };
 }
 
-/** Explains why the server counted another number of parameters than the statement has placeholders. */
+/**
+ * Returns the error message for a statement in which the server counts a different number of parameters than
+ * rkv does.
+ */
 export function parameterMismatch(count: number, { parameters }: SqlStatement): string {
   return `the server sees ${count} parameters, but the statement has ${parameters.length} placeholders; check its quotes, and write {key} or another placeholder for each parameter`;
 }

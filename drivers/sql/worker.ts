@@ -25,8 +25,9 @@ export interface SqlError {
 }
 
 /**
- * The transaction state after a statement. `open` includes a failed transaction, and one that may be open for all the
- * protocol can tell. `implicit` is an open transaction in a session with autocommit off.
+ * The transaction state after a statement. `open` also covers a failed transaction, and the case that the
+ * protocol cannot tell whether a transaction is open. `implicit` is an open transaction in a session with
+ * autocommit off.
  */
 export type Transaction = 'idle' | 'open' | 'implicit';
 
@@ -37,14 +38,17 @@ export interface SqlReplies {
   /** Whether `observe` wants the first value of the running statement. */
   readonly isObserved: boolean;
   observe(source: Buffer, start: number, end: number): void;
-  /** A statement has finished. The protocol has already taken its ticket. */
+  /**
+   * Called when a statement has finished. The protocol has already called `WireConnection.takeTicket` for the
+   * reply.
+   */
   ended(rows: number, error: SqlError | undefined, transaction: Transaction): void;
-  /** The server would not prepare a statement during the handshake. */
+  /** Called when the server refuses to prepare a statement during the handshake. */
   refused(statement: number, reason: string): void;
 }
 
 export interface SqlProtocol extends WireProtocol {
-  /** Writes the request to run a statement with the parameters of `ticket`. */
+  /** Writes the request to run a statement, with the parameters generated for worker `ticket`. */
   execute(statement: number, ticket: number): void;
   endTransaction(command: 'COMMIT' | 'ROLLBACK'): void;
 }
@@ -74,14 +78,14 @@ const timeoutReason = 'an operation timed out';
 
 export class SqlWorker implements SqlReplies {
   readonly connection: WireConnection;
-  /** Why the server would not prepare a statement. */
+  /** Set if the server refused to prepare a statement. */
   refusal: Error | undefined;
   readonly #ticket: number;
   readonly #context: TicketedContext;
   readonly #statements: readonly SqlStatement[];
   #protocol!: SqlProtocol;
   #client: SqlClient | undefined;
-  /** The connection generation that `#state` and `#transaction` describe. */
+  /** The `WireConnection.generation` of the socket that `#state` and `#transaction` refer to. */
   #generation = 0;
   #state: State = 'idle';
   #transaction: Transaction = 'idle';
@@ -94,7 +98,7 @@ export class SqlWorker implements SqlReplies {
   #mayHaveCommitted = false;
   /** This step is part of a transaction that spans several steps. */
   #spansSteps = false;
-  /** Such a transaction has failed, so the remaining steps must not run outside of it. */
+  /** A transaction that spans several steps has failed, so the remaining steps must not run outside of it. */
   #isAborted = false;
   /** The error to report after the rollback. */
   #error = uncommitted;
@@ -191,7 +195,10 @@ export class SqlWorker implements SqlReplies {
     else if (this.#state !== 'cancelling') this.#cancellation = this.#cancel();
   }
 
-  /** Resolves once no statement of this worker is left running, as far as the server can be told. */
+  /**
+   * Cancels this worker's running statement, if there is one. Resolves when the cancellation has succeeded or
+   * failed.
+   */
   async stop(): Promise<void> {
     if (this.#state === 'running') this.expire();
     await this.#cancellation;
@@ -231,12 +238,15 @@ export class SqlWorker implements SqlReplies {
     else this.#fail(uncommitted);
   }
 
-  /** The last statement ended its transaction and began an empty one, as AND CHAIN and MySQL's completion_type make it do. */
+  /**
+   * Whether the last statement was one that ends a transaction. A transaction that is still open after it is
+   * a new, empty one, started by AND CHAIN or by MySQL's completion_type.
+   */
   #isChained(): boolean {
     return this.#statements[this.#statement]!.kind === 'end';
   }
 
-  /** Handles the reply to a request that is not one of the operation's statements, or that is no longer wanted. */
+  /** Handles the reply to a COMMIT or ROLLBACK that rkv added, or to a statement that is being cancelled. */
   #onOwnReply(error: SqlError | undefined): void {
     switch (this.#state) {
       case 'committing':
@@ -253,13 +263,14 @@ export class SqlWorker implements SqlReplies {
         this.#state = 'idle';
         if (this.#transaction !== 'idle') this.connection.abandon(error?.message ?? 'ROLLBACK had no effect');
         else if (this.#operation !== undefined) {
-          // `start` has already registered the ticket.
+          // `start` has already called `connection.expect` for this statement.
           this.#execute(this.#operation.first);
           this.connection.flush();
         }
         return;
       default:
-        // The cancel request may still be on its way and would hit the next statement, so the connection is not reused.
+        // The cancel request may still be in transit and would cancel the next statement. The operation
+        // therefore stays pending until `#cancel` closes the connection.
         if (this.connection.nextTicket === noTicket) this.connection.expect(this.#ticket);
     }
   }
@@ -297,7 +308,10 @@ export class SqlWorker implements SqlReplies {
     this.connection.fail(this.#ticket, this.#context.failure(code, false, message));
   }
 
-  /** The connection stays open meanwhile, because PgBouncer can only route a cancel request while its client is connected. */
+  /**
+   * Cancels the running statement. The connection stays open until that is done, because PgBouncer can route
+   * a cancel request only while the client is connected.
+   */
   async #cancel(): Promise<void> {
     const generation = this.#generation;
     this.#state = 'cancelling';
@@ -313,7 +327,10 @@ export class SqlWorker implements SqlReplies {
   }
 }
 
-/** Values are random bytes by default, and are rarely valid text. */
+/**
+ * Returns advice for an encoding error. Generated values are random bytes by default, and are rarely valid
+ * text.
+ */
 function hintFor(message: string): string {
   const isNotText = /^(invalid byte sequence for encoding|Incorrect string value)/.test(message);
   return isNotText ? '; for a text column, generate text, such as {uuid_v4_s} instead of {value}' : '';

@@ -1,4 +1,6 @@
-// The ledger test for built-in drivers: the public suite, its parts for custom scenarios, and HAProxy to put in front of a store.
+// Helpers for testing built-in drivers with `driverLedger`, which compares rkv's counts with the store's.
+// Exports the public suite, its building blocks for custom scenarios, and a way to start HAProxy in front of
+// a store.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +11,10 @@ export { driverLedger, ledgerProblems, runLedger } from '../conformance/ledger.j
 /** The reason to skip tests that need HAProxy, or undefined if it is installed. */
 export const haproxyMissing: string | undefined = missingProgram('haproxy', '-v');
 
-/** Starts HAProxy in front of a loopback port. Its own retries are off, since they would repeat requests unseen. */
+/**
+ * Starts HAProxy in front of a loopback port. HAProxy's retries are turned off, because they would repeat
+ * requests without rkv knowing.
+ */
 export async function startHaproxy(storePort: number, mode: 'tcp' | 'http' = 'tcp'): Promise<TestStore> {
   const port = await freePort();
   const folder = await mkdtemp(join(tmpdir(), 'rkv-haproxy-'));

@@ -8,7 +8,10 @@ import { freePort, missingProgram, startStore, type TestStore } from '../../benc
 /** The reason to skip tests that need PgBouncer, or undefined if it is installed. */
 export const pgbouncerMissing: string | undefined = missingProgram('pgbouncer', '--version');
 
-/** The pool is smaller than the number of clients in the tests and rotates, so clients keep changing server sessions. */
+/**
+ * Starts PgBouncer with fewer server connections than the tests have clients. The connections are assigned
+ * round-robin, so clients keep changing server sessions.
+ */
 export async function startPgbouncer(postgresPort: number): Promise<TestStore> {
   const port = await freePort();
   const folder = await mkdtemp(join(tmpdir(), 'rkv-pgbouncer-'));

@@ -1,20 +1,21 @@
 // Writes requests directly into the buffer that goes to the socket, without creating a string or object per
-// request. Short keys and values are copied in 32-bit words, and the next write overwrites any excess.
-// Buffer.copy would allocate an object, and a byte loop takes four times as long.
+// request. Short keys and values are copied in 32-bit words, because Buffer.copy would allocate an object and
+// a byte loop takes four times as long. The last word may run past the end of the data, and the next write
+// overwrites those extra bytes.
 import type { ByteSlots } from '../../bench/driver.js';
 
 /** The buffer starts small, because a thread may have thousands of connections. It doubles when full. */
 const initialBytes = 512;
 /** Longer ranges are faster with Buffer.copy. */
 const copiedByWordsMax = 1024;
-/** Spare room after each request, for the excess of word-sized copies. */
+/** Spare room after each request, because copying whole words can write past the end of the data. */
 const spareBytes = 16;
 const wordBytes = 4;
 /** Up to this length, a byte loop is faster than Buffer.copy. */
 const copiedByBytesMax = 16;
 const percent = 0x25;
 const hexDigits = '0123456789ABCDEF';
-/** Has 1 for each byte that needs no escaping in any part of a URL. */
+/** A lookup table with a 1 for each byte that needs no escaping in any part of a URL. */
 const unreserved = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[A-Za-z0-9._~-]/.test(String.fromCharCode(byte)) ? 1 : 0,
 );
@@ -127,16 +128,17 @@ function viewOf(buffer: Buffer): DataView {
 export type EncodedWords = Int32Array;
 
 /**
- * Heads of longer arguments are not cached. They are rare, and copying the argument costs more than encoding
- * them.
+ * A `TextHead` caches its encoding only for argument lengths below this. Longer arguments are rare, and
+ * copying one costs more than encoding its head.
  */
 const keptLengthsMax = 4096;
 /** The maximum number of digits in an argument's length. */
 const lengthDigitsMax = 10;
 
 /**
- * The bytes that precede an argument in a text protocol: constant text that contains the argument's length.
- * They are encoded once per length and cached as words, so writing them takes only a few stores.
+ * The bytes that precede an argument in a text protocol: constant text around the argument's length. The
+ * bytes are encoded once per length and cached as 32-bit words, so writing them takes only a few memory
+ * writes.
  */
 export class TextHead {
   /** The maximum size of a head, including padding. */
@@ -148,8 +150,8 @@ export class TextHead {
   readonly #kept = Array.from({ length: 64 }, (): EncodedWords | undefined => undefined);
 
   /**
-   * `before` and `after` surround the length, with one character per byte. Without `hasLength` they are
-   * simply joined.
+   * `before` and `after` are the text around the length, with one character per byte. If `hasLength` is
+   * false, they are joined without a length.
    */
   constructor(before: string, after: string, hasLength = true) {
     this.#hasLength = hasLength;
@@ -175,7 +177,7 @@ export class TextHead {
     words[0] = text.length;
     for (let at = 1; at < words.length; at++) words[at] = padded.readInt32LE((at - 1) * wordBytes);
     if (argumentBytes < keptLengthsMax) {
-      // Avoid holes in the array, so that a lookup remains a plain load.
+      // Avoid holes in the array, because V8 reads from arrays without holes faster.
       while (this.#kept.length <= argumentBytes) this.#kept.push(undefined);
       this.#kept[argumentBytes] = words;
     }
@@ -183,11 +185,11 @@ export class TextHead {
   }
 }
 
-/** A generated part of a request, with the literal bytes since the previous one. */
+/** A generated part of a request, such as a key, together with the literal bytes that precede it. */
 export interface DrawnPart {
   /**
-   * For the first generated part of an argument, the head contains the argument's length, and `measured`
-   * lists all its parts.
+   * The literal bytes before this part. For the first generated part of an argument, `head` also contains the
+   * argument's length, and `measured` lists the generated parts that count toward that length.
    */
   readonly head: TextHead;
   readonly measured: readonly ByteSlots[];
@@ -206,7 +208,7 @@ export interface TextRequest {
   readonly tail: Buffer;
 }
 
-/** Writes a request, filling in the data generated for `ticket`. */
+/** Writes a request, filling in the data generated for worker `ticket`. */
 export function writeRequest(writer: ByteWriter, { parts, tail }: TextRequest, ticket: number): void {
   for (const { head, measured, fixedBytes, slots, source, isPercentEncoded } of parts) {
     let argumentBytes = fixedBytes;

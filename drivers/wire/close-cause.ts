@@ -1,4 +1,4 @@
-// Why a wire connection closed, and the error that tells the user about it.
+// Describes why a `WireConnection` closed, and builds the error message for the user.
 import { withMachineLimit } from '../../platform/machine-limits.js';
 import {
   clientCertificateHint,
@@ -23,7 +23,7 @@ export interface CloseCause {
   readonly message: string;
   /** The Node.js error code of a `socket` error. */
   readonly code?: string | undefined;
-  /** How far the connection had come. */
+  /** The state of the connection when it closed. */
   readonly phase: ConnectionState;
 }
 
@@ -55,7 +55,10 @@ export interface ProtocolWording {
   hintFor?(refusal: string): string;
 }
 
-/** The server is unreachable now, but may be reachable later. Other errors of `open` need the user to change something. */
+/**
+ * The server is unreachable now, but may be reachable later. Any other error from `open` requires the user to
+ * change something.
+ */
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError';
 }
@@ -75,7 +78,10 @@ export function openError(cause: CloseCause, address: SocketAddress, wording: Pr
   return tlsProblem ? new Error(tlsProblem) : new UnreachableError(unreachableMessage(address, message));
 }
 
-/** The server accepted the socket, then closed it or sent nothing. It may be starting or stopping. */
+/**
+ * Returns the error for a server that accepted the connection, then closed it or sent nothing. The server may
+ * be starting or stopping.
+ */
 function silenceError(cause: CloseCause, address: SocketAddress, wording: ProtocolWording): Error {
   const isSilent = cause.kind === 'timeout';
   const hints = isSilent && wording.silenceHint !== undefined ? [wording.silenceHint] : [];

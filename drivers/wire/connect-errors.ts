@@ -46,7 +46,7 @@ const tlsProblems: readonly TlsProblem[] = [
       `${place} does not use TLS; remove --tls, or the URL or environment setting that turns TLS on`,
   },
   {
-    // An alert comes from the server, so it is about the client's certificate.
+    // A TLS alert comes from the server, so the certificate that it complains about is the client's.
     code: /^ERR_SSL_.*ALERT_.*(CERTIFICATE|UNKNOWN_CA)/,
     text: /alert .*(certificate|unknown ca)/,
     describe: (place, cause) => `${place} rejected the client (${cause}); ${clientCertificateHint}`,

@@ -1,6 +1,9 @@
-// One connection to a server that replies in request order, shared by any number of tickets. Requests are sent once per
-// batch, and replies are matched to tickets by position. The protocol parses the bytes, and the session interprets replies.
-// Invariant: a request is written at most once. If its connection is lost, the operation fails and is never resent.
+// One connection to a server that replies in request order, shared by any number of workers. A worker is
+// identified by its ticket, which is its index in the load thread. Requests are buffered and sent in batches,
+// and replies are matched to tickets by their order. The protocol parses the bytes, and the session
+// interprets the replies.
+// Invariant: a request is written at most once. If its connection is lost, the operation fails and is never
+// resent.
 import type { Socket } from 'node:net';
 import type { TicketedContext } from '../../bench/driver.js';
 import { reasonOf } from '../../platform/rkv-error.js';
@@ -19,7 +22,7 @@ import { openSocket, type SocketAddress } from './open-socket.js';
 export { UnreachableError } from './close-cause.js';
 
 const connectTimeoutMs = 5000;
-/** A reconnection attempt may take as long as an operation, up to this limit. */
+/** A reconnection attempt has the same timeout as an operation, but at most this long. */
 const attemptMsMax = 3_600_000;
 /**
  * A connection that was serving requests is reopened at once. After that, the pause between attempts doubles within these
@@ -29,7 +32,7 @@ const backoffMsMin = 50;
 const backoffMsMax = 250;
 /** How long a socket waits for the server to close it after `leave`. */
 const lingerMs = 2000;
-/** Takes the place of a ticket for the protocol's own requests, such as a handshake. */
+/** Used instead of a worker index for requests that belong to no worker, such as a handshake. */
 export const noTicket = -1;
 
 /** What a connection needs from its protocol. */
@@ -41,8 +44,9 @@ export interface WireProtocol extends ProtocolWording {
   /** Overrides the error codes for operations that lost their connection (`sent`) or never had one (`unsent`). */
   readonly lossCodes?: { readonly sent: string; readonly unsent: string };
   /**
-   * Called when the server closes the connection; `isEnded` is true for a clean close. Return true if the protocol allows
-   * that: the next operation then reconnects without a pause. Requests that are still unanswered fail either way.
+   * Called when the server closes the connection. `isEnded` is true for a clean close. Return true if the
+   * protocol allows the server to close at this point, in which case the next operation reconnects without a
+   * pause. Unanswered requests fail either way.
    */
   closed?(isEnded: boolean): boolean;
 }
@@ -55,7 +59,7 @@ export interface WireOptions<Writer extends ByteWriter> extends SocketAddress {
   context: TicketedContext;
   writer: Writer;
   protocol(connection: WireConnection<Writer>): WireProtocol;
-  /** Maximum number of outstanding replies. Defaults to one per ticket, plus one. */
+  /** The maximum number of outstanding replies. Defaults to the number of workers plus one. */
   inFlightMax?: number;
   /** Opens the socket instead of `host`, `port` and `secure`, for example through a client library that authenticates. */
   dial?(): Promise<Socket>;
@@ -65,7 +69,10 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   readonly writer: Writer;
   /** Increases with every new socket. A change between two steps of an operation means that server-side state was lost. */
   generation = 0;
-  /** Writes the request of a ticket that waited for the connection. The session sets it. */
+  /**
+   * Writes the request of a worker that waited for the connection to become ready. The session sets this
+   * callback.
+   */
   writeWaiting: (ticket: number) => void = () => {};
   readonly #options: WireOptions<Writer>;
   readonly #context: TicketedContext;
@@ -73,13 +80,13 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   #state: ConnectionState = 'idle';
   /** Why the current socket is closing. */
   #cause: CloseCause | undefined;
-  /** Ring buffer of the tickets that await a reply, oldest first. Its length is a power of two. */
+  /** A ring buffer of the workers that await a reply, oldest first. Its length is a power of two. */
   readonly #inFlight: Int32Array;
   #head = 0;
   #count = 0;
-  /** How many of those requests were flushed. Only they can have a reply. */
+  /** How many requests in `#inFlight` have been flushed to the socket. Only those can have a reply. */
   #sentCount = 0;
-  /** Tickets submitted while the connection was not ready. */
+  /** The workers that submitted an operation while the connection was not ready. */
   #waiting: number[] = [];
   /** Operations that failed before they were written, and have yet to be completed. */
   #unsent: { ticket: number; failure: number }[] = [];
@@ -104,7 +111,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     return this.#options;
   }
 
-  /** Whether requests can be written. If not, pass the ticket to `wait`. */
+  /** Whether requests can be written. If not, call `wait` instead. */
   get ready(): boolean {
     return this.#state === 'ready';
   }
@@ -123,23 +130,28 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     if (this.#state !== 'closed') this.#reconnect();
   }
 
-  /** Records that `ticket` awaits the reply to the request just written. */
+  /** Records that worker `ticket` awaits the reply to the request just written. */
   expect(ticket: number): void {
     this.#inFlight[(this.#head + this.#count) & (this.#inFlight.length - 1)] = ticket;
     this.#count++;
   }
 
-  /** The ticket that the next reply belongs to, or `noTicket` if no reply is expected. */
+  /** The index of the worker that the next reply belongs to, or `noTicket` if no reply is expected. */
   get nextTicket(): number {
     return this.#count === 0 ? noTicket : this.#inFlight[this.#head]!;
   }
 
-  /** Removes and returns the ticket of a complete reply. */
+  /**
+   * Call this for each complete reply. Removes the oldest request from the queue, and returns the index of
+   * its worker.
+   */
   takeTicket(): number {
-    // Otherwise a server that streams data would appear to answer requests that were not sent yet, forever.
+    // Without this check, a server that streams data endlessly would appear to answer requests that have not
+    // been sent yet.
     if (this.#sentCount === 0) throw new Error('the server sent an unsolicited reply');
     const ticket = this.#inFlight[this.#head]!;
-    // An empty ring restarts at 0, so a connection with one request in flight always uses the same cache line.
+    // An empty ring buffer restarts at index 0, so a connection with one request in flight always uses the
+    // same cache line.
     this.#head = --this.#count === 0 ? 0 : (this.#head + 1) & (this.#inFlight.length - 1);
     this.#sentCount--;
     return ticket;
@@ -162,7 +174,10 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     this.#abort('refused', reason);
   }
 
-  /** Holds `ticket` until the next connection attempt succeeds, which calls `writeWaiting`, or fails. */
+  /**
+   * Queues worker `ticket` until the next connection attempt ends. If the attempt succeeds, `writeWaiting` is
+   * called. Otherwise the operation fails.
+   */
   wait(ticket: number): void {
     this.#waiting.push(ticket);
     if (this.#state === 'idle') this.#connect();
@@ -181,7 +196,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     const socket = this.#socket!;
     this.#socket = undefined;
     this.#state = 'idle';
-    // The side that closes first holds its port in TIME_WAIT for a minute, and a load generator would run out of ports.
+    // Let the server close first. The side that closes first keeps its port in TIME_WAIT for a minute, so the
+    // load generator would otherwise run out of ports.
     socket.setTimeout(lingerMs, () => socket.destroy());
   }
 
@@ -370,7 +386,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     context.settled();
   }
 
-  /** Empties the ring and returns its tickets, oldest first. */
+  /** Empties `#inFlight` and returns the workers that it held, oldest first. */
   #takeInFlight(): number[] {
     const tickets: number[] = [];
     for (; this.#count > 0; this.#count--) {

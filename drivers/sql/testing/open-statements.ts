@@ -1,4 +1,4 @@
-// A test harness that runs user statements on a driver, one at a time, and returns the outcome of each.
+// A test harness that runs custom SQL statements on a driver, one at a time, and returns the outcome of each.
 import { type CommandSyntax, parseCommand } from '../../../bench/commands/command-template.js';
 import {
   type ByteSlots,

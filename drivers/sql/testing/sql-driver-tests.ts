@@ -22,7 +22,10 @@ export type Open = (
   steps?: readonly string[],
 ) => Promise<OpenStatements>;
 
-/** Returns a function that opens statements until the calling test ends. */
+/**
+ * Returns a function that opens a driver session for the given statements. The session is closed when the
+ * calling test ends.
+ */
 export function statementOpener({ driver, endpoint, settings = {} }: TestedServer): Open {
   return async (commands, more = {}, steps = []) => {
     const opened = await openStatements(driver, [endpoint()], commands, { ...settings, ...more }, steps);
@@ -43,7 +46,7 @@ export async function createTable({ ask }: TestedServer): Promise<string> {
 interface SessionTests extends TestedServer {
   /** A statement that runs for 20 s. */
   sleep: string;
-  /** Counts the sessions that are running that statement. */
+  /** A query that counts the sessions that are running the `sleep` statement. */
   sleepers: string;
 }
 
@@ -66,7 +69,7 @@ function stepTests(server: TestedServer): void {
   test('skips the remaining steps of a transaction that has failed', async () => {
     const { table, run } = await openSteps();
     expect([await run('begin'), await run('insert', 1)]).toEqual(['ok', 'ok']);
-    // The load sends further steps when the user counts this error as ok.
+    // The load loop sends the remaining steps if the user has configured this error to count as ok.
     expect(await run('insert', 1)).toMatchObject({ definite: true });
     expect(await run('insert', 2)).toMatchObject({ code: 'transaction_aborted' });
     expect(await run('commit')).toMatchObject({ code: 'transaction_aborted' });
@@ -149,7 +152,7 @@ function commandTests(server: SessionTests): void {
   });
 }
 
-/** Declares the maintenance test. `openDriver` is the conformance suite's. */
+/** Declares the maintenance test. Pass `openDriver` from the conformance suite. */
 export function sqlMaintenanceTest(
   server: TestedServer,
   openDriver: Parameters<typeof checkMaintenance>[0],
@@ -160,13 +163,16 @@ export function sqlMaintenanceTest(
 }
 
 interface LedgerTests extends TestedServer {
-  /** Creates the table `ledger`, whose column `name` takes a key. */
+  /** A statement that creates the table `ledger`, with a column `name` for the key. */
   create: string;
   /** Counts the INSERT statements that the server has run, including those that were rolled back. */
   inserts: string;
 }
 
-/** Declares the ledger tests. `brief` keeps only that of a transaction in one command, because reconnects are slow. */
+/**
+ * Declares the tests that compare rkv's counts with the server's (see `driverLedger`). `brief` runs only the
+ * test of a transaction in one command, because reconnects are slow.
+ */
 export function sqlLedgerTests(name: string, server: LedgerTests, extent: 'full' | 'brief' = 'full'): void {
   const { driver, endpoint, settings = {}, ask } = server;
   const insert = 'INSERT INTO ledger (name) VALUES ({key})';
