@@ -22,7 +22,10 @@ export interface CsvFormat {
   readonly hasDecimalCommas: boolean;
 }
 
-/** Earlier separators win a tie. The comma comes late because numbers may contain one. */
+/**
+ * If two separators are equally frequent, the one listed first is used. Tab and semicolon precede the comma,
+ * because numbers may contain commas.
+ */
 const delimiters = ['\t', ';', ',', '|'];
 
 /** Calls `onRow` for each non-empty row. Throws a CsvError for an unclosed quote. */

@@ -1,7 +1,7 @@
 /**
  * Decodes text files as editors, shells and spreadsheets save them: UTF-8 with or without a byte-order mark
- * (BOM), and UTF-16. Other code pages could only be guessed, so they are rejected with a line number. Error
- * messages never quote the text, which may be a password.
+ * (BOM), and UTF-16. Text in another code page cannot be identified reliably, so it is rejected with a line
+ * number. Error messages never quote the text, which may be a password.
  */
 import { isUtf8 } from 'node:buffer';
 
@@ -25,8 +25,9 @@ export function decodeText(bytes: Buffer): string {
 }
 
 /**
- * Converts content with a BOM to UTF-8 without one, and returns anything else unchanged. Use it for files
- * that may be binary, such as keys and certificates. Throws TextEncodingError if UTF-16 text is malformed.
+ * If the content starts with a BOM, converts it to UTF-8 without a BOM. Other content is returned unchanged.
+ * Use this function for files that may be binary, such as keys and certificates. Throws TextEncodingError if
+ * UTF-16 text is malformed.
  */
 export function decodeMarked(bytes: Buffer): Buffer {
   return withoutMark(bytes, undefined);
@@ -49,8 +50,8 @@ const marks: readonly (readonly [mark: Buffer, encoding: 'utf-8' | 'utf-32' | Ut
 ];
 
 /**
- * Converts to UTF-8 from the encoding that the BOM indicates, or else from `otherwise`. With neither, the
- * bytes are unchanged.
+ * Converts the bytes to UTF-8 and removes the BOM. The source encoding is the one that the BOM indicates, or
+ * `otherwise` if there is no BOM. If `otherwise` is also undefined, the bytes are returned unchanged.
  */
 function withoutMark(bytes: Buffer, otherwise: Utf16 | undefined): Buffer {
   const [mark, encoding] = marks.find(([start]) => bytes.subarray(0, start.length).equals(start)) ?? [];

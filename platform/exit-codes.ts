@@ -9,7 +9,7 @@ export const ExitCode = {
   invalidInput: 3,
   /** A required check failed. */
   checkFailed: 4,
-  /** A required check lacks the evidence to pass or fail. */
+  /** A required check had too little data to pass or fail. */
   inconclusive: 5,
   interrupted: 130,
 } as const;

@@ -1,6 +1,9 @@
 // Suggests the name that a user probably meant to type.
 
-/** Returns the closest known name, if its Levenshtein distance is at most a third of its length. */
+/**
+ * Returns the known name that is closest to `written`, or undefined if the Levenshtein distance is more than
+ * a third of that name's length, rounded up.
+ */
 export function nearestName(written: string, known: readonly string[]): string | undefined {
   let best: string | undefined;
   let bestDistance = Number.POSITIVE_INFINITY;

@@ -16,8 +16,8 @@ export class SocketWriter {
   readonly #descriptor: number;
 
   /**
-   * Create the writer after the socket has connected. Before that the descriptor may still change, so the
-   * writer would always use the stream.
+   * Create the writer after the socket has connected. The file descriptor can change while the socket is
+   * connecting, so a writer created earlier never writes to it directly.
    */
   constructor(socket: Socket) {
     this.#socket = socket;

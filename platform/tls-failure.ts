@@ -22,8 +22,8 @@ export function tlsFailureText(error: Error): string {
 }
 
 /**
- * Call this for every new connection to a TLS server. Node.js reports the address of a closed socket only if
- * it was read earlier.
+ * Call this for every new connection to a TLS server. Node.js can report the address of a closed socket only
+ * if `remoteAddress` was read while the socket was open.
  */
 export function rememberAddress(socket: Socket): void {
   void socket.remoteAddress;

@@ -7,7 +7,10 @@ import { setFlagsFromString } from 'node:v8';
  */
 export const serverV8Flags: readonly string[] = ['--no-memory-reducer'];
 
-/** Postpones those collections indefinitely. A running process can change the delay, but cannot disable them. */
+/**
+ * Postpones the garbage collections that V8 runs in an idle process, in effect indefinitely. A running
+ * process can change their delay, but cannot disable them.
+ */
 export function postponeMemoryReducer(): void {
   setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${2 ** 30}`);
 }
@@ -25,7 +28,10 @@ export async function withSmallYoungGeneration<T>(load: () => Promise<T>): Promi
   }
 }
 
-/** V8 optimizes a function after it has executed this many bytes (up to V8 11.3, Node.js 20) or calls. */
+/**
+ * The flag that sets when V8 optimizes a function, and its default value. Up to V8 11.3 (Node.js 20), the
+ * threshold counts executed bytes of bytecode. Later versions count calls.
+ */
 const optimizationThreshold =
   Number.parseFloat(process.versions.v8) < 11.5
     ? { flag: '--interrupt-budget', standard: 66 * 1024 }
@@ -37,8 +43,9 @@ export function scaleOptimizationThreshold(factor: number): void {
 }
 
 /**
- * Reduces inlining for simulations. Call it before the first run, because compiled code is not affected. A whole cluster
- * in one process has a lot of warm code and no hot spot, so this saves a third of the compiler's CPU time at no cost.
+ * Reduces inlining for simulations. Call it before the first run, because code that is already compiled is
+ * not affected. A cluster simulated in one process spreads its time over many functions, so less inlining
+ * saves a third of the compiler's CPU time without slowing the simulation.
  */
 export function limitInlining(): void {
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=300');

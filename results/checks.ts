@@ -1,5 +1,6 @@
-// Checks and their three outcomes. A check passes only on positive evidence; without evidence it is inconclusive.
-// `conclude` is the only place that turns checks into an exit code and a headline, so no two outputs can disagree.
+// Defines checks and their three outcomes. A check passes only if measured data shows that it holds. Without
+// such data, the check is inconclusive. `conclude` is the only place that turns checks into an exit code and
+// a headline, so all outputs agree.
 import * as z from 'zod';
 import { ExitCode } from '../platform/exit-codes.js';
 
@@ -22,11 +23,16 @@ export const checkSchema = z.object({
   /** What was checked, such as `p99 < 5ms` or `no-lost-writes`. */
   name: z.string(),
   outcome: outcomeSchema,
-  /** The evidence, or what is missing. A phrase without a final period. */
+  /**
+   * The measurements behind the outcome, or which data is missing. This is a phrase without a final period.
+   */
   reason: z.string(),
   /** A check that is not required is reported but never changes the exit code. */
   required: z.boolean(),
-  /** Replaces 4 or 5 when the command itself did not complete, for example 130 after Ctrl-C. */
+  /**
+   * Overrides the exit code for a failed (4) or inconclusive (5) check when the command itself did not
+   * complete, for example with 130 after Ctrl-C.
+   */
   exitCode: z.number().int().optional(),
 });
 export type Check = z.infer<typeof checkSchema>;
@@ -40,7 +46,7 @@ export const conclusionSchema = z.object({
 });
 export type Conclusion = z.infer<typeof conclusionSchema>;
 
-/** These kinds say whether the command worked; the others say something about the store. */
+/** Checks of these kinds say whether the rkv command itself worked. All other kinds describe the store. */
 const routineKinds: readonly Check['kind'][] = ['run', 'output', 'operations'];
 
 /**
@@ -60,7 +66,10 @@ export function conclude(checks: readonly Check[], { allowInconclusive = false }
   return { outcome, exitCode, headline, checks: [...checks] };
 }
 
-/** The unmet check with the lowest rank decides the exit code. An early end explains everything after it. */
+/**
+ * Ranks a check that did not pass. The check with the lowest rank decides the exit code. A run that ended
+ * early ranks first, because the early end may have caused the other checks not to pass.
+ */
 function rankOf({ kind, outcome, exitCode }: Check): number {
   if (exitCode === ExitCode.interrupted) return 0;
   if (kind === 'run' && exitCode !== undefined) return 1;
@@ -69,7 +78,10 @@ function rankOf({ kind, outcome, exitCode }: Check): number {
   return outcome === 'failed' ? 2 : 4;
 }
 
-/** One failure fails all. Passing takes at least one outcome, and none that is inconclusive. */
+/**
+ * Returns `failed` if any outcome failed. Otherwise returns `inconclusive` if any outcome is inconclusive or
+ * the list is empty, and `passed` if all outcomes passed.
+ */
 export function combineOutcomes(outcomes: readonly CheckOutcome[]): CheckOutcome {
   if (outcomes.includes('failed')) return 'failed';
   return outcomes.length === 0 || outcomes.includes('inconclusive') ? 'inconclusive' : 'passed';
@@ -85,7 +97,10 @@ function unmetHeadline({ outcome, name, reason }: Check, others: number): string
   return `${outcome.toUpperCase()}: ${name}: ${reason}${others > 0 ? ` (and ${others} more)` : ''}`;
 }
 
-/** Says PASSED only if something about the store was required, and names the problems that were not required. */
+/**
+ * Builds the headline when no required check failed or was inconclusive. It says PASSED only if at least one
+ * required check was about the store. Optional checks that did not pass are added as a warning.
+ */
 function passedHeadline(checks: readonly Check[]): string {
   if (!checks.some(({ required }) => required)) return 'INCONCLUSIVE: nothing was checked';
   const asked = checks.filter(({ required, kind }) => required && !routineKinds.includes(kind));
@@ -97,7 +112,10 @@ function passedHeadline(checks: readonly Check[]): string {
   return `PASSED: ${listed(asked.map(({ name }) => name))}${rest}`;
 }
 
-/** Words an optional check that did not pass, so that its name cannot be read as a statement of fact. */
+/**
+ * Describes an optional check that did not pass. The text includes the outcome, because a name such as
+ * `no-lost-writes` on its own would suggest that the check passed.
+ */
 function doubtText({ kind, name, outcome, reason }: Check): string {
   if (kind === 'verdict') return /^[A-Z-]+(?=:)/.exec(reason)?.[0].replace(/^/, 'the verdict is ') ?? reason;
   return `${name} ${outcome === 'failed' ? 'failed' : 'is inconclusive'}`;
@@ -108,12 +126,14 @@ function listed(names: readonly string[]): string {
   return more > 0 ? `${names.slice(0, 4).join(', ')} and ${more} more` : names.join(', ');
 }
 
-/** The checks that a report lists. Routine checks appear only when they did not pass. */
+/**
+ * Returns the checks that a report lists. Checks of the `routineKinds` are listed only if they did not pass.
+ */
 export function notableChecks({ checks }: Conclusion): Check[] {
   return checks.filter(({ kind, outcome }) => outcome !== 'passed' || !routineKinds.includes(kind));
 }
 
-/** The outcome of a check as every report words it. */
+/** Returns the label that all reports use for the outcome of a check. */
 export function outcomeLabel({ outcome, required }: Pick<Check, 'outcome' | 'required'>): string {
   if (required) return outcome;
   return outcome === 'failed' ? 'observed, not required' : `${outcome}, not required`;

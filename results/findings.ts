@@ -1,4 +1,5 @@
-// The parts of comparison.json and search.json that charts read, and the way every report writes a relative change.
+// Defines the parts of comparison.json and search.json that charts read, and formats relative changes for all
+// reports.
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
 import { percent } from './format.js';
@@ -14,7 +15,7 @@ export const comparisonReportSchema = z.object({
     z.object({
       label: z.string(),
       runs: z.number().int(),
-      /** It is a number if there were too few runs to detect any difference. */
+      /** The number of runs needed to detect a difference. It is set only if there were too few runs. */
       runsNeeded: z.number().nullable().optional(),
       metrics: z.array(
         z.object({
@@ -71,10 +72,13 @@ export const searchReportSchema = z.object({
 export type SearchRecord = z.infer<typeof searchReportSchema>;
 export type TrialRecord = SearchRecord['trials'][number];
 
-/** Beyond this factor, the digits of a ratio tell the reader nothing more. */
+/** Larger ratios are shown as ">1000×", because their exact value is of no use to the reader. */
 export const ratioShownMax = 1000;
 
-/** Formats a relative change: 0.12 is "+12%". From a factor of ten on, it is a ratio: 11 is "12×" and -0.98 is "0.02×". */
+/**
+ * Formats a relative change: 0.12 is "+12%". A change by a factor of ten or more is shown as a ratio: 11 is
+ * "12×" and -0.98 is "0.02×".
+ */
 export function formatChange(change: number): string {
   return isLarge(change) ? formatRatio(change) : percent(Number(change.toFixed(5)), { signed: true });
 }

@@ -21,7 +21,10 @@ export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** A percentile needs this many operations above it. With fewer, it mostly reflects noise. */
+/**
+ * A percentile is reported only if at least this many operations lie above it. With fewer, the percentile
+ * mostly reflects noise.
+ */
 const operationsBeyondMin = 10;
 
 /** The reported percentiles, as quantiles. */

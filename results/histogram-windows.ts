@@ -10,7 +10,10 @@ import { fileLabel } from './tables.js';
 export interface HistogramWindow {
   fromSeconds: number;
   toSeconds: number;
-  /** Sample counts by step. Step i covers `stepUs(i)` to `stepUs(i + 1)`, and empty steps are absent. */
+  /**
+   * Sample counts by latency bucket. Bucket i covers `stepUs(i)` to `stepUs(i + 1)`. Empty buckets are
+   * omitted.
+   */
   counts: ReadonlyMap<number, number>;
 }
 
@@ -21,8 +24,8 @@ const line = /^Tag=([^,]*),([\d.]+),([\d.]+),[\d.]+,(\S+)$/;
 const otherTimes = /:(?:service|schedule-lag|timeout|definite|indefinite)$/;
 
 /**
- * Returns each operation's response times, keyed by its file label. An incomplete last line from a killed run
- * is ignored.
+ * Returns each operation's response times, keyed by the operation's name as used in file names (`fileLabel`).
+ * An incomplete last line from a killed run is ignored.
  */
 export async function readHistograms(path: string): Promise<Map<string, HistogramWindow[]>> {
   const windows = new Map<string, HistogramWindow[]>();

@@ -10,7 +10,7 @@ export function stepUs(step: number): number {
   return 10 ** (step / stepsPerDecade);
 }
 
-/** Counts a histogram's samples by step. */
+/** Counts how many of a histogram's samples fall into each logarithmic bucket. */
 export function stepCounts(of: Histogram): Map<number, number> {
   const steps = new StepCounter();
   const histogram = of as JsHistogram;
@@ -23,7 +23,7 @@ export function stepCounts(of: Histogram): Map<number, number> {
   return steps.counts;
 }
 
-/** Counts latencies by step. They must be added in ascending order. */
+/** Counts latencies per logarithmic bucket. Latencies must be added in ascending order. */
 export class StepCounter {
   readonly counts = new Map<number, number>();
   /** The step of the previous latency, and that step's upper bound. */
@@ -31,8 +31,8 @@ export class StepCounter {
   #endUs = 0;
 
   /**
-   * A recorded 3 µs stands for 2.5 to 3.5 µs, so its count is spread over several steps. Otherwise short
-   * latencies would leave artificial gaps.
+   * Latencies are rounded, so a recorded 3 µs means 2.5 to 3.5 µs. The count is spread over all buckets in
+   * that range. Otherwise, buckets narrower than 1 µs would stay empty and show as gaps in the heat map.
    */
   add(us: number, count: number): void {
     const { counts } = this;

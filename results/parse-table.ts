@@ -30,17 +30,19 @@ interface PlacedColumn {
 }
 
 /**
- * Parses a table. An empty text has no rows, because the run may have been killed before it wrote anything. `path` is for
- * error messages, and so is `skippedLines`, the number of lines that the caller left out after the header.
+ * Parses a table. An empty text has no rows, because the run may have been killed before it wrote anything.
+ * `path` and `skippedLines` are used only in error messages. `skippedLines` is the number of lines that the
+ * caller left out after the header.
  *
- * A last line without a line break is kept if all its fields are valid, because files saved by hand often end that way. The
- * price is that a line cut off inside its last field is accepted as it is.
+ * A last line without a line break is kept if all its fields are valid, because files saved by hand often end
+ * that way. As a result, a line that was cut off inside its last field is accepted with the truncated value.
  */
 export function parseTable<Row>(text: string, table: Table<Row>, path: string, skippedLines = 0): Row[] {
   const rows: Row[] = [];
   const isCutOff = !/[\r\n]$/.test(text);
   let header: { columns: PlacedColumn[]; width: number } | undefined;
-  // A defect is held back until the next row, because it is forgiven in the last line of a file that was cut off.
+  // The error for an invalid row is thrown only when the next row arrives, because an invalid last line is
+  // ignored if the file was cut off.
   let defect: RunFileError | undefined;
   const onRow = ({ cells, line }: CsvRow, format: CsvFormat): void => {
     if (defect !== undefined) throw defect;

@@ -6,7 +6,7 @@ import { parseTable, RunFileError } from './parse-table.js';
 import type { Results } from './schema.js';
 import { type LatencyRow, type SampleRow, sampleTable } from './tables.js';
 
-/** Every latency is kept in memory, so that the percentiles are exact. */
+/** The file size is limited because every latency is kept in memory to compute exact percentiles. */
 const fileBytesMax = 2 ** 30;
 const chunkBytes = 2 ** 20;
 const durationDaysMax = 7;
@@ -20,7 +20,7 @@ interface Window {
 /** The run that wrote the file, if results.json is next to it. */
 interface SampledRun {
   startMs: number;
-  /** Windows without samples are filled in up to this time, so that an outage at the end stays visible. */
+  /** Empty windows are added up to this time, so that an outage at the end of the run stays visible. */
   durationMs: number;
 }
 
@@ -31,8 +31,8 @@ export async function isSampleFile(path: string): Promise<boolean> {
 }
 
 /**
- * Returns the windows in chronological order. Time starts with the run, or else with the first sample. `isOfRun` is false if
- * there is no run or the samples are not from it.
+ * Returns the windows in chronological order. If the samples come from `run`, `isOfRun` is true and times are
+ * relative to the start of the run. Otherwise times are relative to the first sample.
  */
 export async function readSampleWindows(
   path: string,
@@ -85,7 +85,10 @@ function originOf(timestampMs: number, run: SampledRun | undefined): { ms: numbe
   return { ms: isOfRun ? run.startMs : timestampMs, isOfRun };
 }
 
-/** A partial window at either end joins its neighbour if it is short, because its rate would be mostly noise. */
+/**
+ * Returns one row per window. A short partial window at either end is merged into its neighbour, because a
+ * rate over so short a time would be mostly noise.
+ */
 function rowsOf(
   windows: ReadonlyMap<number, Window>,
   { fromMs, toMs }: { fromMs: number; toMs: number },

@@ -26,7 +26,10 @@ import {
 
 export { RunFileError };
 
-/** `label` is the operation's name in file names. `name` is its real name if results.json has it, and otherwise the label. */
+/**
+ * `label` is the operation's name as used in file names. `name` is the original name from results.json, or
+ * the label if results.json does not list the operation.
+ */
 export interface OperationTable {
   name: string;
   label: string;
@@ -83,7 +86,7 @@ export async function readRun(directory: string): Promise<RunTables> {
   };
 }
 
-/** The table of one operation, and the parts of its run that its charts show. */
+/** The latency table of one operation, and the other data from the run that the operation's charts show. */
 interface OperationTables {
   rows: LatencyRow[];
   /** The file records no failures, so `errors` in the rows is unknown rather than zero. */
@@ -100,7 +103,7 @@ export async function readOperationTables(csvPath: string): Promise<OperationTab
   const name = basename(csvPath);
   if (!folder.names.includes(name)) throw new RunFileError({ path: csvPath }, 'no such file');
   const results = (await folder.read('results.json', readResults)) ?? null;
-  // If the file cannot be opened, reading it as a table reports why.
+  // An error is ignored here, because `readLatencies` below reports why the file cannot be opened.
   const samples = (await isSampleFile(csvPath).catch(() => false))
     ? await readSampleWindows(csvPath, results === null ? undefined : sampledRun(results, name))
     : undefined;

@@ -41,14 +41,18 @@ const operationStatisticsSchema = z.object({
   retried: z.number().int().optional(),
   /** Operations that were due and never started: dropped at the in-flight limit, or skipped because they were late. */
   dropped: z.number().int().optional(),
-  /** Operations still waiting for a worker when the run ended. Per operation, this is its share of the total. */
+  /**
+   * Operations still waiting for a worker when the run ended. Only the run's total is known, so the value for
+   * a single operation is a proportional share of that total.
+   */
   unstarted: z.number().int().optional(),
   /**
-   * Response times that also count failed, dropped and unstarted operations, wherever those make a statistic worse.
-   * Thresholds, searches and comparisons use them. Omitted when every operation succeeded.
+   * Response times that include failed, dropped and unstarted operations. Each statistic includes them only
+   * if that makes it worse. Thresholds, searches and comparisons use these times. Omitted when every
+   * operation succeeded.
    */
   inclusiveTimeMs: latencyStatisticsSchema.optional(),
-  /** The same for service times, which only started operations have. */
+  /** Like `inclusiveTimeMs`, but for service times. Operations that never started have no service time. */
   inclusiveServiceTimeMs: latencyStatisticsSchema.optional(),
 });
 export type OperationStatistics = z.infer<typeof operationStatisticsSchema>;
@@ -78,9 +82,9 @@ const thresholdOutcomeSchema = z.object({
   /** True only when the outcome is `passed`. */
   passed: z.boolean(),
   outcome: outcomeSchema.optional(),
-  /** In ops/s, milliseconds, or a share; null without a sample. */
+  /** The measured value in ops/s, in milliseconds or as a fraction. Null if there were no samples. */
   value: z.number().nullable(),
-  /** The formatted value, and why it is not enough if the outcome is inconclusive. */
+  /** The formatted value. If the outcome is inconclusive, the text also says why. */
   measured: z.string(),
 });
 export type ThresholdOutcome = z.infer<typeof thresholdOutcomeSchema>;
@@ -88,8 +92,8 @@ export type ThresholdOutcome = z.infer<typeof thresholdOutcomeSchema>;
 /** A period that charts shade, in seconds since the start of the run. */
 const annotationSchema = z.object({
   /**
-   * `starting` lasts while restarted servers are not ready yet. `recovery` lasts from the end of a fault
-   * until the load has recovered.
+   * `starting` is the time until restarted servers are ready. `recovery` lasts from the end of a fault until
+   * the load has recovered.
    */
   kind: z.enum(['fault', 'starting', 'recovery', 'warm-up', 'cool-down']),
   label: z.string(),
@@ -117,7 +121,10 @@ const machineLoadSchema = z.object({
   waitingShare: z.number().nullable(),
   /** The share of time in which the container was throttled by its CPU limit. */
   throttledShare: z.number().nullable(),
-  /** The change in speed of a fixed calculation from start to end. 0.4 means 40% faster. */
+  /**
+   * How much the machine's speed changed from start to end, measured by timing a fixed calculation. 0.4 means
+   * 40% faster.
+   */
   speedChange: z.number(),
 });
 export type MachineLoad = z.infer<typeof machineLoadSchema>;
@@ -128,9 +135,9 @@ const stretchSchema = z.object({
   /** Seconds since the measured phase began. */
   fromSeconds: z.number(),
   toSeconds: z.number(),
-  /** The period's mean relative to the mean of the rest. -0.4 means 40% lower. */
+  /** The period's mean relative to the mean of the rest of the run. -0.4 means 40% lower. */
   relativeChange: z.number(),
-  /** The overall mean relative to the mean of the rest. */
+  /** The overall mean relative to the mean without this period. */
   relativeEffect: z.number(),
   /** The change in available CPU capacity during the period, or null if unknown. */
   machineChange: z.number().nullable(),
@@ -207,13 +214,13 @@ const faultReportSchema = z.object({
   target: z.array(z.string()),
   fromSeconds: z.number(),
   /**
-   * When undoing the fault began. For a killed server this is its restart, and `toSeconds` is when it was
-   * ready.
+   * The time at which rkv began to undo the fault. For a killed server, this is when the server was
+   * restarted, and `toSeconds` is when it was ready.
    */
   undoneFromSeconds: z.number().optional(),
   /** Null if the fault lasted until the end of the run, as for a server that was not restarted. */
   toSeconds: z.number().nullable(),
-  /** `cut-short` means that the run ended first. For `failed`, `message` gives the reason. */
+  /** `cut-short` means that the run ended before the fault did. For `failed`, `message` gives the reason. */
   state: z.enum(['done', 'cut-short', 'failed', 'not-begun']),
   message: z.string().nullable(),
   /** The file with the output of a command. */
@@ -249,7 +256,7 @@ export type FaultReport = z.infer<typeof faultReportSchema>;
 
 const spreadSchema = z.object({ p50: z.number(), p99: z.number(), max: z.number() });
 
-/** The few operations on one key that show a violation. */
+/** Evidence of a violation: a few operations on one key that together show it. */
 const proofSchema = z.object({
   kind: z.string(),
   key: z.string(),
@@ -284,8 +291,8 @@ const verificationSchema = z.object({
   /** Keys whose linearizability was not decided. Only results of version 0.1 have any. */
   undecidedKeys: z.number().int(),
   /**
-   * The final reads, one for each checked key that had an acknowledged write or an earlier value. `skipped`
-   * says why none were made.
+   * The reads after the load, which check for lost writes. A checked key is read once if it had an
+   * acknowledged write or an earlier value. If no such reads were made, `skipped` says why.
    */
   audit: z.object({
     keys: z.number().int(),
@@ -296,7 +303,7 @@ const verificationSchema = z.object({
     /** Why some keys stayed unread. */
     problem: z.string().optional(),
   }),
-  /** Counts of the reads that could have revealed a violation, and of the keys that could not be judged. */
+  /** Counts of the reads that could have revealed a violation, and of the keys that could not be checked. */
   evidence: z
     .object({
       /** Reads that returned a value with a valid header for their key. */
@@ -318,8 +325,8 @@ const verificationSchema = z.object({
   /** The required guarantees that were violated. */
   broken: z.array(z.string()),
   /**
-   * A stale read returned something older than a write that was acknowledged before it began. Only
-   * `linearizable` forbids that.
+   * A read is stale if it returned a value older than a write that was acknowledged before the read began.
+   * Only the `linearizable` guarantee forbids stale reads.
    */
   staleness: z.object({
     staleReads: z.number().int(),
@@ -338,18 +345,18 @@ const agentReportSchema = z.object({
   name: z.string(),
   host: z.string(),
   cpus: z.number().int(),
-  /** Its load threads' numbers, starting at 1 as in measurements.csv. */
+  /** The numbers of the agent's load threads, starting at 1 as in measurements.csv. */
   threads: z.array(z.number().int()),
   workers: z.number().int(),
-  /** The maximum possible offset between its clock and the coordinator's. */
+  /** The maximum possible offset between the agent's clock and the coordinator's clock. */
   clockUncertaintyMs: z.number(),
-  /** How late its last thread started, by its own clock. */
+  /** How late the agent's last thread started, according to the agent's clock. */
   startLateMs: z.number(),
   loadThreadUtilization: z.number(),
   /** null in a closed loop. */
   scheduleLagMs: latencyStatisticsSchema.nullable(),
   eventLoopDelayMs: z.object({ p99: z.number(), max: z.number() }),
-  /** null for an agent that was lost before it reported them. */
+  /** The agent's resource usage. These fields are null if the agent was lost before it reported them. */
   cpuCores: z.number().nullable(),
   machineCpuShare: z.number().nullable(),
   rssBytesMax: z.number().nullable(),
@@ -411,7 +418,7 @@ const configSchema = z.object({
       operation: z.string().optional(),
       /** The store command that was sent instead of a driver operation. */
       command: commandSchema.optional(),
-      /** This operation's own rules for classifying replies. */
+      /** Rules for classifying replies that apply only to this operation. */
       outcomes: outcomesSchema.optional(),
       keyGenerator: generatorSpecSchema.optional(),
       valueGenerator: generatorSpecSchema.optional(),
@@ -458,7 +465,7 @@ const configSchema = z.object({
   keyGenerator: generatorSpecSchema,
   /** The prefix of every key. */
   keyPrefix: z.string().optional(),
-  /** The time after which built-in puts expired. */
+  /** The time to live of the keys that built-in puts wrote. */
   ttlMs: z.number().optional(),
   valueGenerator: generatorSpecSchema,
   /** Equal for runs with the same operations, keys and values. */
@@ -484,7 +491,10 @@ const generatorSchema = z.object({
    * is what the generator adds to response times. Null in a closed loop.
    */
   scheduleLagMs: latencyStatisticsSchema.nullable(),
-  /** The p99 delay with which the machine wakes a sleeping thread. It is a floor on schedule lag. */
+  /**
+   * The p99 delay with which the machine wakes a sleeping thread. Schedule lag cannot be lower than this
+   * delay.
+   */
   wakeLateMs: z.number().optional(),
   rssBytesMax: z.number(),
   /** Resident memory after one minute (or at the start of a shorter run) and at the end. */
@@ -500,21 +510,30 @@ const generatorSchema = z.object({
   agents: z.array(agentReportSchema).optional(),
 });
 
-/** What the store spent in the measured phase. A field is omitted if neither the store nor its process reports it. */
+/**
+ * The resources that the store used in the measured phase. A field is omitted if neither the store nor its
+ * process reports it.
+ */
 const storeTotalsSchema = z.object({
-  /** The time between the two readings that the counters below are the difference of. */
+  /**
+   * The time between the first and last readings. Each counter below is the difference between those
+   * readings.
+   */
   seconds: z.number(),
   /** User and system CPU time. */
   cpuUs: z.number().optional(),
-  /** Network traffic by the store's own counters, which include that of other clients. */
+  /** Network traffic as reported by the store, including the traffic of other clients. */
   receivedBytes: z.number().optional(),
   sentBytes: z.number().optional(),
   evictions: z.number().optional(),
   /** The number of keys at the end. */
   keys: z.number().optional(),
-  /** The size of the data at the end, by the store's own count. */
+  /** The size of the data at the end, as reported by the store. */
   dataBytes: z.number().optional(),
-  /** The same for the fresh server, before anything was written. Present only if rkv started the store. */
+  /**
+   * The size of the data that the store reported before anything was written. Present only if rkv started the
+   * store.
+   */
   freshDataBytes: z.number().optional(),
   /** Resident memory at the end. */
   rssBytes: z.number().optional(),
@@ -524,16 +543,19 @@ export type StoreTotals = z.infer<typeof storeTotalsSchema>;
 const storeSchema = z.object({
   /** The label from `--store`, or else the driver's name. */
   label: z.string(),
-  /** Null if the store did not say. */
+  /** Null if the store did not report it. */
   product: z.string().nullable(),
   version: z.string().nullable(),
-  /** Those of `persistence`, `threads`, `memoryLimit` and `eviction` that the store reported, as text. */
+  /**
+   * The settings that the store reported, as text. The keys are `persistence`, `threads`, `memoryLimit` and
+   * `eviction`.
+   */
   settings: z.record(z.string(), z.string()),
   /** Whether rkv started a fresh store for this run. */
   started: z.boolean(),
   /** The program or module that rkv started, and the user's arguments, redacted. */
   command: z.array(z.string()).optional(),
-  /** The CPUs that each side was restricted to, or null if they were not pinned. */
+  /** The CPUs that the store and the load generator were restricted to, or null if they were not pinned. */
   pinning: z.object({ store: z.string(), generator: z.string() }).nullable(),
   totals: storeTotalsSchema.optional(),
   /** Why the store's own statistics are missing or incomplete. */
@@ -547,7 +569,7 @@ export const resultsSchema = z.object({
   config: configSchema,
   /** The store under test: a readable description and its endpoints. */
   target: z.object({ description: z.string(), endpoints: z.array(z.string()) }),
-  /** What the store is, and what it spent. */
+  /** The store's product, version, settings and resource usage. */
   store: storeSchema.optional(),
   versions: z.object({
     rkv: z.string(),
@@ -600,7 +622,10 @@ export const resultsSchema = z.object({
       }),
     )
     .optional(),
-  /** For each `--server-metrics` URL: the series recorded, those over the limit, and failed scrapes. */
+  /**
+   * For each `--server-metrics` URL: the number of series recorded, the number left out because of the series
+   * limit, and the number of failed scrapes.
+   */
   serverMetrics: z
     .array(
       z.object({

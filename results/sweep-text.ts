@@ -1,4 +1,5 @@
-// The names, numbers and table of a sweep, as the terminal, Markdown, charts and pages all show them.
+// Formats the names, numbers and table of a sweep, so that the terminal, Markdown, charts and pages all
+// agree.
 import { counted, formatRate, percent } from './format.js';
 import {
   type Estimate,
@@ -12,9 +13,9 @@ import {
 
 interface MetricText {
   readonly title: string;
-  /** The heading of its column. */
+  /** The heading of the metric's table column. */
   readonly heading: string;
-  /** The name of its chart, without the extension. */
+  /** The file name of the metric's chart, without the extension. */
   readonly file: string;
   format(value: number): string;
 }
@@ -99,7 +100,7 @@ export function listed(words: readonly string[], conjunction = 'and'): string {
     : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
 }
 
-/** A store leads if it is significantly better than every other store of the sweep. */
+/** Whether the best store is significantly better than every other store in the sweep. */
 export function isLead({ gaps }: Ranking, storeCount: number): boolean {
   return gaps.length === storeCount - 1 && gaps.every(({ finding }) => finding === 'behind');
 }
@@ -116,7 +117,10 @@ export function tableLegend({ stores, cells }: Sweep): string {
   ].join(' ');
 }
 
-/** Returns the header and one row per cell. The first columns, up to and including the store, name the cell. */
+/**
+ * Returns the header and one row for each combination of parameter values and store. The first columns
+ * identify that combination.
+ */
 export function sweepTable(sweep: Sweep): string[][] {
   const { parameters, points, cells, rankings, stores, mainMetric } = sweep;
   const metrics = shownMetrics(sweep);
@@ -158,7 +162,7 @@ function marginText(estimate: Estimate | undefined): string {
   return margin > 1 ? '>100%' : percent(Number(margin.toFixed(3)));
 }
 
-/** Returns the header and one row per fact, with a column for each store. */
+/** Returns the header and one row per store property, such as the version, with a column for each store. */
 export function storesTable({ stores }: MeasuredSweep): string[][] {
   const names = [...new Set(stores.flatMap(({ facts }) => Object.keys(facts)))];
   return [

@@ -30,12 +30,12 @@ const runSchema = z.object({
   store: z.string(),
   /** Counts from 1. */
   repeat: index,
-  /** The run's folder, relative to the sweep's. Null if the run left no results. */
+  /** The run's folder, relative to the sweep's folder. Null if the run left no results. */
   folder: z.string().nullable(),
   verdict: verdictSchema,
   /** Why the verdict is not VALID. */
   reason: z.string().optional(),
-  /** A metric is absent if the run has no evidence for it. */
+  /** A metric is absent if the run has no data for it. */
   values: z.partialRecord(metricSchema, z.number()),
   /** The metrics that have too few samples or are only a lower bound. They are shown but not ranked. */
   unreliable: z.array(metricSchema),
@@ -46,12 +46,14 @@ const runSchema = z.object({
 });
 export type SweepRun = z.infer<typeof runSchema>;
 
-/** The mean over the repeats, with its confidence interval. One repeat has no interval. */
+/**
+ * The mean over the repeats, with its confidence interval. There is no interval if there was only one repeat.
+ */
 const estimateSchema = z.object({
   value: z.number(),
   low: z.number().nullable(),
   high: z.number().nullable(),
-  /** Some run had too few samples or only a lower bound. Such an estimate has no interval. */
+  /** Set if a run had too few samples or measured only a lower bound. The estimate then has no interval. */
   unreliable: z.literal(true).optional(),
 });
 export type Estimate = z.infer<typeof estimateSchema>;
@@ -73,7 +75,10 @@ export type SweepCell = z.infer<typeof cellSchema>;
 /** How one store compares with the store that has the best mean. */
 const gapSchema = z.object({
   store: z.string(),
-  /** The best store's value divided by this store's. `low` and `high` hold for all gaps of the sweep at once. */
+  /**
+   * The best store's value divided by this store's value. `low` and `high` are a simultaneous confidence
+   * interval: the confidence level applies to all comparisons in the sweep together.
+   */
   ratio: z.number(),
   low: z.number(),
   high: z.number(),
@@ -82,13 +87,19 @@ const gapSchema = z.object({
 });
 export type Gap = z.infer<typeof gapSchema>;
 
-/** Exists where at least two stores have two or more runs, all of them usable. */
+/**
+ * Ranks the stores on one metric at one point. A ranking exists only if at least two stores each have two or
+ * more runs, and all of those runs are usable.
+ */
 const rankingSchema = z.object({
   point: index,
   metric: metricSchema,
-  /** The store with the best mean. It leads only if every other store is `behind`. */
+  /**
+   * The store with the best mean. It is reported as the winner only if every other store's finding is
+   * `behind`.
+   */
   best: z.string(),
-  /** The runner-up comes first. */
+  /** How each other store compares with the best one, starting with the runner-up. */
   gaps: z.array(gapSchema),
 });
 export type Ranking = z.infer<typeof rankingSchema>;
@@ -97,7 +108,7 @@ const storeSchema = z.object({
   label: z.string(),
   /** The store as the user wrote it, with credentials redacted. */
   spec: z.string(),
-  /** The version and settings, each with the distinct values that the runs reported. */
+  /** Maps the version and each setting to the distinct values that the runs reported for it. */
   facts: z.record(z.string(), z.array(z.string())),
 });
 export type SweepStore = z.infer<typeof storeSchema>;
@@ -127,14 +138,16 @@ export const sweepSchema = z.object({
   environment: z.record(z.string(), z.string()),
   /** The number of failed runs that `--resume` discarded and ran again. */
   retriedRuns: index,
-  /** In the order in which they ran. The sweep is complete at stores × points × repeats. */
+  /** The runs in execution order. A complete sweep has stores × points × repeats runs. */
   runs: z.array(runSchema),
   /** Sorted by point, then by store. A cell without runs is absent. */
   cells: z.array(cellSchema),
   rankings: z.array(rankingSchema),
-  /** Who leads where, one paragraph per metric. The first is about `mainMetric`. */
+  /**
+   * Says which store is best at which points, in one paragraph per metric. The first is about `mainMetric`.
+   */
   answer: z.array(z.string()),
-  /** What limits the answer: missing, failed, generator-bound and unstable runs. */
+  /** Caveats to `answer`: missing, failed, generator-bound and unstable runs. */
   cautions: z.array(z.string()),
   /** The settings in which the stores differ. */
   differences: z.array(z.string()),

@@ -18,7 +18,7 @@ export interface Column<Value> {
   readonly absent?: Value;
 }
 
-/** The counts are in units, which equal operations unless the driver reports otherwise. */
+/** The counts are units of work. One operation is one unit, unless the driver reports a different number. */
 export interface SummaryRow {
   elapsedSeconds: number;
   windowSeconds: number;
@@ -41,7 +41,7 @@ export const summaryColumns = columnsOf(summaryTable);
 export interface LatencyRow {
   elapsedSeconds: number;
   windowSeconds: number;
-  /** The number of units that succeeded in the window. */
+  /** The units of work that succeeded in the window. */
   n: number;
   minUs: number;
   meanUs: number;
@@ -124,11 +124,13 @@ export const scheduleColumns = columnsOf(scheduleTable);
 const latencyTimes = ['response', 'service'] as const;
 export type LatencyTime = (typeof latencyTimes)[number];
 
-/** One percentile of one operation in the measured phase. The rows get denser towards 100. */
+/**
+ * One percentile of one operation in the measured phase. The percentiles are more closely spaced towards 100.
+ */
 export interface PercentileRow {
   operation: string;
   time: LatencyTime;
-  /** It ranges from 0 to 100. The last row of an operation is 100, which is its maximum. */
+  /** Ranges from 0 to 100. An operation's last row has percentile 100, which is the maximum latency. */
   percentile: number;
   us: number;
   /** The cumulative number of samples up to this percentile. */
@@ -146,7 +148,10 @@ export const percentileColumns = columnsOf(percentileTable);
 
 /** A wrong read or a lost write that `--verify` found. */
 export interface ViolationRow {
-  /** The time since the start of the run. Violations from the final audit come after the run's end. */
+  /**
+   * The time since the start of the run. Violations found by the final reads have a time after the end of the
+   * run.
+   */
   seconds: number;
   kind: string;
   key: string;
@@ -171,8 +176,8 @@ export const faultColumns = [
 export const measurementColumns = ['elapsed', 'source', 'metric', 'unit', 'value'] as const;
 
 /**
- * A failed operation either timed out, definitely had no effect, or may have had one. Each class has its own
- * latencies in histograms.hlog and results.json.
+ * A failed operation either timed out, definitely had no effect, or may have had an effect. histograms.hlog
+ * and results.json record the latencies of each class separately.
  */
 export const failureClasses = ['timeout', 'definite', 'indefinite'] as const;
 

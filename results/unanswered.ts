@@ -1,17 +1,23 @@
-// Operations that timed out, were dropped or never started. Latency tables show successful operations only, so reports say
-// when these reach into a percentile.
+// Accounts for operations that timed out, were dropped or never started. Latency tables show successful
+// operations only, so reports add a note when there are enough unanswered operations to affect a percentile.
 import { counted, type Percentile, percent, percentileShares } from './format.js';
 import type { OperationStatistics, Results } from './schema.js';
 
 type Time = 'response' | 'service';
 
-/** An operation that never started has no service time. */
+/**
+ * Counts the unanswered operations. For service times only timeouts count, because an operation that never
+ * started has no service time.
+ */
 export function unansweredCount(statistics: OperationStatistics, time: Time): number {
   const { failedTimeMs, dropped = 0, unstarted = 0 } = statistics;
   return (failedTimeMs?.timeout?.count ?? 0) + (time === 'service' ? 0 : dropped + unstarted);
 }
 
-/** Whether unanswered operations reach into a percentile or the maximum, so that its true value is unknown. */
+/**
+ * Whether a percentile or the maximum falls among the unanswered operations, which rank as the slowest. The
+ * true value of the statistic is then unknown.
+ */
 export function isLowerBound(
   statistics: OperationStatistics,
   { time, statistic }: { time: Time; statistic: string },
@@ -24,7 +30,9 @@ export function isLowerBound(
   return rank > statistics.ok;
 }
 
-/** Returns a sentence for each operation whose printed latencies are too low. */
+/**
+ * Returns a note for each operation whose printed latencies are understated because of unanswered operations.
+ */
 export function unansweredNotes({ operations }: Pick<Results, 'operations'>): string[] {
   return Object.entries(operations).flatMap(([name, statistics]) => {
     const reached = ['p50', 'p95', 'p99', 'p999', 'max'].find((statistic) =>

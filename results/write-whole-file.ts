@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 
 /** Rejects with the file system's error, leaving the old file unchanged. */
 export async function writeWholeFile(path: string, content: string | Uint8Array): Promise<void> {
-  // In the same folder, because a rename works only within one file system.
+  // The temporary file goes in the target's folder, because a rename works only within one file system.
   const temporary = join(dirname(path), `.${basename(path)}.${process.pid}.tmp`);
   try {
     await writeFile(temporary, content);

@@ -1,7 +1,7 @@
 /**
  * A range of bytes within a larger buffer. Keys and values are passed from the socket to the storage as
- * ranges to avoid copying. The owner reuses a range for the next key or value, so copy anything you need to
- * keep.
+ * ranges to avoid copying. The code that created a range reuses it for the next key or value, so copy
+ * anything you need to keep.
  */
 export interface ByteRange {
   bytes: Buffer;

@@ -1,6 +1,6 @@
 // Splits a stream into the frames of a length-prefixed protocol, such as those of PostgreSQL and MySQL. A
-// frame within one chunk is passed on in place. A frame that spans chunks is copied, unless the protocol
-// needs only its start.
+// frame that lies within one chunk is passed on without copying. A frame that spans chunks is copied, unless
+// the protocol needs only the start of the frame.
 
 interface FrameFormat {
   readonly headerBytes: number;

@@ -8,8 +8,8 @@ import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/de
 
 const file = z.string().min(1);
 /**
- * Either a boolean or the paths of PEM files. `serverName` is the name in the server's certificate, if it is
- * not the host.
+ * Either a boolean or the paths of PEM files. `serverName` is the name to expect in the server's certificate,
+ * and defaults to the host.
  */
 const tlsSetting = z.union([
   z.boolean(),
@@ -111,7 +111,7 @@ async function readTlsFile(
   const bytes = await readFile(path).catch((error: Error) => {
     throw new Error(`the file ${path} of tls.${setting} cannot be read: ${error.message}`);
   });
-  // OpenSSL does not find a certificate after a byte order mark.
+  // Removes any byte order mark, because OpenSSL does not recognize a certificate that follows one.
   const text = decoded(`the file ${path} of tls.${setting}`, () => decodeMarked(bytes));
   const kind = setting === 'key' ? 'PRIVATE KEY' : 'CERTIFICATE';
   if (text.includes(`${kind}-----`)) return text;
@@ -129,8 +129,8 @@ function decoded<T>(file: string, decode: () => T): T {
 }
 
 /**
- * Returns the TLS options that set the expected server name. An IP address is verified, but must not be sent
- * as SNI.
+ * Returns the TLS options that set the expected server name. An IP address is checked against the
+ * certificate, but must not be sent in the Server Name Indication (SNI).
  */
 export function serverNameOf(
   host: string,

@@ -1,5 +1,6 @@
-// Runs all workers of a load thread on shared or private connections. The driver chooses the connection and
-// writes the request. Each batch of requests goes to a socket in one write.
+// Runs all workers of a load thread, on shared connections or on one connection per worker. The driver
+// chooses the connection and writes the request. Each batch of requests goes to a socket in one write. A
+// `ticket` is a worker's index within the thread.
 import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
 import type { ByteWriter } from './byte-writer.js';
 import { UnreachableError, type WireConnection } from './connection.js';
@@ -11,16 +12,17 @@ interface WireSessionOptions<Writer extends ByteWriter> {
   /** The connections, not yet open. Several may go to the same endpoint. */
   connections: WireConnection<Writer>[];
   /**
-   * The operation that each ticket has in flight. The session fills it in for the code that handles replies.
+   * The operation that each worker has in flight, indexed by `ticket`. The session fills in this array, and
+   * the driver reads it when a reply arrives.
    */
   operationOf: Int32Array;
-  /** Returns the index of the connection for the operation of `ticket`. */
+  /** Returns the index of the connection to use for the current operation of the worker `ticket`. */
   route(ticket: number, connections: readonly WireConnection<Writer>[]): number;
-  /** Writes the request of an operation, and calls `expect` for its ticket. */
+  /** Writes the request of an operation, and calls `connection.expect` so that the reply goes to `ticket`. */
   write(connection: WireConnection<Writer>, ticket: number, operation: number): void;
   /**
-   * Opens as soon as one server is reachable, and connects to the others later. By default all must be
-   * reachable.
+   * If true, the session opens as long as one server is reachable, and keeps trying to connect to the
+   * unreachable servers. By default, all servers must be reachable.
    */
   opensWithSome?: boolean | undefined;
 }
@@ -31,8 +33,8 @@ export interface WireSession<Writer extends ByteWriter> extends TicketedSession 
 }
 
 /**
- * Returns the number of connections from a load thread to each node of a cluster. Tickets use them
- * round-robin.
+ * Returns the number of connections from a load thread to each node of a cluster. Workers are assigned to
+ * these connections round-robin.
  */
 export function connectionsPerNode({ options, workers }: TicketedContext): number {
   return options.connections === 'per-worker' ? workers : (options.connectionsPerServer ?? 1);

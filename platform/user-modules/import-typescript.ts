@@ -1,8 +1,8 @@
-// Imports TypeScript with tsx. Its hooks stay installed, because a user's module may import other files later, for
-// example in open().
+// Imports TypeScript with tsx. The tsx loader hooks stay installed, because a user's module may import other
+// files later, for example in open().
 //
-// The hooks are global. `tsImport` would give each module a private copy of everything it imports, including rkv, and
-// rkv would no longer recognise its own error classes.
+// The hooks are registered globally. tsx's scoped alternative, `tsImport`, would give each module a private
+// copy of everything it imports, including rkv. rkv would then not recognise errors created by that copy.
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -23,7 +23,8 @@ const registered = new Set<string>();
 export async function importTypeScript(path: string): Promise<Record<string, unknown>> {
   await registerHooks(path);
   if (isEsModule(path)) return import(pathToFileURL(path).href);
-  // On Node.js 24, import() would let every registration compile the file, including those with another tsconfig.
+  // Uses require(), because on Node.js 24 import() would pass the file through every registered tsx hook,
+  // including hooks that use a different tsconfig.
   const exported = createRequire(path)(path);
   return { ...exported, default: exported };
 }
@@ -36,7 +37,8 @@ function isEsModule(path: string): boolean {
 }
 
 async function registerHooks(path: string): Promise<void> {
-  // The cache would leave copies of configurations, which may hold passwords, in the shared temporary directory.
+  // Disables the tsx cache, which would leave copies of configuration files in the shared temporary
+  // directory. Those files may contain passwords.
   process.env.TSX_DISABLE_CACHE ??= '1';
   const [esm, commonJs] = await Promise.all([import('tsx/esm/api'), import('tsx/cjs/api')]);
   const own = nearestFile('tsconfig.json', dirname(path)) ?? nearestFile('tsconfig.json', process.cwd());
@@ -46,7 +48,9 @@ async function registerHooks(path: string): Promise<void> {
   if (registered.has(key)) return;
   registered.add(key);
 
-  // Every registration resolves its own aliases, but only one compiles: the last for CommonJS, the first for ES modules.
+  // tsx is registered once per tsconfig. Every registration resolves the path aliases of its tsconfig, but
+  // only one compiles files: the last registration for CommonJS, and the first for ES modules. The two are
+  // therefore registered in opposite orders.
   const usable = tsconfigs.toReversed().filter((tsconfig) => registerCommonJs(commonJs.register, tsconfig));
   if (usable.length === 0) {
     registerCommonJs(commonJs.register, '');
@@ -70,8 +74,8 @@ function registerCommonJs(register: () => unknown, tsconfig: string): boolean {
     if (previous === undefined) delete process.env.TSX_TSCONFIG_PATH;
     else process.env.TSX_TSCONFIG_PATH = previous;
   }
-  // tsx also converts JavaScript ES modules to CommonJS, which would load a second copy of rkv. Node.js can require
-  // them itself.
+  // Restores Node.js's own loader for JavaScript files. tsx would convert ES modules to CommonJS, which would
+  // load a second copy of rkv. Node.js can require ES modules without that conversion.
   const loadTypeScript = extensions['.ts'];
   Object.assign(extensions, {
     '.js': loadJavaScript,

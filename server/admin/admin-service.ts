@@ -1,10 +1,10 @@
 /**
  * Runs admin commands on any node. Membership changes are staged locally and spread by gossip. Plan and
- * commit are forwarded to the claimant, so a commit applies exactly the last plan no matter which nodes the
- * operator used.
+ * commit are forwarded to the claimant, the one member that decides on cluster changes. A commit therefore
+ * applies exactly the last plan, no matter which nodes the operator used.
  *
- * The reply to a staged change waits briefly until all voting members have seen it, and a plan waits briefly
- * until they agree on the state. This lets an operator run commands back to back.
+ * The reply to a staged change waits briefly until all voting members have seen the change, and a plan waits
+ * briefly until they agree on the cluster state. This lets an operator run commands back to back.
  */
 import * as z from 'zod';
 import type { JoinPlace } from '../environment.js';
@@ -49,7 +49,7 @@ import { type TransferVerbs, transferCommandSchema } from './transfer-verbs.js';
 
 interface AdminServiceOptions {
   self: NodeName;
-  /** Number of replicas per value, used for the plan's warning. */
+  /** The number of replicas per value. It is used for a warning in the plan. */
   n: number;
   /**
    * Maximum number of replies that wait for the cluster to agree. Further replies are sent without waiting.
@@ -307,8 +307,8 @@ export class AdminService {
       this.#waitUntilSeen(() => done(this.#planned()));
       return;
     }
-    // New members only serve once they have seen the commit, and the caller may send clients to them right
-    // away.
+    // Delays the reply until the members have seen the commit. A new member does not serve clients before
+    // then, and the caller may send clients to it as soon as the reply arrives.
     const result = this.#committed();
     if (result.isOk) this.#replyWhenSeen(result, done);
     else done(result);
@@ -333,8 +333,8 @@ export class AdminService {
   }
 
   /**
-   * Replies once all voting members have seen the state. Never reports success for a change that a crash
-   * would undo.
+   * Replies once all voting members have seen the cluster state. If the state has not been saved to disk, the
+   * reply is an error, because a crash would undo the change.
    */
   #replyWhenSeen(result: AdminResult, done: Done): void {
     const { self, isSaved } = this.#options;

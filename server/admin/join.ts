@@ -1,6 +1,7 @@
 /**
- * Joining a cluster. A member makes an offer (the reply to RKV.STATE), and the joining node validates it.
- * This file also handles admin commands on a joining node that cannot reach its cluster.
+ * Handles joining a cluster. A member replies to RKV.STATE with a join offer, which holds the cluster's state
+ * and settings, and the joining node validates that offer. This file also handles admin commands on a joining
+ * node that cannot reach its cluster.
  */
 import * as z from 'zod';
 import type { JoinOffer, JoinPlace } from '../environment.js';
@@ -58,8 +59,8 @@ export interface JoinContext {
   /** HOST:PORT of the server that sent the join offer. */
   readonly place: string;
   /**
-   * True if the node has just started and has no data. It then adopts the cluster's ring size. If the cluster
-   * already lists it, it rejoins as that member, having lost its data.
+   * True if the node has just started and has no data. The node then adopts the cluster's ring size. If the
+   * cluster already has a member with this name, the node rejoins as that member, which has lost its data.
    */
   readonly isStarting?: boolean;
 }
@@ -95,8 +96,8 @@ function takeJoinOffer(offer: string, context: JoinContext): JoinResult {
     return refused(`Failed: ${place} is not a compatible rkv server`);
   }
   if (target === self && own.clusterId === theirs.clusterId) return refused(refusalText('self_join', target));
-  // A running node with the same name in another cluster is a different node, and the two would displace each
-  // other.
+  // If the cluster to join already has a running node with this name, that is a different node. Two nodes
+  // with one name would keep displacing each other.
   if (own.clusterId !== theirs.clusterId && up.includes(self))
     return refused(
       `Failed: that cluster already has a running node named '${self}'. Start this one with a different --name`,
@@ -152,8 +153,8 @@ export class JoiningNode {
   }
 
   /**
-   * Returns an error reply if the cluster is unreachable, otherwise undefined. `outcome` describes what was
-   * done.
+   * Returns an error reply if the cluster is unreachable, and undefined otherwise. `outcome` is the sentence
+   * in the reply that says what effect the command had.
    */
   refusal(outcome = 'Nothing was changed.'): AdminResult | undefined {
     const by = this.#strandedBy();

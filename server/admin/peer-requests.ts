@@ -1,9 +1,9 @@
 /**
- * Sends admin requests to other members over the links, as one text in each direction. Each caller is called
- * back exactly once, with the reply or the reason for the failure.
+ * Sends admin requests to other members over the node-to-node connections. A request and its reply are each
+ * one string. Each caller is called back exactly once, with the reply or the reason for the failure.
  *
- * A member replies over its own connection to this node, so nothing is sent until both connections are open.
- * For a member that has just joined or restarted, that takes a moment.
+ * A member replies over a separate connection that it opens to this node, so nothing is sent until both
+ * connections are open. Opening them takes a moment if the member has just joined or restarted.
  */
 import type { FrameWriter, RequestRef } from '../protocol/index.js';
 import type { NodeName } from '../ring/index.js';
@@ -41,7 +41,10 @@ interface PendingRequest {
 export class PeerRequests {
   readonly #options: PeerRequestsOptions;
   readonly #pending = new Map<number, PendingRequest>();
-  /** Random for each incarnation, so that late replies to an earlier one are ignored. */
+  /**
+   * Chosen at random each time the node starts, so that late replies to requests from before a restart are
+   * ignored.
+   */
   readonly #generation: number;
   #nextSlot = 0;
 

@@ -1,7 +1,7 @@
 /**
- * `repair` makes members rebuild their partitions from the other replicas, and `verify` makes them compare
- * replicas. Both continue in the background after the reply. `verify` reports the result if it is ready in
- * time, and otherwise the progress.
+ * `repair` makes members rebuild their partitions from the other replicas, and `verify` makes members compare
+ * replicas. Both continue in the background after the reply. `verify` reports the result if the comparison
+ * finishes within `patienceMs`, and reports the progress otherwise.
  */
 import * as z from 'zod';
 import type { TreeExchangeReport } from '../anti-entropy/index.js';
@@ -135,8 +135,8 @@ export class RepairVerbs {
   }
 
   /**
-   * Sends a command to several members and collects their result data, with undefined for those that did not
-   * reply.
+   * Sends a command to several members and collects their result data. A member that did not reply maps to
+   * undefined.
    */
   #requestAll(
     names: readonly NodeName[],

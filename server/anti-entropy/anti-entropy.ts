@@ -31,7 +31,9 @@ import {
   VnodeTrees,
 } from './tree-message.js';
 
-/** Records read per tick to build trees, which takes a fraction of a millisecond. */
+/**
+ * The number of records read per tick to build Merkle trees. Reading them takes a fraction of a millisecond.
+ */
 const treeRecords = 250;
 /** Maximum number of tree requests waiting for a reply. Beyond that, the oldest is dropped. */
 const treeRequestsMax = 1024;
@@ -47,7 +49,7 @@ interface AntiEntropyOptions {
   wallMs(): number;
   incarnationOf(member: NodeName): number | undefined;
   send(to: NodeName, message: TransferMessage): void;
-  /** See HandoffOptions. */
+  /** See `HandoffOptions.isMovingRecords`. */
   isMovingRecords?(): boolean;
   readonly apply: ApplyRecord;
   readonly log: HandoffLog;
@@ -61,7 +63,7 @@ interface PendingTreeRequest {
 
 export class AntiEntropy {
   readonly repair: PartitionRepair;
-  /** Counts missing or stale records that this node has received from others. */
+  /** Counts the records that were missing or stale on this node and were repaired from another replica. */
   repaired = 0;
   readonly #options: AntiEntropyOptions;
   readonly #repairRequests = new RepairRequests();
@@ -192,7 +194,7 @@ export class AntiEntropy {
     this.#replicaSync.received(position, from);
   }
 
-  /** Called when owners or transitions have changed. */
+  /** Called when partition owners or pending ownership changes have changed. */
   ringChanged(): void {
     this.#repairRequests.ringChanged((position) => this.#options.ring.ownerOf(position));
   }
@@ -281,7 +283,7 @@ export class AntiEntropy {
   #onTreeRequest(from: NodeName, { id, incarnation, position, content: requested }: TransferMessage): void {
     const request = readTreeRequest(requested);
     const { ring, send, self } = this.#options;
-    // Only an owner has a replica.
+    // Only the owner of a partition holds a replica of it, so other nodes ignore the request.
     if (request === undefined || request.home >= ring.ringSize || ring.ownerOf(position) !== self) return;
     this.#trees.request(position, request, (reply) => {
       const content = treeReplyContent(reply);

@@ -1,10 +1,10 @@
 /**
  * Repairs this node's partitions by requesting their records from all other members. A partition is repaired
- * once every member that may have a missing write has replied. Unreachable members are waited for, unless
- * there are so few that the others must have every acknowledged write.
+ * once every member that may have a missing write has replied. The repair waits for unreachable members,
+ * unless they are so few that the members that replied must have every acknowledged write.
  *
- * A refill is the repair of a partition that this node has lost or never had. Until it completes, the vnode
- * does not answer reads with possibly stale records (`Vnode.refillingSinceMs`).
+ * A refill is the repair of a partition that this node has lost or never had. Until the refill completes, the
+ * vnode does not answer reads with possibly stale records (`Vnode.refillingSinceMs`).
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -15,7 +15,8 @@ import type { VnodeTable } from '../vnode/index.js';
 /** An incomplete request is repeated after this time. */
 const repeatAfterMs = 1000;
 /**
- * The maximum clock skew. A version older than the start by this much was written before this incarnation.
+ * The maximum clock skew between nodes. It is added to the start time of a refill, because a write made
+ * before the refill began may have a timestamp up to this much later.
  */
 const skewMs = 500;
 
@@ -48,8 +49,8 @@ export class PartitionRepair {
 
   constructor(options: PartitionRepairOptions) {
     this.#options = options;
-    // This ring may have been served before and replaced in the middle of a refill. The caller restarts any
-    // refills that are still needed.
+    // Clears leftover refill marks, because the vnodes may have been in the middle of a refill when this ring
+    // replaced an earlier one. The caller restarts any refills that are still needed.
     for (const vnode of options.vnodes.running()) vnode.refillingSinceMs = 0;
   }
 
@@ -104,7 +105,7 @@ export class PartitionRepair {
     this.step();
   }
 
-  /** Called when a member becomes reachable, possibly as a new incarnation. */
+  /** Called when a member becomes reachable, possibly after a restart. */
   memberUp(member: NodeName): void {
     this.#requestedMs.delete(member);
     this.step();
@@ -134,15 +135,15 @@ export class PartitionRepair {
    */
   #isEnough(position: number, awaited: ReadonlySet<NodeName>): boolean {
     if (awaited.size === 0) return true;
-    // This node may have been one of the members that acknowledged a write, so only one fewer can be relied
-    // on.
+    // This node may have been one of the members that acknowledged a write, so one fewer member is certain to
+    // have the write. At least one of those members must have replied.
     if (awaited.size > this.#acknowledgedBy(position) - 2) return false;
     return ![...awaited].some((member) => this.#options.isUp(member));
   }
 
   /**
-   * Returns the minimum number of members behind an acknowledged write: w, or the whole preference list if
-   * that is shorter.
+   * Returns the minimum number of members that stored an acknowledged write: w, or the number of distinct
+   * members in the preference list if that is lower.
    */
   #acknowledgedBy(position: number): number {
     const { ring } = this.#options;
@@ -185,9 +186,9 @@ export class PartitionRepair {
 }
 
 /**
- * Other members' repair requests. A member that has lost a partition, or wants to check it, asks every other
- * member for all or some of its records. The reply lists the partitions for which this node has none, and the
- * records of the rest are transferred.
+ * Holds other members' repair requests. A member that has lost a partition, or wants to check one, asks every
+ * other member for all or some of the partition's records. This node replies with the requested partitions
+ * for which it has no records, and transfers its records for the remaining partitions.
  */
 export class RepairRequests {
   readonly #requests = new Map<string, RepairRequest>();
@@ -196,7 +197,10 @@ export class RepairRequests {
     return [...this.#requests.values()];
   }
 
-  /** Adds a request unless it is a duplicate. Requests for leaves of the same partition are merged. */
+  /**
+   * Adds a request unless it is a duplicate. Requests for Merkle tree leaves of the same partition are
+   * merged.
+   */
   add(request: RepairRequest): void {
     const name = nameOf(request);
     const before = this.#requests.get(name);
@@ -208,7 +212,7 @@ export class RepairRequests {
     }
   }
 
-  /** Removes a fulfilled request, unless it has been extended in the meantime. */
+  /** Removes a fulfilled request, unless more leaves have been added to the request in the meantime. */
   remove(request: RepairRequest): void {
     const name = nameOf(request);
     if (this.#requests.get(name) === request) this.#requests.delete(name);
@@ -219,7 +223,7 @@ export class RepairRequests {
     for (const request of this.all) if (ownerOf(request.position) !== request.target) this.remove(request);
   }
 
-  /** Drops the requests of a member that is down or has restarted. It will repeat them. */
+  /** Drops the requests of a member that is down or has restarted. The member will send them again. */
   memberDown(member: NodeName): void {
     for (const request of this.all) if (request.target === member) this.remove(request);
   }

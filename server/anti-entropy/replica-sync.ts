@@ -1,10 +1,11 @@
 /**
- * Reconciles replicas that differ. This node, as the owner of the home partition, first pulls each replica's
- * records in the differing leaves, and then pushes all its records in those leaves to every replica. Records
- * are sent in `repair` transfers and merged by version, so every replica ends up with the newest of each.
+ * Reconciles replicas that differ. A key's home partition is the one that the key hashes to, and that
+ * partition's owner runs the sync. The owner first pulls each replica's records in the Merkle tree leaves
+ * that differ, and then pushes all its records in those leaves to every replica. Records are sent in `repair`
+ * transfers and merged by version, so every replica ends up with the newest version of each record.
  *
- * Where the ring wraps, a preference list may include two of this node's vnodes. Records are then copied
- * locally.
+ * Where the ring wraps around, a preference list may include two of this node's vnodes. Records are then
+ * copied locally.
  */
 import type { KeyPlacement, NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -23,7 +24,10 @@ interface ReplicaSyncOptions {
   readonly ring: RingOwnership;
   nowMs(): number;
   incarnationOf(member: NodeName): number | undefined;
-  /** Asks a member for its records in some leaves of a home partition. */
+  /**
+   * Asks a member for its records in the given Merkle tree leaves, for the keys that hash to partition
+   * `home`.
+   */
   request(member: NodeName, home: number, leaves: ReadonlySet<number>): void;
   /** Queues a transfer of this node's records. */
   sendRecords(request: RepairRequest): void;
@@ -104,7 +108,10 @@ export class ReplicaSync {
 }
 
 const chunkBytes = 64 * 1024;
-/** Maximum number of queued local copies. The rest are left for the next comparison. */
+/**
+ * The maximum number of queued local copies. Further copies are dropped, and the next comparison finds their
+ * differences again.
+ */
 const copiesMax = 64;
 
 interface LocalCopy {
@@ -153,7 +160,9 @@ export class LocalCopies {
 interface RepairSourceOptions {
   /** The partition that receives the records. */
   readonly position: number;
-  /** Undefined means all records that belong to the partition. */
+  /**
+   * The Merkle tree leaves whose records are wanted. If undefined, all of the partition's records are wanted.
+   */
   readonly part?: LeafPart | undefined;
   readonly ringSize: number;
   /** Replicas per key. */
@@ -164,10 +173,10 @@ interface RepairSourceOptions {
 }
 
 /**
- * Yields this node's records for the keys whose preference list includes another member's partition. They are
- * in the neighbouring vnodes that this node runs, as owner or fallback.
+ * Yields this node's records for the keys whose preference list includes another member's partition. These
+ * records are in the neighbouring vnodes that this node runs as owner or fallback.
  *
- * Corrupt records are skipped, so those keys are repaired from the other replicas.
+ * Corrupt records are skipped, so their keys are repaired from the other replicas.
  */
 export class RepairSource implements RecordSource {
   readonly expectedRecords: number;
@@ -215,9 +224,10 @@ export class RepairSource implements RecordSource {
 }
 
 /**
- * Estimates the fraction of a vnode's records that the partition should have. A vnode holds roughly equal
- * numbers of keys from n home partitions. With n = 3, vnode 7 holds those of 5, 6 and 7. Partition 9 shares
- * only those of 7, so it needs a third.
+ * Estimates the fraction of a vnode's records that belong in the partition at `position`. A vnode holds
+ * roughly equal numbers of keys from n partitions. With n = 3, vnode 7 holds the keys that hash to partitions
+ * 5, 6 and 7, and vnode 9 holds those that hash to 7, 8 and 9. Vnode 9 therefore needs a third of vnode 7's
+ * records.
  */
 function wantedShare(vnodePosition: number, { position, part, ringSize, n }: RepairSourceOptions): number {
   const mask = ringSize - 1;
@@ -228,8 +238,8 @@ function wantedShare(vnodePosition: number, { position, part, ringSize, n }: Rep
 }
 
 /**
- * Returns the non-empty vnodes within n - 1 positions of the partition, which are the ones that may hold its
- * keys.
+ * Returns the non-empty vnodes within n - 1 positions of the partition. Only these vnodes can hold the
+ * partition's keys.
  */
 export function nearVnodes({
   position,

@@ -1,11 +1,11 @@
 /**
  * Compares the replicas of each partition that this node owns, using their Merkle trees. In the background,
- * one partition is compared every `treeExchangeMs`. On request, all are compared in turn with freshly rebuilt
- * trees, and a report is produced.
+ * one partition is compared every `treeExchangeMs`. On request, all partitions are compared in turn with
+ * freshly rebuilt trees, and a report is produced.
  *
  * Replicas are only synced if the same leaves differ in three comparisons a second apart, because a single
- * difference may be a write in flight. A constantly written key may always differ, which costs sending its
- * leaf.
+ * difference may be a write in flight. A key that is written constantly may differ in all three, in which
+ * case the records in its leaf are sent unnecessarily.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -23,7 +23,7 @@ const freshReplyTimeoutMs = 60_000;
 const syncIntervalMs = 5000;
 
 export interface TreeExchangeReport {
-  /** How many of this node's partitions have been compared, and how many there are. */
+  /** `compared` counts the partitions compared so far, out of this node's total of `partitions`. */
   readonly compared: number;
   readonly partitions: number;
   readonly records: number;
@@ -36,14 +36,17 @@ export interface TreeExchangeReport {
   readonly isRunning: boolean;
 }
 
-/** Maps each replica's position to the leaves in which it differs from this node's. */
+/**
+ * Maps each replica's ring position to the Merkle tree leaves in which that replica differs from this node's
+ * replica.
+ */
 export type DifferingLeaves = ReadonlyMap<number, ReadonlySet<number>>;
 
 interface TreeExchangeOptions {
   readonly self: NodeName;
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
-  /** See HandoffLimits. */
+  /** See `HandoffLimits.treeExchangeMs`. */
   treeExchangeMs(): number;
   nowMs(): number;
   /** Whether this node has all of a partition's records. Incomplete partitions are not compared. */
@@ -63,7 +66,10 @@ interface Suspect {
 }
 
 export class TreeExchange {
-  /** Counts finished comparisons, and leaves that differed three times in a row. */
+  /**
+   * `comparisons` counts finished comparisons. `leavesDiffering` counts leaves that differed three times in a
+   * row.
+   */
   comparisons = 0;
   leavesDiffering = 0;
   readonly #options: TreeExchangeOptions;
@@ -217,16 +223,17 @@ interface TreeComparisonOptions {
   /** The other positions in the preference list. */
   readonly positions: readonly number[];
   readonly isFresh: boolean;
-  /** Returns this node's vnode for the home partition. */
+  /** Returns this node's vnode for the partition being compared. */
   vnode(): Vnode | undefined;
   /** Sends a request to a position's owner, which may be this node. The reply arrives through `onReply`. */
   request(position: number, request: TreeRequest): void;
 }
 
 /**
- * One comparison of a home partition's replicas. This node's tree is compared top-down with that of each
- * other vnode in the preference list. Identical replicas only send their root. Others send the 32 groups, and
- * then the leaves of the groups that differ. The result is the differing leaves of each replica.
+ * One comparison of the replicas of the keys that hash to partition `home`. This node's Merkle tree is
+ * compared top-down with the tree of each other vnode in the preference list. An identical replica sends only
+ * its root digest. A differing replica also sends the digests of the 32 groups of leaves, and then the leaves
+ * of the groups that differ. The result is the differing leaves of each replica.
  */
 export class TreeComparison {
   readonly home: number;

@@ -1,9 +1,10 @@
 /**
- * The messages with which replicas compare Merkle trees, and VnodeTrees, which answers them, builds trees and
- * scrubs storages for corruption.
+ * Defines the messages with which replicas compare Merkle trees. `VnodeTrees` answers these messages, builds
+ * trees, and checks stored records for corruption.
  *
- * A request is JSON with the home partition (the message header names the vnode), the tree level, the groups
- * whose leaves are wanted, and whether to rebuild the tree first. The reply is big-endian:
+ * The message header names the vnode. A request is JSON with the partition that the compared keys hash to
+ * (`home`), the tree level, the groups of leaves that are wanted, and whether to rebuild the tree first. The
+ * reply is big-endian, with these byte offsets and sizes:
  *
  *   0  1 if the tree is built, else 0    1  records (4)    5  corrupt records (4)
  *   9  digests of 8 bytes each: the root, the groups, or the leaves of the requested groups
@@ -99,21 +100,26 @@ function countOf({ level, groups }: TreeRequest): number {
   return level === 'groups' ? groupsOfTree : groups.length * leavesOfGroup;
 }
 
-/** How often to look for trees to build while there are none. */
+/** How long to wait before checking again for trees to build, after a check found none. */
 const checkMs = 100;
 
 interface VnodeTreesOptions {
   readonly vnodes: VnodeTable;
   /** Records read per step. */
   readonly recordsPerStep: number;
-  /** The interval between scrubs of one vnode, or 0 to disable scrubbing. */
+  /**
+   * The interval between scrubs, or 0 to disable them. Each scrub reads one vnode's records to check for
+   * corruption.
+   */
   scrubMs(): number;
   nowMs(): number;
   /** Called when a scrub finds corrupt records, or records that do not match the tree. */
   onDamage(position: number, unreadable: number, wasWrong: boolean): void;
 }
 
-/** Answers tree requests, builds missing trees, and periodically checks that trees match their storages. */
+/**
+ * Answers tree requests, builds missing trees, and periodically checks each tree against the stored records.
+ */
 export class VnodeTrees {
   readonly #options: VnodeTreesOptions;
   #scrubAtMs: number;
@@ -126,8 +132,8 @@ export class VnodeTrees {
   }
 
   /**
-   * Calls `done` with the digests of the tree at a position. This is synchronous unless the tree is rebuilt
-   * first.
+   * Calls `done` with the digests of the tree at a position. The call is synchronous unless the request asks
+   * for the tree to be rebuilt first.
    */
   request(position: number, request: TreeRequest, done: (reply: TreeReply) => void): void {
     const tree = this.#options.vnodes.existing(position)?.tree;
@@ -173,7 +179,7 @@ export class VnodeTrees {
   #reply(position: number, request: TreeRequest): TreeReply {
     const vnode = this.#options.vnodes.existing(position);
     const tree = vnode?.tree?.tree;
-    // A vnode that is not running has no records, so do not create it just for this.
+    // A vnode that is not running has no records, so it is reported as an empty tree without being started.
     if (vnode !== undefined && tree === undefined) return unknownTree;
     return {
       isKnown: true,

@@ -16,8 +16,8 @@ interface AdminArguments extends ConnectionArguments {
 }
 
 /**
- * Longer than a node waits for another member (`adminReachMs` plus `adminTimeoutMs`), so that the node's own
- * error arrives first.
+ * This timeout is longer than the time a node waits for another member (`adminReachMs` plus
+ * `adminTimeoutMs`), so that the user sees the node's error instead of a client timeout.
  */
 const replyTimeoutMs = 20_000;
 
@@ -43,7 +43,10 @@ export const adminCommand: CommandModule<object, AdminArguments> = {
   handler: () => {},
 };
 
-/** Also registers an alias with underscores, such as `member_status`, which is how the tutorial spells it. */
+/**
+ * Registers an admin subcommand, and an alias with underscores, such as `member_status`, as in the Riak Core
+ * Lite tutorial.
+ */
 function addVerb(yargs: Argv, verb: AdminVerb): void {
   // A choice of keywords, such as LEGEND|TEXT, becomes a flag instead of a positional argument.
   const places = verb.usage.split(' ').filter((word) => word !== '' && !word.includes('|'));

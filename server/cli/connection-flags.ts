@@ -1,6 +1,7 @@
 /**
  * Flags shared by every command that connects to a server: address, credentials and TLS. The password comes
- * from RKV_PASSWORD or a file. It is never an argument, because every user on the machine can read those.
+ * from RKV_PASSWORD or a file. It is never passed as an argument, because every user on the machine can read
+ * a process's arguments.
  */
 import { readFile } from 'node:fs/promises';
 import { decodeMarked, decodeSecret, TextEncodingError } from '../../platform/decode-text.js';
@@ -101,7 +102,7 @@ async function readPasswordFile(path: string): Promise<string> {
   return password;
 }
 
-/** Returns the rest of a sentence that starts with the file name. */
+/** Says why a file cannot be read. The text is meant to follow the file name in an error message. */
 export function whyUnreadable(error: Error): string {
   return error instanceof TextEncodingError ? error.message : `cannot be read: ${error.message}`;
 }

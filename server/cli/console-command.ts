@@ -1,7 +1,7 @@
 /**
- * `rkv console` is an interactive prompt with history and completion, for the tutorial's commands and those
- * of `rkv admin`. It runs one command per line over a single connection. Piped input runs without a prompt,
- * and the exit code is 3 if any line failed.
+ * `rkv console` is an interactive prompt with history and completion, for the commands of the Riak Core Lite
+ * tutorial and of `rkv admin`. It runs one command per line over a single connection. Piped input runs
+ * without a prompt, and the exit code is 3 if any line failed.
  */
 
 import { createInterface } from 'node:readline';
@@ -128,7 +128,7 @@ export const consoleWords: readonly string[] = [
 export async function runConsoleLine(client: RkvClient, text: string): Promise<ConsoleOutput | undefined> {
   const [first, ...rest] = splitWords(text);
   if (first === undefined) return { isOk: true, text: '' };
-  // The tutorial spells commands with underscores, such as member_status.
+  // Also accepts the Riak Core Lite tutorial's spelling with underscores, such as member_status.
   const typed = first.toLowerCase();
   const name = Object.hasOwn(commands, typed) ? typed : typed.replaceAll('_', '-');
   if (name === 'exit' || name === 'quit') return undefined;
@@ -140,7 +140,8 @@ export async function runConsoleLine(client: RkvClient, text: string): Promise<C
       return { isOk: true, text: await command.run(client, rest) };
     }
     if (adminVerbs.some((verb) => verb.name === name)) {
-      // The node expects an `rkv admin` flag, such as --legend, as a plain word.
+      // Strips the dashes from `rkv admin` flags such as --legend, because the node expects them as plain
+      // words.
       const reply = await client.administer(name, ...rest.map((one) => one.replace(/^--/, '')));
       return { isOk: reply.isOk, text: reply.text };
     }

@@ -6,7 +6,7 @@ import type { CommandModule } from 'yargs';
 
 const keyCommands = () => import('./key-commands.js');
 
-// The commands share no argument type. yargs validates the arguments of each.
+// The cast is needed because each command has a different argument type. yargs validates the arguments.
 export const serverVerbs = {
   server: async () => (await import('./server-command.js')).serverCommand,
   cluster: async () => (await import('./cluster-command.js')).clusterCommand,

@@ -1,6 +1,6 @@
 /**
- * `rkv ping`, `rkv get`, `rkv put` and `rkv delete` each send one request. Like the tutorial's Service, they
- * print the result with the node and partition that replied. With a quorum flag (-n, -r, -w, --pr, --pw,
+ * `rkv ping`, `rkv get`, `rkv put` and `rkv delete` each send one request. As in the Riak Core Lite tutorial,
+ * they print the result with the node and partition that replied. With a quorum flag (-n, -r, -w, --pr, --pw,
  * --nodes, --consistency, --timeout), they print the outcome and one line per vnode, like the tutorial's
  * *_quorum functions.
  *
@@ -41,7 +41,10 @@ interface Result extends VnodeAnswer {
   readonly value?: string | number;
 }
 
-/** Extra time, so that the server can report its own timeout first. */
+/**
+ * The client waits this much longer than the request's timeout, so that the server can report the timeout
+ * first.
+ */
 const replyMarginMs = 5000;
 
 export const pingCommand: CommandModule<object, RequestArguments & { value: number }> = {

@@ -47,7 +47,7 @@ export interface ServerArguments extends GivenSettings {
 }
 
 const linkPortOffset = 1000;
-/** Long enough to start the other members by hand. */
+/** How long to wait for the other members. A day leaves enough time to start them by hand. */
 const readyTimeoutMs = 24 * 3600 * 1000;
 
 export const serverCommand: CommandModule<object, ServerArguments> = {
@@ -239,8 +239,8 @@ async function prepareServer(settings: BoundSettings): Promise<PreparedServer> {
   const { port, linkPort, metricsPort } = settings;
   await attempt(() => nodeName(name));
   await attempt(() => checkPort(port));
-  // The link port defaults to an offset from the client port, so an invalid client port would be reported
-  // twice.
+  // Skips the link port if the client port is too high. The link port defaults to an offset from the client
+  // port, so the same mistake would be reported twice.
   if (port <= portMax) await attempt(() => checkPort(linkPort, 'link port'));
   if (metricsPort !== undefined) await attempt(() => checkPort(metricsPort, 'metrics port'));
   await attempt(() => ringSize === undefined || checkedRingSize(ringSize));

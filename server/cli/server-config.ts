@@ -14,11 +14,16 @@ import { definiteError } from '../server-error.js';
 import { whyUnreadable } from './connection-flags.js';
 import { type GivenSettings, keyOfFlag, serverFlags } from './server-flags.js';
 
-/** A configuration has about thirty keys, so a larger file cannot be one. */
+/**
+ * The maximum file size. A configuration has only about thirty keys, so a larger file must be something else.
+ */
 const configBytesMax = 1024 * 1024;
 /** Longer values are truncated in error messages. */
 const shownLengthMax = 80;
-/** Values of keys that match are redacted in errors, because they may be misplaced secrets. */
+/**
+ * Error messages redact the value of any key that matches this pattern, because the value may be a misplaced
+ * secret.
+ */
 const secretKey = /pass|secret|key|token/i;
 
 const flagsByKey = new Map(Object.entries(serverFlags).map(([name, flag]) => [keyOfFlag(name), flag]));

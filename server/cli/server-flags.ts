@@ -25,7 +25,10 @@ interface Flag {
   readonly array?: true;
   readonly nargs?: 1;
   readonly default?: unknown;
-  /** The help text, as a noun phrase. It ends with the default if `default` cannot express it. */
+  /**
+   * The help text, as a noun phrase. If the default cannot be given as a value in `default`, the help text
+   * ends with a description of it.
+   */
   readonly describe: string;
   /** Validates the value in a configuration file. */
   readonly schema: z.ZodType;
@@ -154,7 +157,7 @@ const tlsFlags = {
   },
 } as const satisfies Record<string, Flag>;
 
-/** In megabytes per second, and higher than any real network. */
+/** The highest allowed --transfer-rate, in megabytes per second. No real network is this fast. */
 const transferRateMax = 100_000;
 
 const transferFlags = {
@@ -322,8 +325,9 @@ export function checkGivenOnce(given: Readonly<Record<string, unknown>>): void {
 }
 
 /**
- * Merges the settings. Limits are combined, and the last value for each name wins. Other lists on the command
- * line replace those in the file.
+ * Merges the command line, the configuration file and the defaults. The `limit` lists of the command line and
+ * the file are concatenated, and the last value for each name wins. Any other list on the command line
+ * replaces the list in the file.
  */
 export function settingsOf(given: GivenSettings, file: GivenSettings): ServerSettings {
   const settings: Record<string, unknown> = {};

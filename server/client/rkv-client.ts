@@ -65,7 +65,10 @@ export interface QuorumVnodeAnswer extends VnodeAnswer {
 }
 
 export interface QuorumAnswer {
-  /** `finished`, `timeout` or `insufficient`. After the last two, a write may still take effect. */
+  /**
+   * `finished`, `timeout` or `insufficient`. After `timeout` or `insufficient`, a write may still take
+   * effect.
+   */
   readonly reason: string;
   readonly results: readonly QuorumVnodeAnswer[];
 }
@@ -203,7 +206,10 @@ export class RkvClient {
     return { node: String(node), partition: String(partition) };
   }
 
-  /** Reads a key with its own quorum and returns each vnode's result, like the tutorial's get_quorum. */
+  /**
+   * Reads a key with the given quorum and returns each vnode's result, like get_quorum in the Riak Core Lite
+   * tutorial.
+   */
   async getQuorum(key: string | Buffer, options: QuorumOptions): Promise<QuorumAnswer> {
     return quorumAnswer(await this.send('RKV.GET', key, ...quorumWords('R', options)));
   }

@@ -66,7 +66,8 @@ export function parseRingView(text: string): RoutingTable {
 }
 
 /**
- * Returns a function that maps the key in `key[start..end)` to the index of its first primary in `members`.
+ * Returns a function that takes the key in `key[start..end)` and returns the index in `members` of the node
+ * that owns the key's first partition.
  *
  * @example
  * const route = routeOf(table);
@@ -91,8 +92,8 @@ interface RingWatchOptions {
 }
 
 /**
- * Polls one member for the ring over a persistent connection. It switches to another member if that one does
- * not reply, reports an older ring, or has left the cluster.
+ * Polls one member for the ring over a persistent connection. The watch switches to another member if the
+ * current member does not reply, reports an older ring, or has left the cluster.
  *
  * @example
  * let route = routeOf(table);

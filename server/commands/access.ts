@@ -1,9 +1,10 @@
 /**
- * User permissions. Without `Access`, every client has all of them. With it, a client has none until it logs
- * in, and then has its user's. Permissions are bits, so checking a command costs one load and one comparison.
+ * User permissions. If authentication is off (there is no `Access`), every client has all permissions.
+ * Otherwise a client has none until it logs in, and then has the permissions of its user. Permissions are
+ * bits, so checking a command costs one memory read and one comparison.
  */
 
-/** The permission bits. Every logged-in client has `known`, whatever else its user may do. */
+/** The permission bits. `known` means that the client is logged in, and is set for every user. */
 export const right = { known: 1, read: 2, write: 4, admin: 8 } as const;
 export const allRights = right.known | right.read | right.write | right.admin;
 

@@ -24,7 +24,10 @@ import { severalMembersText } from './tracking-commands.js';
 
 export interface AuthenticationCommandsOptions {
   environment: Pick<Environment, 'access' | 'log' | 'nowMs'>;
-  /** Reloads the users and calls `done` once, with an error message if the old ones were kept. */
+  /**
+   * Reloads the users and calls `done` once. If the reload fails, the old users are kept and `done` gets an
+   * error message.
+   */
   reloadUsers(done: (problem: string | undefined) => void): void;
   reply: WriteReply;
 }
@@ -72,7 +75,8 @@ export class AuthenticationCommands {
     const options = readHelloOptions(client);
     const apply = (writer: ReplyWriter) => {
       applyHello(client, options as HelloOptions, writer);
-      // Tracking that had no effect in RESP2 may take effect after the protocol switch.
+      // Restarts key tracking, because tracking that had no effect in RESP2 may take effect in the new
+      // protocol.
       if (client.tracking !== undefined) tracking.begin(client, client.tracking);
     };
     if (typeof options === 'string') refuse(client, options);
@@ -169,7 +173,7 @@ function logIn(
   client.reader.isRestricted = false;
 }
 
-/** Resets a client to the logged-out user and permissions. */
+/** Resets a client's user and permissions to those of a client that has not logged in. */
 export function logOut(client: ClientSession, access: Access | undefined): void {
   client.user = defaultUser;
   client.rights = access === undefined ? allRights : 0;

@@ -1,9 +1,10 @@
 /**
  * Reads commands from clients and sends their replies. A client is paused if it does not read its replies, or
- * if it writes before the node can accept writes. A client that is too slow is disconnected (`ClientWatch`).
+ * if it sends a write command before the node can accept writes. A client that is too slow is disconnected
+ * (`ClientWatch`).
  *
- * Replies that are ready immediately are sent after the chunk that contained their commands. Replies that
- * waited for other members are batched into the next flush.
+ * Replies that are ready immediately are sent once the received chunk that contained their commands has been
+ * processed. Replies that waited for other members are batched into the next flush.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
@@ -47,7 +48,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   #isDraining = false;
   #nextId = 1;
   /**
-   * The client whose chunk is being processed. Its replies are sent after the chunk, so it needs no flush.
+   * The client whose received data is being processed. Its replies are sent right afterwards, so no flush has
+   * to be scheduled for this client.
    */
   #reading: ClientSession | undefined;
   #holdsWrites = false;
@@ -74,7 +76,9 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     this.#options.commands.tick(nowMs);
   }
 
-  /** Reports a write that took effect after its command ran, or that no local command caused. */
+  /**
+   * Tells key tracking about a write that took effect after its command ran, or that no local command caused.
+   */
   keyChanged(key: ByteRange): void {
     const { tracking } = this.#options.commands;
     if (tracking.isOn) tracking.changed(undefined, key);
@@ -123,7 +127,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     return client;
   }
 
-  /** While true, a client is paused at its first write. */
+  /** While true, a client is paused as soon as it sends a write command. */
   get holdsWrites(): boolean {
     return this.#holdsWrites;
   }
@@ -146,7 +150,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   }
 
   /**
-   * Reloads the users and calls `done` once, asynchronously, with an error message if the old ones were kept.
+   * Reloads the users and calls `done` once, asynchronously. If the reload fails, the old users are kept and
+   * `done` gets an error message.
    */
   reloadUsers(done: (problem: string | undefined) => void): void {
     const { access, log } = this.#options.environment;
@@ -179,7 +184,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     }
   }
 
-  /** Called when the client's port has sent all queued output. */
+  /** Called when the client's connection has sent all queued output. */
   drained(client: ClientSession): void {
     if (client.isPaused || client.replies.hasPiece) this.#markDirty(client);
   }
@@ -199,7 +204,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     const { replies } = client;
     if (outcome.kind === 'found') this.#traffic.hits++;
     else if (outcome.kind === 'missing' || outcome.kind === 'ended') this.#traffic.misses++;
-    // Decay the estimate by half, because a few small values after large ones may be a coincidence.
+    // The estimate of the next value's size falls by at most half per reply, because a few small values after
+    // large ones may be a coincidence.
     const valueBytes = outcome.kind === 'found' ? outcome.record.valueEnd - outcome.record.valueStart : 0;
     client.valueBytesExpected = Math.max(valueBytes, client.valueBytesExpected >> 1);
     if (form === replyForm.sum) {
@@ -236,7 +242,7 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
     return failureText(outcome);
   }
 
-  /** Writes and sends the reply for a reserved ticket. */
+  /** Writes and sends a delayed reply. `ticket` is the position that `ReplyQueue.reserve` returned for it. */
   reply(client: ClientSession, ticket: number, write: (writer: ReplyWriter) => void): void {
     write(client.replies.begin(ticket));
     client.replies.end(ticket);
@@ -333,7 +339,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
 
   /**
    * Whether the values still expected from other members could exceed the client's output limit. If so, the
-   * client is paused, so that one that keeps reading is never disconnected for the size of its own requests.
+   * client is paused. This ensures that a client that keeps reading is never disconnected for requesting too
+   * much data.
    */
   #awaitsMuch({ replies, valueBytesExpected, lastCommand }: ClientSession): boolean {
     const awaited = replies.outstanding + replies.partsAwaited;
@@ -386,7 +393,8 @@ export class ClientConnections implements ReplyReceiver<ClientSession> {
   }
 
   /**
-   * Updates a client's memory usage. If the total exceeds the limit, the largest clients are disconnected.
+   * Updates a client's memory usage. If the total for all clients exceeds the limit, the clients that use the
+   * most memory are disconnected.
    */
   #countHeld(client: ClientSession, bytes: number): void {
     this.#heldBytes += bytes - client.heldBytes;
@@ -445,7 +453,7 @@ class ClientWatch {
     this.#log = log;
   }
 
-  /** Called when a client has sent data. `hasRun` is true if that completed at least one request. */
+  /** Called when a client has sent data. `hasRun` is true if the data completed at least one request. */
   received(client: ClientSession, hasRun: boolean): void {
     client.receivedMs = this.#nowMs;
     if (!client.reader.isWaiting || client.isPaused) client.partialSinceMs = 0;

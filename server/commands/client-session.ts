@@ -14,8 +14,8 @@ export interface ClientTracking {
   readonly isBroadcast: boolean;
   readonly prefixes: readonly string[];
   /**
-   * Which reads are tracked: all of them, only those after CLIENT CACHING (OPTIN), or all except those
-   * (OPTOUT).
+   * Which reads are tracked: all reads, only the read that follows CLIENT CACHING (OPTIN), or all reads
+   * except the one that follows CLIENT CACHING (OPTOUT).
    */
   readonly mode: 'all' | 'optin' | 'optout';
   /** NOLOOP: skip invalidations for the client's own writes. */
@@ -57,7 +57,7 @@ export class ClientSession {
   invalidations: Invalidations | undefined;
   /** Undefined until the first command. */
   lastCommand: { readonly name: string; readonly flags: readonly string[] } | undefined;
-  // All times here come from the node's ticks.
+  // The times below are taken at the node's periodic tick, not read from the clock for each event.
   readonly openedMs: number;
   /** When the client last sent data. */
   receivedMs: number;
@@ -71,11 +71,13 @@ export class ClientSession {
   isDirty = false;
   /** True while reading is paused because the client has too many outstanding or unread replies. */
   isPaused = false;
-  /** True while a keyspace command or a login is running. Later commands wait for it. */
+  /**
+   * True while a login or a long command, such as KEYS, is running. The client's later commands wait for it.
+   */
   isExclusive = false;
   /**
-   * Runs the next slice of a long command, and returns whether more work is ready. It is called again after
-   * each of the command's requests finishes.
+   * Runs the next batch of a long command's work, and returns whether more work is ready. This function is
+   * called again whenever one of the command's requests finishes.
    */
   work: (() => boolean) | undefined;
   /** Receives the outcomes of a long command's requests. */
@@ -85,10 +87,10 @@ export class ClientSession {
   /** True if no more commands are read and the connection closes after the last reply. */
   isEnding = false;
   isClosed = false;
-  /** The size of its incomplete request and unread replies when they were last counted. */
+  /** The size of the client's incomplete request and unread replies when they were last counted. */
   heldBytes = 0;
 
-  /** Schedules sending its replies and continuing its work. */
+  /** Schedules a flush, which sends the client's replies and calls `work`. */
   wake: () => void = () => {};
 
   constructor(id: number, port: ClientPort, openedMs: number, limits?: CommandLimits) {
@@ -101,7 +103,7 @@ export class ClientSession {
   }
 }
 
-/** Replies to the current command, keeping its place after any outstanding replies. */
+/** Replies to the current command. The reply is sent after the replies to earlier commands. */
 export function replyNow({ replies }: ClientSession, write: (writer: ReplyWriter) => void): void {
   write(replies.begin(immediateTicket));
   replies.end(immediateTicket);
@@ -113,7 +115,7 @@ export function refuse({ replies }: ClientSession, text: string): void {
   replies.end(immediateTicket);
 }
 
-/** Writes and sends the reply for a reserved ticket. */
+/** Writes and sends a delayed reply. `ticket` is the position that `ReplyQueue.reserve` returned for it. */
 export type WriteReply = (
   client: ClientSession,
   ticket: number,

@@ -9,7 +9,7 @@ import { type ClientSession, refuse } from './client-session.js';
 
 export const syntaxErrorText = 'ERR syntax error';
 
-/** Returns an argument as a Latin-1 string, which preserves every byte. */
+/** Returns an argument as a string. Pass `latin1` as the encoding to preserve every byte. */
 export function argument(
   reader: CommandReader,
   number: number,
@@ -64,7 +64,10 @@ export function checkKey(client: ClientSession, number: number, { keyBytesMax }:
   return checkLength(client, number, 'key', keyBytesMax);
 }
 
-/** Like `checkKey`, for every `step`th argument. There may be a million of them. */
+/**
+ * Like `checkKey`, for every `step`th argument. The loop is kept cheap, because a command may have a million
+ * keys.
+ */
 export function checkKeys(client: ClientSession, { keyBytesMax }: NodeLimits, step = 1): boolean {
   const { starts, ends, count } = client.reader;
   let number = 1;

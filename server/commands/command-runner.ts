@@ -101,8 +101,8 @@ export class CommandRunner {
     const number = names.find(reader.buffer, reader.starts[0]!, reader.ends[0]!);
     if (client.tracking !== undefined) beginTrackedCommand(client.tracking, number === clientCommand);
     if (number === unknownWord) {
-      // This looks like HTTP from a browser. As in Redis, close the connection before the web page can
-      // smuggle in a command.
+      // A command named POST or Host: is probably an HTTP request from a browser. As in Redis, close the
+      // connection, so that a web page cannot run commands by putting them in the request.
       if (httpWords.find(reader.buffer, reader.starts[0]!, reader.ends[0]!) !== unknownWord)
         client.isEnding = true;
       else if (!this.#vnodeCommands.run(client)) refuse(client, unknownCommandText(reader));
@@ -152,8 +152,8 @@ function missingRightsText({ rights, reader }: ClientSession, name: string): str
 }
 
 /**
- * Builds Redis's "unknown command" error. The name is followed by the reason that rkv lacks the command, or
- * by the first arguments, truncated to 128 bytes in total.
+ * Builds Redis's "unknown command" error. After the command name comes the reason why rkv does not support
+ * the command, if one is known. Otherwise the first arguments follow, truncated to 128 bytes in total.
  */
 function unknownCommandText(reader: CommandReader): string {
   const { starts, ends, count } = reader;

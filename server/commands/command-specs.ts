@@ -88,8 +88,8 @@ const specs = [
 export type CommandName = (typeof specs)[number]['name'] | `rkv.${AdminVerbName}`;
 
 /**
- * A command's number is its index in this list. RKV.RING is listed separately, because any client may call it
- * without arguments.
+ * All built-in commands. A command's number is its index in this list. RKV.RING is defined in `specs` instead
+ * of with the admin commands, because any client may call it without arguments.
  */
 export const commandSpecs: readonly (CommandSpec & { readonly name: CommandName })[] = [
   ...specs,

@@ -62,7 +62,7 @@ function select(client: ClientSession): void {
   else replyNow(client, (writer) => writer.ok());
 }
 
-/** This is Redis's message, since it also disables DEBUG by default. */
+/** The error that Redis returns when DEBUG is disabled, as it is by default. */
 const debugText =
   'ERR DEBUG command not allowed. If the enable-debug-command option is set to "local", you can run it from a local connection, otherwise you need to set this option in the configuration file, and then restart the server.';
 
@@ -76,7 +76,8 @@ type Subcommand = (client: ClientSession, view: NodeView, writer: ReplyWriter) =
 type Subcommands = ReadonlyMap<string, readonly [arity: number, run: Subcommand]>;
 
 /**
- * The CLIENT subcommands, each with its arity (counting both names; negative for a minimum) and its handler.
+ * The CLIENT subcommands, each with its arity and its handler. The arity counts CLIENT and the subcommand
+ * name, and a negative arity is a minimum.
  */
 const plainSubcommands: Subcommands = new Map([
   ['id', [2, ({ id }, _, writer) => writer.integer(id)]],
@@ -86,7 +87,7 @@ const plainSubcommands: Subcommands = new Map([
   ['info', [2, (client, view, writer) => writer.verbatim(`${clientLine(client, view, client)}\n`)]],
   ['list', [-2, list]],
   ['kill', [-3, kill]],
-  // This has no effect.
+  // NO-EVICT is accepted but has no effect.
   ['no-evict', [3, onOrOff]],
   ['reply', [3, clientReply]],
 ]);
@@ -233,7 +234,7 @@ function kill(client: ClientSession, view: NodeView, writer: ReplyWriter): void 
 /** Formats a client like Redis's CLIENT LIST, with only the fields that apply to rkv. */
 function clientLine(client: ClientSession, view: NodeView, asker: ClientSession): string {
   const { id, port, name, reader, replies } = client;
-  // The calling client's last activity is only updated after this reply.
+  // The calling client's idle time is 0. Its `receivedMs` is only updated after this command has run.
   const idleMs = client === asker ? 0 : view.nowMs() - client.receivedMs;
   const fields: [string, string | number][] = [
     ['id', id],

@@ -42,7 +42,8 @@ export function expiryCommands({ keys, updates, wallMs }: ExpiryCommandsOptions)
       refuse(client, wrongTimeText(command));
       return;
     }
-    // Clamp to 1, because 0 means "never" and any earlier time is equally in the past.
+    // Clamps the time to at least 1, because 0 means "never expires". Any time in the past expires the key at
+    // once.
     const operand = expireOperand(Math.max(Number(expiresMs), 1), conditions);
     updates.change(client, changeKind.expire, operand, writeReturnedInteger);
   };

@@ -26,8 +26,8 @@ import type { CommandStatistics } from './command-statistics.js';
 import { type InfoView, infoText } from './info-text.js';
 
 /**
- * The version reported by HELLO and INFO. The pure core cannot read package.json, so a test keeps the two in
- * sync.
+ * The version reported by HELLO and INFO. This part of the server does no I/O and so cannot read
+ * package.json. A test checks that the two versions match.
  */
 export const productVersion = '0.2.0';
 
@@ -174,12 +174,12 @@ function listCommands(options: readonly string[], writer: ReplyWriter, specs: re
   for (const { name } of listed) writer.text(name);
 }
 
-/** A custom command's module name is the word before its dot. */
+/** Returns a custom command's module name, which is the part of the command name before the dot. */
 function moduleOf({ name, flags }: CommandSpec): string | undefined {
   return flags.includes('module') ? name.split('.', 1)[0] : undefined;
 }
 
-/** Uses Redis's format, from which redis-cli builds its hints and help. */
+/** Writes the reply to COMMAND DOCS in Redis's format, from which redis-cli builds its hints and help. */
 function documentCommands(
   names: readonly string[],
   writer: ReplyWriter,
@@ -212,7 +212,9 @@ function documentCommands(
   }
 }
 
-/** Builds documentation for a custom command, which only declares its argument count. */
+/**
+ * Builds generic documentation for a custom command, because a custom command declares no usage or summary.
+ */
 function moduleDoc({ arity, flags }: CommandSpec): CommandDoc {
   const given = ' argument'.repeat(Math.abs(arity) - 2);
   const verb = flags.includes('readonly') ? 'Reads' : 'Changes';
@@ -249,7 +251,10 @@ function documentArguments(writer: ReplyWriter, described: readonly DocumentedAr
   }
 }
 
-/** Uses the ten-element format of Redis 7, with empty tips, key specifications and subcommands. */
+/**
+ * Writes one entry of COMMAND INFO in the ten-element format of Redis 7. The last three elements (tips, key
+ * specifications and subcommands) are empty.
+ */
 function describeCommand(spec: CommandSpec | undefined, writer: ReplyWriter): void {
   if (spec === undefined) {
     writer.nullArray();

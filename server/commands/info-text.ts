@@ -1,6 +1,7 @@
 /**
- * Builds the INFO text, which consists of sections of `name:value` lines. Fields that `redis-cli --stat`,
- * exporters and clients read use Redis's names. The node's other counters use their own.
+ * Builds the INFO text, which consists of sections of `name:value` lines. The fields that `redis-cli --stat`,
+ * exporters and clients read have the same names as in Redis. The node's other counters have rkv-specific
+ * names.
  */
 import type { Quorum } from '../coordinator/index.js';
 import type { ProcessUsage } from '../environment.js';
@@ -137,8 +138,8 @@ function clusterLines({ view: { ring, quorum } }: InfoSource): Line[] {
 }
 
 /**
- * Counts this node's records, including replicas. Expiring keys are not counted, so that number is only
- * reported when it is known to be 0.
+ * Reports the number of keys on this node, including replicas. rkv does not count the keys that have an
+ * expiry, so `expires` is only reported when it is known to be 0.
  */
 function keyspaceLines({ view }: InfoSource): Line[] {
   const counters = new Map(view.counters());

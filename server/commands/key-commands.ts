@@ -209,7 +209,10 @@ export class KeyCommands {
     requests.write(client, client.replies.reserve(), this.#key, quorum, value);
   }
 
-  /** Sends the number to the first vnode of the key `ping<number>`, like the tutorial's Service.ping. */
+  /**
+   * Sends the number to the first vnode of the key `ping<number>`, like Service.ping in the Riak Core Lite
+   * tutorial.
+   */
   #pingVnode(client: ClientSession): void {
     const { reader } = client;
     const text = reader.count > 1 ? argument(reader, 1, 'latin1') : '1';
@@ -221,7 +224,10 @@ export class KeyCommands {
     this.#coordinator.getFirst(origin, rangeOf(Buffer.from(`ping${text}`)));
   }
 
-  /** Returns the origin for the next request, and points `#key` at the argument with this number. */
+  /**
+   * Returns the object that tells the coordinator where and in which format to send the next request's reply.
+   * Also points `#key` at the argument with index `keyArgument`.
+   */
   #originOf(
     use: 'read' | 'write',
     client: ClientSession,
@@ -233,8 +239,8 @@ export class KeyCommands {
     command.argument(keyArgument, this.#key);
     if (this.#tracking.isOn) {
       if (use === 'read') this.#tracking.reads(client, this.#key);
-      // Tracking means that all writes go through this node, so a write takes effect as soon as it is
-      // requested.
+      // Tracking is only on in a single-node cluster, where a write takes effect as soon as it is requested.
+      // The key can therefore be invalidated now.
       else this.#tracking.changed(client, this.#key);
     }
     const origin = this.#origin;

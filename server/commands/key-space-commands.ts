@@ -1,7 +1,7 @@
 /**
- * Keyspace commands: KEYS, SCAN, DBSIZE, RANDOMKEY, FLUSHALL and FLUSHDB. Each reads the ring in order (see
- * coverage/) and replies with a complete result or an error. The client's next commands wait until it
- * finishes, so a pipeline behaves as it would in Redis.
+ * Keyspace commands: KEYS, SCAN, DBSIZE, RANDOMKEY, FLUSHALL and FLUSHDB. Each command reads the ring in
+ * order (see coverage/) and replies with a complete result or an error. The client's next commands wait until
+ * the keyspace command finishes, so a pipeline behaves as it would in Redis.
  *
  * Flushing writes a tombstone for each key. After an OK reply, every key that existed at the start is gone,
  * even if some replicas were down. Keys written during the flush may be gone too.
@@ -99,7 +99,8 @@ export class KeySpaceCommands {
         visited += visitedNow;
         let last = covered;
         for (const entry of keys) {
-          // Keys at the same ring point must be returned together, because the cursor is a point.
+          // The cursor is a point on the hash ring, so keys that hash to the same point must be returned
+          // together.
           if (found.length >= wanted && entry.point > (found.at(-1)?.point ?? -1)) {
             last = found.at(-1)!.point;
             break;
@@ -117,7 +118,8 @@ export class KeySpaceCommands {
     const query = {
       from,
       pattern,
-      // Without a pattern, most keys that are read are returned. Pages grow where many keys are deleted.
+      // Without a pattern, most of the keys that are read are returned, so the first page reads only as many
+      // as are wanted. Later pages read more, to get past runs of deleted keys quickly.
       get visitedMax() {
         return pattern === undefined ? Math.min(wanted + 4 * visited, visitedMax) : visitedMax;
       },
@@ -148,7 +150,7 @@ export class KeySpaceCommands {
     );
   }
 
-  /** Returns the first key after a random ring point, which is roughly uniform. */
+  /** Replies with the first key after a random point on the ring. This picks keys roughly uniformly. */
   #randomKey(client: ClientSession): void {
     const reply = this.#exclusive(client);
     const start = Math.floor(this.#options.environment.random() * pointMax);
@@ -241,7 +243,7 @@ export class KeySpaceCommands {
     );
   }
 
-  /** Reserves the client's next reply, and blocks its later commands until that is written. */
+  /** Reserves the client's next reply, and blocks the client's later commands until that reply is written. */
   #exclusive(client: ClientSession): ExclusiveReply {
     const ticket = client.replies.reserve();
     client.isExclusive = true;
@@ -262,7 +264,7 @@ interface ExclusiveReply {
 
 /**
  * Collects encoded keys in large buffers. A million separate key objects would cause garbage collection
- * pauses for other clients.
+ * pauses that delay other clients.
  */
 class KeyList {
   /** The total size of the keys, without their encoding. */
@@ -314,14 +316,17 @@ function writeScan(writer: ReplyWriter, next: number, found: readonly PageEntry[
   );
 }
 
-/** Returns undefined for the pattern that matches everything, including the empty key. */
+/** Returns the pattern, or undefined for `*`, which matches every key including the empty one. */
 function matchOf(pattern: Buffer): Buffer | undefined {
   return pattern.toString('latin1') === '*' ? undefined : pattern;
 }
 
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]. */
 interface ScanOptions {
-  /** The ring point to continue from. A cursor that SCAN never returned may be past the last point. */
+  /**
+   * The point on the hash ring to continue from. It may be past the end of the ring if the client sent a
+   * cursor that did not come from SCAN.
+   */
   readonly from: number;
   /** Undefined matches all keys. */
   readonly pattern: Buffer | undefined;

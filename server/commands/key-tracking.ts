@@ -68,7 +68,9 @@ export class KeyTracking {
     }
   }
 
-  /** Turns tracking off for a client. The keys it has read are dropped lazily, when they change. */
+  /**
+   * Turns tracking off for a client. The keys that the client has read stay in the table until they change.
+   */
   end(client: ClientSession): void {
     const { tracking } = client;
     if (tracking === undefined) return;
@@ -88,7 +90,8 @@ export class KeyTracking {
     if (!isNoted && this.#prefixes.size === 0) return;
     const name = nameOf(key);
     const expiresMs = this.#options.expiresMsOf(key);
-    // BCAST clients hear about every write anyway, but an expiry is not a write, so it must be tracked.
+    // BCAST clients are notified of every write anyway. An expiry is not a write, so a key that expires must
+    // be tracked for them too.
     if (isNoted) this.#keys.add(name, id, expiresMs);
     else if (expiresMs !== neverExpires && this.#isBroadcast(name))
       this.#keys.add(name, undefined, expiresMs);
@@ -96,7 +99,9 @@ export class KeyTracking {
       this.#invalidate(old, undefined);
   }
 
-  /** Call this when a key is written. `writer` is undefined if another client may have written it. */
+  /**
+   * Call this when a key is written. `writer` is the client that wrote it, or undefined if that is not known.
+   */
   changed(writer: ClientSession | undefined, key: ByteRange): void {
     this.#invalidate(nameOf(key), writer);
   }
@@ -188,8 +193,8 @@ function tell(client: ClientSession, key: string, writer: ClientSession | undefi
 }
 
 /**
- * Returns the connection that receives a client's invalidations. If its redirect is broken, the client is
- * notified of that.
+ * Returns the connection that receives a client's invalidations. If the REDIRECT target can no longer receive
+ * them, notifies the client and returns undefined.
  */
 function receiverOf(client: ClientSession): ClientSession | undefined {
   const { tracking } = client;
@@ -209,7 +214,10 @@ function invalidationsFor(receiver: ClientSession): NonNullable<ClientSession['i
   return receiver.invalidations;
 }
 
-/** Writes a client's pending invalidations after its outstanding replies. RESP2 cannot carry them. */
+/**
+ * Writes a client's pending invalidations after its outstanding replies. They are dropped for a RESP2 client,
+ * because RESP2 has no push messages.
+ */
 export function writeInvalidations(client: ClientSession): void {
   const { invalidations } = client;
   client.invalidations = undefined;

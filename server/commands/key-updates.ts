@@ -70,8 +70,8 @@ export class KeyUpdates {
     }
     client.reader.argument(1, this.#key);
     const ticket = client.replies.reserve();
-    // A write only invalidates once it has happened, because it may be queued behind others or change
-    // nothing.
+    // Cached copies are invalidated only after the update has finished, because the update may be queued
+    // behind other updates or may change nothing.
     if (tracking.isOn && client.lastCommand?.flags.includes('readonly') === true)
       tracking.reads(client, this.#key);
     const trackedKey = tracking.isOn ? copyOfRange(this.#key) : undefined;
@@ -79,7 +79,7 @@ export class KeyUpdates {
       const mayHaveChanged = outcome.kind === 'failed' || (outcome.kind === 'done' && outcome.isStored);
       if (tracking.isOn && mayHaveChanged) {
         if (trackedKey !== undefined) tracking.changed(client, trackedKey);
-        // Tracking started after the update did, so the key was not saved. Invalidate everything.
+        // Tracking was off when the update started, so the key was not copied. Invalidate all keys instead.
         else tracking.allChanged();
       }
       reply(client, ticket, (writer) => {

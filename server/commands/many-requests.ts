@@ -5,7 +5,9 @@
 import type { ByteRange } from '../byte-range.js';
 import type { ClientSession } from './client-session.js';
 
-/** A command's arguments, either still in the client's reader or taken from it. */
+/**
+ * A command's arguments. They are either still in the client's `CommandReader` or detached by `takeCommand`.
+ */
 export interface CommandArguments {
   readonly count: number;
   argument(number: number, out: ByteRange): void;
@@ -19,11 +21,11 @@ const sliceBytesMax = 1024 * 1024;
 const waitingMax = 4096;
 
 interface ManyRequests {
-  /** The ticket of the reply that all requests share. */
+  /** The position in the client's `ReplyQueue` of the one reply that combines the results of all requests. */
   readonly ticket: number;
   /** The number of arguments from one key to the next. */
   readonly step: number;
-  /** Sends the request for the key in this argument. */
+  /** Sends the request for the key in the argument with index `number`. */
   readonly request: (command: CommandArguments, number: number) => void;
 }
 

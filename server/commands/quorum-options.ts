@@ -18,7 +18,10 @@ import type { CommandReader } from '../protocol/index.js';
 import { argument } from './command-arguments.js';
 
 export interface QuorumOptionsDefaults {
-  /** The cluster's quorum. It is not capped at the number of members, because these requests count vnodes. */
+  /**
+   * The cluster's quorum. It is not capped at the number of members, because requests with quorum options
+   * count vnodes instead of members.
+   */
   readonly quorum: Quorum;
   readonly consistency: Consistency;
   readonly timeoutMs: number;

@@ -1,6 +1,6 @@
 /**
- * Redis commands that rkv does not support, with the reasons. The error starts like any "unknown command"
- * error, because clients look for that, and then explains the reason.
+ * Redis commands that rkv does not support, with the reasons. The error starts with "unknown command",
+ * because clients look for that text, and then gives the reason.
  */
 
 const reasons: readonly (readonly [names: string, reason: string])[] = [
@@ -63,7 +63,8 @@ const reasonOf = new Map(
 const ofModule = /^(json|ft|bf|cf|cms|topk|tdigest|ts)\./;
 
 /**
- * Returns why a Redis command (in lower case) is unsupported, or undefined if Redis does not have it either.
+ * Returns why rkv does not support a Redis command, or undefined if `name` is not a known Redis command.
+ * `name` must be in lower case.
  */
 export function reasonForRefusal(name: string): string | undefined {
   return ofModule.test(name) ? 'rkv does not support Redis module commands' : reasonOf.get(name);

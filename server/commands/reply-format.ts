@@ -16,7 +16,7 @@ export const replyForm = {
   ok: 1,
   /** 1 if the key has a value (or had one before a delete), otherwise 0. */
   existence: 2,
-  /** Like `existence`, but added to the ticket's sum. */
+  /** Like `existence`, but the result is added to the total of a multi-key command such as DEL. */
   sum: 3,
   /** Value or null, node, partition. */
   valueAndVnode: 4,
@@ -28,7 +28,7 @@ export const replyForm = {
   secondsToLive: 7,
   /** The type: string, or none. */
   typeName: 8,
-  /** No reply. The request is part of a keyspace command. */
+  /** The request has no reply of its own, because it is one step of a command such as FLUSHALL. */
   part: 9,
   /** Like `secondsToLive`, in milliseconds. */
   millisecondsToLive: 10,
@@ -43,21 +43,27 @@ export const replyForm = {
   expirySeconds: 13,
   /** Like `expirySeconds`, in milliseconds. */
   expiryMilliseconds: 14,
-  /** A substring for GETRANGE. The range is stored with the ticket. */
+  /** A substring for GETRANGE. `ReplyQueue.reserveRange` stores the start and end. */
   range: 15,
   /**
-   * This form and all higher ones are for RKV.PING, which replies with pong, `form - pong + 1`, node and
-   * partition.
+   * This form and all higher ones are for RKV.PING. The form is `pong` plus the client's number, and the
+   * reply is pong, that number plus 1, node and partition.
    */
   pong: 16,
 } as const;
 
-/** Negative forms are the parts of a gathered reply (MGET). Part i has the form `-1 - i`. */
+/**
+ * Returns the form for one key of an MGET. These forms are negative: the key at index i has the form `-1 -
+ * i`.
+ */
 export function gatherForm(part: number): number {
   return -1 - part;
 }
 
-/** The largest number that RKV.PING accepts, because it must fit into the form. */
+/**
+ * The largest number that RKV.PING accepts. It is limited because the number is encoded in the request's
+ * `form`.
+ */
 export const pingValueMax = 1_000_000_000;
 
 /** Names the vnode that replied, for the forms that include it. */
@@ -166,7 +172,10 @@ export function writeRange(
   writer.bulk(value, isEmpty ? 0 : valueStart + start, isEmpty ? 0 : valueStart + end + 1);
 }
 
-/** Formats a failed request's error. Only after UNCERTAIN may the write have taken effect. */
+/**
+ * Formats a failed request's error. UNCERTAIN is the only code that means that the write may have taken
+ * effect.
+ */
 export function failureText({ code, message }: { code: FailureCode; message: string }): string {
   switch (code) {
     case 'busy':

@@ -1,14 +1,15 @@
 /**
- * Keeps one client's replies in command order, whatever order they complete in. A large reply is written in
- * pieces as the client reads it, so it neither delays other clients nor is held in memory twice.
+ * Keeps one client's replies in command order, even if they complete in a different order. A large reply is
+ * written in pieces as the client reads it, so it does not delay other clients and is not held in memory
+ * twice.
  */
 import assert from 'node:assert/strict';
 import { immediateTicket } from '../coordinator/index.js';
 import { ReplyWriter } from '../protocol/index.js';
 
 /**
- * Combines several requests into one integer reply, as for a multi-key DEL. The reply is the sum or the first
- * error.
+ * Adds up the results of several requests into one integer reply, as for a multi-key DEL. If a request fails,
+ * the reply is the first error.
  */
 interface Sum {
   left: number;
@@ -18,8 +19,8 @@ interface Sum {
 }
 
 /**
- * How a sum is reported: as the count of a read, the count of a write, or OK. If a multi-key write fails, it
- * may still have taken effect for other keys, whatever the first error says about its own key.
+ * The reply to a multi-key command: a count of keys read, a count of keys written, or OK. If a multi-key
+ * write fails, the error is always UNCERTAIN, because the write may have taken effect for the other keys.
  */
 type SumReply = 'count' | 'countWritten' | 'ok';
 
@@ -31,7 +32,7 @@ interface Gather {
   error: string | undefined;
 }
 
-/** Maximum size of a gathered reply, which is collected completely before it is sent. */
+/** The maximum size of an MGET reply, which is collected completely before it is sent. */
 const gatherBytesMax = 64 * 1024 * 1024;
 
 /** Writes a long reply, yielding after each small part or value. */
@@ -49,20 +50,21 @@ const piecePartsMax = 2048;
 const capacityInitial = 16;
 
 /**
- * While nothing is outstanding, a reply goes straight to the output. Otherwise each command gets a ticket,
- * and a reply that completes early is held until its turn.
+ * While no replies are outstanding, a reply goes straight to the output. Otherwise each command gets a
+ * ticket, which is a sequence number that fixes the position of its reply. A reply that completes early is
+ * held until all earlier replies have been written.
  */
 export class ReplyQueue {
   readonly output = new ReplyWriter();
-  /** The size of the replies that are waiting for their turn or for other parts. */
+  /** The size of the replies that are waiting for earlier replies or for more of their own values. */
   waitingBytes = 0;
-  /** The number of values that gathered replies are still waiting for. */
+  /** The number of values that MGET replies are still waiting for. */
   partsAwaited = 0;
   /** The protocol version for subsequent commands. */
   protocol = 2;
   /**
-   * Tickets first..next-1 are outstanding. Ticket t is stored at t modulo the capacity, which is a power of
-   * two.
+   * The outstanding replies have the sequence numbers `#first` to `#next - 1`. The arrays below are ring
+   * buffers, indexed by sequence number modulo their capacity, which is a power of two.
    */
   #first = 0;
   #next = 0;
@@ -79,20 +81,23 @@ export class ReplyQueue {
   }
 
   /**
-   * The number of unfinished long replies. Further commands should wait, because their replies would only
-   * pile up.
+   * The number of unfinished replies that are written in pieces. While there are any, further commands should
+   * wait, because their replies could not be sent and would use memory.
    */
   get longReplies(): number {
     return this.#long.size;
   }
 
-  /** Returns how many requests of a sum or gathered reply are still pending. */
+  /** Returns how many requests of the multi-key command with this `ticket` are still pending. */
   partsLeft(ticket: number): number {
     const { left } = this.#sums[ticket & (this.#held.length - 1)] ?? this.#gathers.get(ticket) ?? { left: 0 };
     return left;
   }
 
-  /** Reserves the next position for a later reply, and returns its ticket. */
+  /**
+   * Reserves the next position in the reply order. Returns its sequence number, which callers pass as
+   * `ticket`.
+   */
   reserve(): number {
     if (this.outstanding === this.#held.length) this.#grow();
     const ticket = this.#next++;
@@ -100,7 +105,7 @@ export class ReplyQueue {
     return ticket;
   }
 
-  /** Like `reserve`, for the sum of `count` requests. */
+  /** Like `reserve`, for a reply that adds up the results of `count` requests. */
   reserveSum(count: number, reply: SumReply): number {
     const ticket = this.reserve();
     this.#sums[ticket & (this.#held.length - 1)] = { left: count, total: 0, error: undefined, reply };
@@ -130,7 +135,7 @@ export class ReplyQueue {
     return range;
   }
 
-  /** Returns the writer for a ticket's reply. Call `end` with the same ticket afterwards. */
+  /** Returns the writer for the reply at position `ticket`. Call `end` with the same `ticket` afterwards. */
   begin(ticket: number): ReplyWriter {
     if (ticket === immediateTicket) {
       const writer = this.#next === this.#first ? this.output : scratch;
@@ -142,7 +147,7 @@ export class ReplyQueue {
     return writer;
   }
 
-  /** Marks a ticket's reply as complete. */
+  /** Marks the reply at position `ticket` as complete. */
   end(ticket: number): void {
     if (ticket === immediateTicket) {
       if (this.#next !== this.#first) this.#hold(this.reserve());
@@ -154,7 +159,9 @@ export class ReplyQueue {
     }
   }
 
-  /** Adds one request's result to a sum, and writes the reply after the last one. */
+  /**
+   * Adds one request's result to a multi-key command's total, and writes the reply after the last request.
+   */
   addToSum(ticket: number, count: number, error: string | undefined): void {
     const at = ticket & (this.#held.length - 1);
     const sum = this.#sums[at];
@@ -171,7 +178,7 @@ export class ReplyQueue {
     this.end(ticket);
   }
 
-  /** Copies one value into a gathered reply, and writes the reply after the last one. */
+  /** Copies one value into an MGET reply, and writes the reply once all values have arrived. */
   addToGather(ticket: number, part: number, value: Buffer | undefined, error: string | undefined): void {
     const gather = this.#gathers.get(ticket);
     assert(gather !== undefined, 'a gathered reply');
@@ -202,8 +209,8 @@ export class ReplyQueue {
   }
 
   /**
-   * Completes a ticket with a possibly long reply of roughly `bytes` and `parts`. A short reply is written
-   * immediately, and a long one by `writePiece`.
+   * Completes the reply at position `ticket`, which may be long. `bytes` and `parts` estimate its size. A
+   * short reply is written immediately, and a long reply is written later by `writePiece`.
    */
   endLong(ticket: number, write: ReplyParts, { bytes, parts }: { bytes: number; parts: number }): void {
     if (bytes <= pieceBytes && parts <= piecePartsMax) {

@@ -28,7 +28,7 @@ interface SetCommandsOptions {
   readonly wallMs: () => number;
 }
 
-/** An update without its value, which stays in the client's reader until the update is sent. */
+/** An update without its value. The value stays in the client's `CommandReader` until the update is sent. */
 type UpdateOptions = Omit<ConditionalUpdate, 'value' | 'change'>;
 
 export class SetCommands {
@@ -136,7 +136,7 @@ function readGetexOptions(reader: CommandReader, nowMs: number): GetexOptions | 
 }
 
 const timeOptions = ['EX', 'PX', 'EXAT', 'PXAT'];
-/** Only one of these options is allowed. It may be repeated, and then the last one wins. */
+/** A command may use only one of these options. That option may be repeated, and its last value is used. */
 const expiryOptions = [...timeOptions, 'KEEPTTL', 'PERSIST'];
 
 /** Returns the flags and the last time option, or undefined on a syntax error. */

@@ -1,6 +1,6 @@
 /**
- * The keys that clients may have cached, with who has read each and when it expires. A key is dropped when it
- * is taken for invalidation. The table has a size limit, above which the caller takes the oldest keys and
+ * The keys that clients may have cached, with each key's readers and expiry time. `take` removes a key when
+ * it is invalidated. When the table exceeds its size limit, the caller removes the oldest keys and
  * invalidates them early.
  *
  * Keys are Latin-1 strings, which preserve every byte.
@@ -27,7 +27,8 @@ export class TrackedKeys {
   readonly #bytesMax: number;
   readonly #keys = new Map<string, TrackedKey>();
   /**
-   * A persistent iterator, because a new one would have to skip every slot deleted since the map last grew.
+   * Yields the oldest keys. The iterator is kept between evictions, because a new iterator would have to skip
+   * every entry deleted since the map last grew.
    */
   #oldest = this.#keys.keys();
   /** Keys grouped by the time at which they are invalidated. */

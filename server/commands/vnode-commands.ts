@@ -1,7 +1,7 @@
 /**
- * Runs custom commands as updates of their key. They are not in command-specs.ts, so `CommandRunner` tries
- * them for any name it does not know. Their command numbers follow those of `commandSpecs`, in definition
- * order.
+ * Runs each custom command as an update of its key. Custom commands are not in command-specs.ts, so
+ * `CommandRunner` looks here for any name that it does not know. Custom commands are numbered in definition
+ * order, after the commands in `commandSpecs`.
  */
 import { emptyRange } from '../byte-range.js';
 import { changeKind } from '../coordinator/index.js';

@@ -1,10 +1,11 @@
 /**
  * A linearizable get, using the ABD register (Attiya, Bar-Noy and Dolev, 1995) as extended to multiple
- * writers by Lynch and Shvartsman. It reads from all voting vnodes and takes the newest record among a
- * majority. If a majority does not hold that record yet, it writes it back before replying, so no later get
- * can return an older one.
+ * writers by Lynch and Shvartsman. The get reads from all of the key's primary vnodes and takes the newest
+ * record among a majority. If a majority does not hold that record yet, the get writes the record back before
+ * replying, so no later get can return an older record.
  *
- * Late replies never change the result, but a stale replica that they reveal is queued for read repair.
+ * Late replies never change the result, but if one reveals a stale replica, the key is queued for read
+ * repair.
  */
 import type { RequestRef } from '../protocol/index.js';
 import { copyOfRecord, emptyRecordView, type RecordView } from '../storage/index.js';
@@ -108,7 +109,7 @@ export class AtomicRead implements OpenRequest {
     held.give(this.#newestBytes);
     this.#newestBytes = bytes;
     this.#newest = copyOfRecord(record);
-    // This gives the node's next write a higher version than the one it has just read.
+    // Advances the clock, so that this node's next write gets a higher version than the record just read.
     clock.observe(this.#newest.version, 0);
     return true;
   }
@@ -127,7 +128,10 @@ export class AtomicRead implements OpenRequest {
     }
   }
 
-  /** Replies if a majority holds the newest record, and otherwise writes it back. */
+  /**
+   * Replies if a majority holds the newest record. Otherwise starts writing that record back to the other
+   * vnodes.
+   */
   #decide(): void {
     const writes = new ReplicaRound(this.#start.groups);
     for (const vnode of this.#holders) writes.markReplied(vnode);

@@ -20,12 +20,12 @@ export interface AtomicParts extends MemberView {
 }
 
 export interface AtomicStart {
-  /** A copy that the request owns. */
+  /** A copy of the key, owned by the request. */
   readonly key: ByteRange;
   readonly groups: readonly ReplicaGroup[];
   /**
-   * A hash of the key's primaries as this node sees them (see `viewOf`). A vnode with a different view
-   * rejects the request.
+   * A hash of the key's primaries according to this node's ring (see `viewOf`). A vnode that computes a
+   * different hash rejects the request.
    */
   readonly view: number;
   readonly timeoutMs: number;
@@ -34,11 +34,14 @@ export interface AtomicStart {
 
 /** An atomic request ends with exactly one call to one of these methods. */
 export interface AtomicReply {
-  /** A majority, including these vnodes, holds this record, or no record if it is undefined. */
+  /**
+   * Called when a majority, including `vnodes`, holds `record`. If `record` is undefined, the majority has no
+   * record for the key.
+   */
   read(record: RecordView | undefined, vnodes: readonly ReplicaVnode[]): void;
   /**
-   * A majority, including these vnodes, has stored the write. `existed` is true if the first phase found a
-   * value.
+   * Called when a majority, including `vnodes`, has stored the write. `existed` is true if the read before
+   * the write found a value.
    */
   stored(record: RecordView, existed: boolean, vnodes: readonly ReplicaVnode[]): void;
   failed(failure: RequestFailure): void;

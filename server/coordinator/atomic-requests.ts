@@ -1,13 +1,13 @@
 /**
- * Starts atomic requests. It finds the vnodes that vote on a key, and rejects a request that cannot succeed
- * before sending anything. This file also has the adapters that convert an atomic reply for plain requests
- * and for requests with quorum options.
+ * Starts atomic requests. `AtomicRequests` finds the vnodes that must form a majority for a key, and rejects
+ * a request that cannot succeed before sending anything. This file also has the adapters that convert an
+ * atomic result into the reply to a request with or without quorum options.
  *
- * Invariant: any two concurrent requests for a key share a voter, whatever their nodes know about the ring.
- * All requests must reach the same members, so a key has the cluster's n replicas even if there are fewer
- * members, some of which then hold several. While ownership moves, a majority of both the old and the new
- * primaries must vote. Each message carries the sender's view of the key's primaries, and a member with a
- * different view rejects it.
+ * Invariant: the majorities of any two concurrent requests for a key overlap, even if their nodes know
+ * different versions of the ring. All requests must reach the same members, so a key always has the cluster's
+ * n replicas. If there are fewer than n members, some members hold several replicas. While ownership moves, a
+ * request needs a majority of both the old and the new primaries. Each message carries a hash of the key's
+ * primaries as the sender sees them, and a member that sees different primaries rejects the message.
  */
 import type { ByteRange } from '../byte-range.js';
 import { PreferenceList } from '../ring/index.js';
@@ -94,12 +94,12 @@ export class AtomicRequests {
   }
 }
 
-/** Delivers an atomic result as the reply to a plain request. */
+/** Delivers an atomic result as the reply to a request without quorum options. */
 export class PlainReplyAdapter<Client> implements AtomicReply {
   readonly #replies: RequestReplies<Client>;
   readonly #origin: RequestOrigin<Client>;
 
-  /** Copies the origin, because the caller reuses it for each request. */
+  /** Copies `origin`, because the caller reuses that object for each request. */
   constructor(replies: RequestReplies<Client>, origin: RequestOrigin<Client>) {
     this.#replies = replies;
     this.#origin = { client: origin.client, ticket: replies.defer(origin), form: origin.form };
@@ -122,8 +122,8 @@ export class PlainReplyAdapter<Client> implements AtomicReply {
 
 /**
  * Delivers an atomic result as the reply to a request with quorum options, listing the same result for each
- * vnode that counted. A failure is reported as an error instead of a list, because only an error says whether
- * a write may still take effect.
+ * vnode in the majority. A failure is reported as an error instead of a list, because only an error says
+ * whether a write may still take effect.
  */
 export class QuorumReplyAdapter implements AtomicReply {
   readonly #wallMs: () => number;

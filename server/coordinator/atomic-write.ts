@@ -1,9 +1,9 @@
 /**
- * A linearizable put or delete, in two phases. It reads the versions from a majority of the voting vnodes,
- * then writes with a higher version until a majority has stored it. The version is issued only once, so
- * resending the write is idempotent.
+ * A linearizable put or delete, in two phases. The first phase reads the versions from a majority of the
+ * key's primary vnodes. The second phase writes the record with a higher version until a majority has stored
+ * it. The version is issued only once, so resending the write is idempotent.
  *
- * A failure before the second phase is definite, because nothing has been written.
+ * If the request fails before the second phase, nothing has been written, and the error says so.
  */
 import { flagVersionOnly, type RequestRef } from '../protocol/index.js';
 import { copyWithoutValue, isAlive, type RecordView, versionBytes } from '../storage/index.js';
@@ -17,7 +17,7 @@ export class AtomicWrite implements OpenRequest {
   readonly deadlineMs: number;
   readonly #parts: AtomicParts;
   readonly #start: AtomicStart;
-  /** A copy that the request owns. Its version is filled in when the second phase starts. */
+  /** A copy of the record, owned by the request. Its version is filled in when the second phase starts. */
   readonly #record: RecordView;
   readonly #heldBytes: number;
   readonly #ref: RequestRef;
@@ -27,7 +27,7 @@ export class AtomicWrite implements OpenRequest {
   #newest: RecordView | undefined;
   #isEnded = false;
 
-  /** The caller has already charged the value's size to `held`. */
+  /** The caller has already counted the value's size against the memory limit in `parts.held`. */
   constructor(parts: AtomicParts, start: AtomicStart, record: RecordView) {
     this.#parts = parts;
     this.#start = start;

@@ -21,7 +21,8 @@ export interface ConditionalUpdate {
   /** Whether the outcome includes the old value. */
   readonly returnsOld: boolean;
   /**
-   * If set, this is the kind of a `ValueChange`, `value` is its operand, and the other fields are ignored.
+   * If set, the update computes the new value from the old one, and this is the `kind` of that `ValueChange`.
+   * `value` is then the operand, and the other fields are ignored.
    */
   readonly change?: number | undefined;
 }
@@ -53,8 +54,8 @@ export type UpdateResult =
   | {
       readonly kind: 'done';
       /**
-       * The record to write, as a view without a version. Undefined if the condition failed or the expiry is
-       * already as requested.
+       * The record to write. It has no version yet, and it refers to the value without copying it. Undefined
+       * if the condition failed or the key already has the requested expiry.
        */
       readonly record: RecordView | undefined;
       readonly returned: Buffer | undefined;
@@ -99,8 +100,8 @@ function updatedRecord(
 }
 
 /**
- * Flags of an update message, in addition to its record's. `flagTombstone` (keep the value) and `flagExpires`
- * are taken, and 128 is free.
+ * The flags of an update message. They share a byte with the record's flags: `flagTombstone`, which here
+ * means "keep the value", and `flagExpires`. The value 128 is unused.
  */
 const flagIfAbsent = 2;
 const flagIfPresent = 4;
@@ -133,8 +134,8 @@ export function encodeUpdate(update: ConditionalUpdate): { flags: number; record
 }
 
 /**
- * Decodes an update whose value points into the frame. Returns undefined if this version does not support it,
- * in which case it must be rejected.
+ * Decodes an update. Its value refers to the message's bytes and is not a copy. Returns undefined if this
+ * version of rkv does not support the update, in which case the caller must reject it.
  */
 export function decodeUpdate({ flags, record }: LinkMessage): ConditionalUpdate | undefined {
   const { value, valueStart, valueEnd } = record;
@@ -153,7 +154,9 @@ export function decodeUpdate({ flags, record }: LinkMessage): ConditionalUpdate 
   };
 }
 
-/** The failure for an update that the key's coordinator is too old to support. */
+/**
+ * Returns the failure for an update that the key's coordinator cannot run because its rkv version is too old.
+ */
 export function unknownUpdate(): RequestFailure {
   const cause = "the key's coordinator runs an older version of rkv that does not support this command";
   return notDone('unavailable', cause, 'Upgrade all members first.');

@@ -1,14 +1,15 @@
 /**
- * Coordinates plain requests, meaning gets, puts and deletes without quorum options. It finds a key's vnodes,
- * accesses local ones directly and remote ones over links, and lets PendingRequests count the replies. A
- * request that cannot succeed is rejected before anything is sent.
+ * Coordinates plain requests, meaning gets, puts and deletes without quorum options. The coordinator finds a
+ * key's vnodes, accesses local ones directly and remote ones over the network, and lets PendingRequests count
+ * the replies. A request that cannot succeed is rejected before anything is sent.
  *
  * With sloppy consistency, fallbacks stand in for members that are down and count towards the quorum, and
  * hinted handoff later returns their records to the primaries. With strict consistency, only primaries count.
  * Atomic requests go to AtomicRequests.
  *
- * A request that local vnodes can satisfy completes immediately, without a slot or an allocation. With
- * durable storage, local replies pass through the ack gate as if they came from another member.
+ * A request that local vnodes can satisfy completes immediately, without an entry in PendingRequests or an
+ * allocation. With durable storage, `vnodes.gate` holds a local reply until the data is durable, and the
+ * reply is then handled like one from another member.
  */
 import type { ByteRange } from '../byte-range.js';
 import { flagExisted } from '../protocol/index.js';
@@ -62,7 +63,10 @@ export interface CoordinatorOptions<Client> {
 export class Coordinator<Client> {
   readonly #options: CoordinatorOptions<Client>;
   readonly #list = new PreferenceList(replicasMax);
-  /** How many partitions the current list covers. Some of them may have no reachable vnode. */
+  /**
+   * The number of partitions that the current preference list covers. Some of them may have no reachable
+   * vnode.
+   */
   #span = 0;
   /** Reusable views for the record being written and the record read from a local vnode. */
   readonly #written = emptyRecordView();
@@ -140,7 +144,8 @@ export class Coordinator<Client> {
   }
 
   /**
-   * Replies from a local vnode. Returns false if it cannot read the key, or the record is not durable yet.
+   * Replies from a local vnode. Returns false if the vnode cannot read the key, or the record is not durable
+   * yet.
    */
   #getLocal(origin: RequestOrigin<Client>, key: ByteRange, partition: number): boolean {
     const { self, vnodes, replies } = this.#options;
@@ -227,7 +232,7 @@ export class Coordinator<Client> {
     const position = placement.position(key.bytes, key.start, key.end);
     this.#span = n < quorum.n ? n : spans[position]!;
     lists.select(position, this.#span, isUp, list);
-    // Primaries come first, so this drops the fallbacks.
+    // Strict consistency drops the fallbacks, which are at the end of the list.
     if (isStrict) while (list.count > 0 && list.isPrimary[list.count - 1] === 0) list.count--;
     const possible = distinctOwners[position]!;
     return needed < possible ? needed : possible;

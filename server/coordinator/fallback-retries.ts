@@ -1,7 +1,8 @@
 /**
- * Retries plain requests on fallbacks under sloppy consistency: in place of vnodes that are down or full, and
- * in addition to slow ones (hedging). A retried write keeps its version, so it is harmless if the original
- * vnode stored it after all. `RequestBytes` keeps recent keys and values for these retries.
+ * Retries gets, puts and deletes on fallback vnodes under sloppy consistency. A fallback replaces a vnode
+ * that is down or whose disk is full, and is tried in addition to a vnode that is slow (hedging). A retried
+ * write keeps its version, so the retry is harmless if the original vnode stored the write after all.
+ * `RequestBytes` keeps recent keys and values for these retries.
  */
 import { type ByteRange, emptyRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -23,7 +24,10 @@ interface FallbackRetriesOptions {
   messages: ReplicaMessages;
   /** If true, only primaries count and nothing is retried. */
   isStrict: boolean;
-  /** A vnode counts as slow once both it and its member have been silent this long. */
+  /**
+   * A vnode counts as slow if it has not replied for this long and no other message from its member has
+   * arrived in that time.
+   */
   hedgeMs: number;
   /** Returns when the last message from a member arrived. */
   receivedMsOf(member: number): number;
@@ -46,7 +50,10 @@ export class FallbackRetries {
     this.#options = options;
   }
 
-  /** Saves what a retry needs. Call this once the request has a slot. `record` is undefined for a get. */
+  /**
+   * Saves what a retry needs. Call this once the request has its index (`slot`) in the request table.
+   * `record` is undefined for a get.
+   */
   keep(slot: number, copies: number, key: ByteRange, record: RecordView | undefined): void {
     const { table, bytes } = this.#options;
     table.copies[slot] = copies;
@@ -96,9 +103,10 @@ export class FallbackRetries {
   }
 
   /**
-   * Hedges a request by also sending it to fallbacks on other members when vnodes are slow. This happens at
-   * most once. A get is only hedged after some vnode has replied, because an empty fallback says nothing
-   * about what a primary has. After hedging, fallback replies count like those of primaries.
+   * Hedges a request by also sending it to fallbacks on other members when vnodes are slow. Each request is
+   * hedged at most once. A get is only hedged after some vnode has replied, because a fallback without the
+   * key does not show that the primaries lack it. After hedging, replies from fallbacks count like replies
+   * from primaries.
    */
   hedge(slot: number, nowMs: number, begunMs: number): void {
     const { table, isUp, isStrict, hedgeMs, receivedMsOf } = this.#options;
@@ -147,11 +155,14 @@ export class FallbackRetries {
     }
   }
 
-  /** Points the views at a request's saved key and record. Returns false if they have been overwritten. */
+  /**
+   * Points `#key` and `#record` at a request's saved key and record. Returns false if the saved bytes have
+   * been overwritten.
+   */
   #view(slot: number): boolean {
     const { table, bytes } = this.#options;
-    // Do not destructure these from one array. A single float in it makes V8 store all of them as floats,
-    // which then spreads to the offsets of all requests.
+    // Do not destructure these two values from one array. If one of them is a float, V8 stores both as
+    // floats, and the byte offsets of all requests then become floats too, which is slower.
     const at = table.keptAt[slot]!;
     const keyBytes = table.keyBytes[slot]!;
     if (!bytes.view(at, 0, keyBytes, this.#key)) return false;
@@ -197,7 +208,7 @@ export class FallbackRetries {
   }
 }
 
-/** A key and value that exceed this fraction (1/8) of the buffer are not saved. */
+/** A key and value are not saved if together they exceed 1/8 of the buffer's maximum size. */
 const shareMax = 8;
 
 const initialBytes = 64 * 1024;
@@ -232,8 +243,8 @@ export class RequestBytes {
   }
 
   /**
-   * Points `range` at `bytes` bytes, starting `offset` after a position returned by `keep`. Returns false if
-   * they have been overwritten.
+   * Points `range` at saved data of length `bytes`, which starts `offset` bytes after the position `at` that
+   * `keep` returned. Returns false if the data has been overwritten.
    */
   view(at: number, offset: number, bytes: number, range: ByteRange): boolean {
     const capacity = this.#buffer.length;

@@ -7,8 +7,8 @@ interface ChunkReader {
 }
 
 /**
- * Splits `bytes` at the `cuts` that fall within it. `rest` follows each chunk, like the leftovers of an
- * earlier read.
+ * Pushes `bytes` to the reader in chunks, split at the offsets in `cuts`. Offsets outside `bytes` are
+ * ignored. `rest` is appended to each chunk to imitate stale bytes from an earlier read.
  */
 export function pushInChunks(
   reader: ChunkReader,
@@ -20,7 +20,7 @@ export function pushInChunks(
   for (const end of [...ends, bytes.length]) {
     const chunk = Buffer.concat([bytes.subarray(from, end), rest]);
     reader.push(chunk, end - from);
-    // A parser must copy whatever it keeps of a chunk.
+    // Overwrites the chunk, to catch a parser that keeps a reference to it instead of a copy.
     chunk.fill(0x2a);
     from = end;
   }
