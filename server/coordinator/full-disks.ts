@@ -1,9 +1,11 @@
 /**
- * Tracks which members have a full disk, names them in errors, and decides when a fallback may store a write for them.
+ * Tracks which members have a full disk, names those members in errors, and decides when a fallback may store
+ * a write in their place.
  *
- * Unlike a member that is down, a full member keeps answering reads, with records that may be stale. So a fallback may
- * only take its place while the full primaries are too few to answer a read on their own. Every read quorum then includes
- * a primary that has the write, and r + w > n keeps its guarantee.
+ * Unlike a member that is down, a member with a full disk keeps answering reads, and its records may be
+ * stale. A fallback may therefore replace it only while the primaries with full disks are too few to form a
+ * read quorum. Every read quorum then includes a primary that has the write, so r + w > n still guarantees
+ * that reads see the write.
  */
 import type { RequestRing } from './request-ring.js';
 
@@ -21,7 +23,10 @@ export class FullDisks {
     return this.#isDiskFull[member] === 1;
   }
 
-  /** Records a write that was rejected for lack of space, which may happen before a heartbeat reports it. */
+  /**
+   * Marks a member's disk as full when the member rejects a write for lack of space. The rejection may arrive
+   * before a heartbeat reports the full disk.
+   */
   add(member: number): void {
     this.#isDiskFull[member] = 1;
   }
@@ -34,8 +39,8 @@ export class FullDisks {
 }
 
 /**
- * Whether every read at `position` must include a primary that has the write, given that `missed` primaries
- * lack it.
+ * Whether every read quorum for the ring position includes a primary that has the write. `missed` is the
+ * number of primaries that lack the write.
  */
 export function readsOverlap(
   { quorum, distinctOwners }: RequestRing,

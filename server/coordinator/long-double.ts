@@ -11,11 +11,14 @@ export type LongDouble =
   | { readonly kind: 'infinite' };
 
 const precisionBits = 64;
-/** The smallest exponent of the lowest bit. Smaller numbers lose precision and eventually become zero. */
+/**
+ * The lowest mantissa bit is worth at least 2 to this power. Numbers that need a smaller exponent lose
+ * precision and eventually become zero.
+ */
 const exponentMin = -16_445;
 /** Numbers of at least 2 to this power are infinite. */
 const magnitudeBitsMax = 16_384;
-/** Like Redis, reject longer strings. */
+/** Strings of this length or more are rejected, as in Redis. */
 const textLengthMax = 5 * 1024;
 /** Decimal exponents beyond this are out of range, however many digits the number has. */
 const decimalExponentMax = 12_000;

@@ -1,19 +1,20 @@
 /**
- * Tracks the requests that are represented as objects: those with quorum options, atomic requests,
- * conditional updates and read repairs. It assigns each a wire slot, routes replies to it and enforces its
- * deadline. The far more numerous plain requests use the lower slots, in RequestTable.
+ * Tracks the requests that are represented as objects: requests with quorum options, atomic requests,
+ * conditional updates and read repairs. `OpenRequests` gives each request a slot (the number that identifies
+ * it in messages), routes replies to the request and enforces its deadline. Plain requests (gets, puts and
+ * deletes without options) are far more numerous, and use the lower slot numbers in `RequestTable`.
  *
- * Invariant: a request only receives its own replies. Each slot has a generation that starts at a random
- * value and increases when its request closes, so replies to earlier requests or an earlier incarnation match
- * nothing.
+ * Invariant: a request never receives a reply to another request. Each slot has a generation number that
+ * starts at a random value and increases when a request closes. Replies to earlier requests, including those
+ * sent before this node restarted, therefore match nothing.
  */
 import assert from 'node:assert/strict';
 import type { RequestRef } from '../protocol/index.js';
 import type { RecordView } from '../storage/index.js';
 
-/** A pending request. `onPutAck` and `onGetReply` return false for a reply that it was not expecting. */
+/** A pending request. `onPutAck` and `onGetReply` return false if the reply is unexpected. */
 export interface OpenRequest {
-  /** When `deadline` will be called. The request may change it. */
+  /** When `deadline` will be called. The request may change this time. */
   readonly deadlineMs: number;
   onPutAck(member: number, partition: number, isOk: boolean, existed: boolean): boolean;
   /** `record` is undefined if the vnode could not read the key. */
@@ -22,14 +23,17 @@ export interface OpenRequest {
   memberUp(member: number): void;
   /** Called regularly before the deadline. */
   tick(nowMs: number): void;
-  /** Called at the deadline. It must close the request. */
+  /** Called at the deadline. The implementation must close the request. */
   deadline(): void;
 }
 
 interface OpenRequestsOptions {
-  /** The first wire slot for these requests. */
+  /** The lowest slot number that these requests use. */
   firstSlot: number;
-  /** Maximum number of requests that linger after replying, in order to compare late replies. */
+  /**
+   * Maximum number of requests that linger, which means staying open after answering the client in order to
+   * compare late replies.
+   */
   lingeringMax: number;
   /** How long a request lingers. */
   lingerMs: number;
@@ -87,7 +91,7 @@ export class OpenRequests {
     if (this.#find(ref)?.onPutAck(member, partition, isOk, existed) !== true) this.lateReplies++;
   }
 
-  /** Handles a vnode's reply to a get. `record` is undefined if it could not read the key. */
+  /** Handles a vnode's reply to a get. `record` is undefined if the vnode could not read the key. */
   onGetReply(
     member: number,
     ref: RequestRef,
@@ -119,7 +123,7 @@ export class OpenRequests {
     return this.#generations[place] === generation ? this.#requests[place] : undefined;
   }
 
-  /** Iterates safely even if a request opens or closes others along the way. */
+  /** Yields the open requests. Requests may safely be opened or closed during the iteration. */
   *#open(): Generator<OpenRequest> {
     const end = this.#requests.length;
     for (let place = 0; place < end; place++) {

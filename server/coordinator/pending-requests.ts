@@ -1,11 +1,13 @@
 /**
- * Tracks plain requests that wait for other members. It counts replies from distinct members, keeps the
- * newest record, and completes each request exactly once: on quorum, when too many members have failed, or at
- * the deadline. Errors and duplicates never count as successes. A fallback's reply to a get only counts once
- * no primary is left to reply, or after `hedgeMs` if one primary has replied.
+ * Tracks the plain requests (gets, puts and deletes without options) that wait for other members.
+ * `PendingRequests` counts replies from distinct members, keeps the newest record, and completes each request
+ * exactly once: on quorum, when too many members have failed, or at the deadline. Errors and duplicates never
+ * count as successes. A fallback's reply to a get only counts once no primary is left to reply, or after
+ * `hedgeMs` if one primary has replied.
  *
- * A get may linger after replying, to collect the remaining replies. These never change its result, but may
- * show that replicas differ. `FallbackRetries` finds replacements for vnodes that are down, slow or full.
+ * A get may linger: it stays open after answering the client, to collect the remaining replies. Late replies
+ * never change the result, but may show that replicas differ. `FallbackRetries` finds replacements for vnodes
+ * that are down, slow or out of disk space.
  */
 import type { RequestRef } from '../protocol/index.js';
 import { compareVersions, emptyRecordView, type RecordView, versionBytes } from '../storage/index.js';
@@ -44,7 +46,7 @@ interface PendingRequestsOptions<Client> {
 }
 
 export class PendingRequests<Client> {
-  /** Counts duplicate replies and those that arrived after their request had finished. */
+  /** Counts duplicate replies, and replies that arrived after their request had finished. */
   lateReplies = 0;
   readonly #options: PendingRequestsOptions<Client>;
   readonly #ref: RequestRef = { slot: 0, generation: 0 };
@@ -85,19 +87,19 @@ export class PendingRequests<Client> {
     return slot;
   }
 
-  /** Returns the reference that replies will carry. It is valid until the next call. */
+  /** Returns the reference that replies will carry. The returned object is reused by the next call. */
   refOf(slot: number): RequestRef {
     this.#ref.slot = slot;
     this.#ref.generation = this.#options.table.generation[slot]!;
     return this.#ref;
   }
 
-  /** Registers a vnode that the request is sent to, and returns its entry. */
+  /** Registers a vnode that the request is sent to, and returns the vnode's entry index in the table. */
   expect(slot: number, member: number, partition: number, isPrimary: number): number {
     return this.#options.table.addEntry(slot, member, partition, isPrimary);
   }
 
-  /** Records that a vnode has stored the write. The outcome names the first one that did. */
+  /** Records that a vnode has stored the write. The outcome reports the first vnode that stored it. */
   noteStored(slot: number, entry: number, existed: boolean): void {
     const { table } = this.#options;
     table.markOk(slot, entry);
@@ -105,13 +107,16 @@ export class PendingRequests<Client> {
     if (table.best[slot] === bestNone) this.#setBest(slot, entry, bestRecord);
   }
 
-  /** Records a vnode's failure. Unless `isUncertain` is set, a write definitely changed nothing there. */
+  /**
+   * Records a vnode's failure. Unless `isUncertain` is set, the write definitely did not change that vnode.
+   */
   noteFailed(entry: number, isUncertain = false): void {
     this.#options.table.entryState[entry] = isUncertain ? entryFailed : entryRefused;
   }
 
   /**
-   * Records that a vnode could not read its record. It may be corrupt, so the key is queued for read repair.
+   * Records that a vnode could not read its record. The record may be corrupt, so the key is queued for read
+   * repair.
    */
   noteUnreadable(slot: number, entry: number): void {
     this.noteFailed(entry);
@@ -119,8 +124,8 @@ export class PendingRequests<Client> {
   }
 
   /**
-   * Records a vnode's reply to a get, copying the record if it is the newest so far. If this reply completes
-   * the quorum, the record is returned instead of copied. Pass the result to `check` next.
+   * Records a vnode's reply to a get, and copies the record if it is the newest so far. If the reply also
+   * completes the quorum, the record is returned instead of copied. Pass the return value to `check` next.
    */
   noteRead(slot: number, entry: number, isFound: boolean, record: RecordView): RecordView | undefined {
     const { table } = this.#options;
@@ -186,7 +191,7 @@ export class PendingRequests<Client> {
     this.check(ref.slot);
   }
 
-  /** Handles a vnode's reply to a get. `record` is undefined if it could not read the key. */
+  /** Handles a vnode's reply to a get. `record` is undefined if the vnode could not read the key. */
   onGetReply(
     member: number,
     ref: RequestRef,
@@ -208,7 +213,7 @@ export class PendingRequests<Client> {
     }
   }
 
-  /** Fails the vnodes of a member that has become unreachable, and retries their requests on fallbacks. */
+  /** Marks the vnodes of an unreachable member as failed, and retries their requests on fallbacks. */
   memberDown(member: number): void {
     const { table, fallbackRetries } = this.#options;
     for (let slot = 0; slot < table.usedEnd; slot++) {
@@ -223,7 +228,7 @@ export class PendingRequests<Client> {
     }
   }
 
-  /** Hedges slow requests and times out expired ones. */
+  /** Sends slow requests to fallbacks as well (hedging), and fails requests that are past their deadline. */
   tick(nowMs: number): void {
     const { table, timeoutMs, fallbackRetries } = this.#options;
     for (let slot = 0; slot < table.usedEnd; slot++) {
@@ -234,7 +239,7 @@ export class PendingRequests<Client> {
       if (table.client[slot] === undefined) continue;
       if (table.deadlineMs[slot]! > nowMs) {
         fallbackRetries.hedge(slot, nowMs, table.deadlineMs[slot]! - timeoutMs);
-        // Hedging may have counted deferred replies, or completed the request.
+        // `hedge` may have counted deferred fallback replies, or completed the request.
         if (table.client[slot] !== undefined && table.replied[slot]! >= table.needed[slot]!) this.check(slot);
         continue;
       }
@@ -251,7 +256,9 @@ export class PendingRequests<Client> {
     return entry;
   }
 
-  /** Handles a reply to a lingering get, which only serves to detect diverged replicas. */
+  /**
+   * Handles a reply to a get that has already finished. The reply is only used to detect diverged replicas.
+   */
   #noteLate(slot: number, entry: number, isFound: boolean, record: RecordView | undefined): void {
     const { table } = this.#options;
     table.entryState[entry] = entryOk;
@@ -310,8 +317,8 @@ export class PendingRequests<Client> {
   }
 
   /**
-   * A failed get is always definite. A failed write may have been stored somewhere, unless every vnode
-   * rejected it. `withinMs` is set for a timeout.
+   * Fails a request. A failed get never has an effect, but a failed write may have been stored unless every
+   * vnode rejected it. `withinMs` is set for a timeout.
    */
   #fail(slot: number, withinMs?: number): void {
     const { table, replies } = this.#options;
@@ -334,7 +341,10 @@ export class PendingRequests<Client> {
     return notDone('unavailable', fullDisks.explain('every replica refused the write', failed), advice);
   }
 
-  /** Frees the slot, or lets it linger, before the outcome is reported. Returns the origin to report to. */
+  /**
+   * Frees the slot, or keeps it open for late replies. Call this before reporting the outcome to the returned
+   * origin.
+   */
   #release(slot: number, mayLinger = false): RequestOrigin<Client> {
     const { table } = this.#options;
     const origin = this.#origin;

@@ -1,9 +1,9 @@
 /**
- * Requests that specify their own quorum and report each vnode's reply, like the tutorial's put_quorum,
- * get_quorum and delete_quorum.
+ * Requests that specify their own quorum and report each vnode's reply, like put_quorum, get_quorum and
+ * delete_quorum in the Riak Core tutorial.
  *
  * Sloppy requests count vnodes, not members, so three replicas on one node are three replies. Strict requests
- * count only primaries, and each member once. Errors are reported but never count.
+ * count only primaries, and each member once. Errors are reported but never count towards the quorum.
  *
  * A request completes once: on quorum, when too many vnodes have failed, or at the deadline. In a sloppy
  * request, a fallback stands in for a vnode that is down or slow, and gets the same write with the same
@@ -38,7 +38,7 @@ export interface QuorumRequestsOptions<Client>
   held: HeldBytes;
   repair: Pick<ReadRepair, 'note'>;
   requestsMax: number;
-  /** A vnode counts as slow once both it and its member have been silent this long. */
+  /** A vnode counts as slow if, for this long, it has not replied and its member has sent no message. */
   hedgeMs: number;
   receivedMsOf(member: number): number;
   nowMs: () => number;
@@ -178,8 +178,8 @@ interface RequestedVnode {
   readonly partition: number;
   readonly isPrimary: boolean;
   /**
-   * Whether its reply counts towards the quorum. If not, it only receives the write so that every replica
-   * exists.
+   * Whether the vnode's reply counts towards the quorum. A vnode that is not counted still receives writes,
+   * so that all replicas are stored.
    */
   readonly isCounted: boolean;
 }
@@ -188,10 +188,13 @@ interface QuorumRequestStart {
   readonly quorum: QuorumParameters;
   /** A copy that the request owns. */
   readonly key: ByteRange;
-  /** The versioned record to write, or undefined for a get. Its value has already been charged to `held`. */
+  /**
+   * The versioned record to write, or undefined for a get. The size of its value is already reserved in
+   * `held`.
+   */
   readonly record: RecordView | undefined;
   readonly vnodes: readonly RequestedVnode[];
-  /** Returns the vnodes that may stand in for unavailable members. There are none if only primaries count. */
+  /** Returns the vnodes that may stand in for unavailable members. Returns none if only primaries count. */
   fallbacks(isUnavailable: (member: number) => boolean): readonly RequestedVnode[];
   finish(reason: QuorumReason, results: readonly QuorumResult[]): void;
 }
@@ -270,9 +273,9 @@ class QuorumRequest implements OpenRequest {
   memberUp(): void {}
 
   /**
-   * Hedges the request by also sending it to fallbacks on other members when vnodes are slow. This happens at
-   * most once. A get is only hedged after a primary has replied, because an empty fallback says nothing about
-   * what a primary has. After hedging, fallback replies count like those of primaries.
+   * When vnodes are slow, also sends the request to fallbacks on other members (hedging). This happens at
+   * most once. A get is only hedged after a primary has replied, because a fallback may lack a record that
+   * the primaries have. After hedging, a fallback's reply counts like a primary's.
    */
   tick(nowMs: number): void {
     if (this.#isHedged || this.#hasReplied || nowMs < this.#hedgeAtMs) return;
@@ -295,7 +298,7 @@ class QuorumRequest implements OpenRequest {
     else this.#finish('timeout');
   }
 
-  /** Local vnodes go last, because they reply synchronously. */
+  /** Sends the request to the vnodes. Local vnodes go last, because they reply synchronously. */
   #send(vnodes: readonly RequestedVnode[]): void {
     const { messages, self } = this.#options;
     const { key, record } = this.#start;
@@ -385,15 +388,15 @@ class QuorumRequest implements OpenRequest {
   }
 
   /**
-   * True if only fallbacks report "not found", while the primaries that replied could not read the key and so
-   * may have a value.
+   * True if "not found" comes only from fallbacks, and the primaries that replied could not read the key.
+   * Those primaries may still have a value.
    */
   #isDeniedByFallbacks(): boolean {
     if (!this.#isPrimaryUnread || this.#primaries > 0) return false;
     return !this.#results.some(({ kind }) => kind === 'value');
   }
 
-  /** A get lingers after replying, to check whether the replicas agree. */
+  /** Reports the result. A get may stay open afterwards, to check whether the late replies agree. */
   #finish(reason: QuorumReason): void {
     const { open, held, nowMs } = this.#options;
     if (reason !== 'finished') this.#countWaiting();
@@ -430,7 +433,8 @@ class ReplicaComparison {
   #isUnreadable = false;
 
   /**
-   * `record` is undefined if the replica has none. A stale fallback is normal, but a stale primary is not.
+   * Records a replica's reply. `record` is undefined if the replica has no record. Only a stale primary
+   * counts as a difference, because fallbacks are often stale.
    */
   note(record: RecordView | undefined, isPrimary: boolean): void {
     const order = this.#hasReply ? compareRecords(record, this.#newest) : 1;

@@ -36,9 +36,9 @@ export function cappedQuorum({ n, r, w }: Quorum, members: number): Quorum {
 }
 
 /**
- * For each position, counts the distinct members that own its n primaries (`n` may vary by position). The
- * count is below n where the ring wraps, if the members do not divide the ring size evenly. No request can
- * require more replies than this.
+ * For each ring position, counts the distinct members that own its n primaries (`n` may vary by position). If
+ * the ring size is not a multiple of the member count, the count can be below n where the ring wraps around.
+ * No request can require more replies than this count.
  */
 export function distinctOwners(owners: Int16Array, n: number | Uint8Array): Uint8Array {
   return Uint8Array.from(owners, (_, position) =>
@@ -47,10 +47,11 @@ export function distinctOwners(owners: Int16Array, n: number | Uint8Array): Uint
 }
 
 /**
- * For each position, returns how many partitions a request goes to. That is normally n, which is capped at
- * the number of members. If those partitions cover fewer members than they could, the span grows up to
- * `copies`, the configured n. This happens while partitions move in a cluster that has shrunk below `copies`
- * members. Without it, one member of two could acknowledge a write alone.
+ * For each ring position, returns how many consecutive partitions a request goes to. That is normally `n`,
+ * which is already capped at the number of members. If `n` partitions belong to fewer than `n` members, more
+ * partitions are added to reach more members, up to `copies` (the configured n). This happens while
+ * partitions move in a cluster that has shrunk below `copies` members. Without the extra partitions, one
+ * member of a two-member cluster could acknowledge a write alone.
  */
 export function primarySpans(owners: Int16Array, n: number, copies: number): Uint8Array {
   return Uint8Array.from(owners, (_, position) => {
@@ -94,7 +95,7 @@ export interface QuorumParameters {
    */
   readonly needed: number;
   /**
-   * Whether the client set `needed`. If not, a strict request is capped at the key's number of distinct
+   * Whether the client set `needed`. If not, a strict request caps `needed` at the key's number of distinct
    * primaries.
    */
   readonly isNeededNamed: boolean;
@@ -110,8 +111,8 @@ export type QuorumOutcome =
   | RequestFailure;
 
 /**
- * `finished` means that enough vnodes replied, `timeout` that too few did in time, and `insufficient` that
- * too many failed. A write that did not finish may still take effect.
+ * `finished` means that enough vnodes replied, `timeout` that too few replied in time, and `insufficient`
+ * that too many failed. A write that did not finish may still take effect.
  */
 export type QuorumReason = 'finished' | 'timeout' | 'insufficient';
 

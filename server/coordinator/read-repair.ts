@@ -1,11 +1,12 @@
 /**
- * Read repair updates stale replicas in the background. A request that sees replicas differ only queues the
- * key. After a short delay for in-flight writes to land, a repair reads the key from its whole preference
- * list and sends the newest record to the primaries that lack it or have a corrupt copy. If the replicas
- * agree by then, which is common for hot keys, nothing is written.
+ * Read repair updates stale replicas in the background. When a request finds that replicas differ, it only
+ * queues the key. After a short delay that lets in-flight writes arrive, a repair reads the key from the
+ * whole preference list. The repair then sends the newest record to the primaries that lack it or have a
+ * corrupt copy. If the replicas agree by then, which is common for hot keys, nothing is written.
  *
- * Fallbacks are read, because they may have what no primary has. They are not written, because nobody reads
- * them once the primaries are up. If the queue is full, the key is dropped until it is read again.
+ * A repair reads fallbacks, because a fallback may have a record that no primary has. It does not write to
+ * fallbacks, because no request reads them once the primaries are up. If the queue is full, the key is not
+ * queued, and a later read can queue it again.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -204,15 +205,15 @@ class KeyRepair implements OpenRequest {
 
   tick(): void {}
 
-  /** If some replicas did not reply, the others are still repaired. */
+  /** Repairs the replicas that replied, even though some replicas did not. */
   deadline(): void {
     if (!this.#isWriting) this.#write();
     if (!this.#isEnded) this.#end();
   }
 
   /**
-   * Copies the newest record. Returns false if that exceeds the memory limit or its version is too far in the
-   * future.
+   * Copies the newest record. Returns false if the copy would exceed the memory limit, or if the record's
+   * version is too far in the future.
    */
   #keep(record: RecordView): boolean {
     const { held, clock } = this.#options;
@@ -234,8 +235,8 @@ class KeyRepair implements OpenRequest {
     this.#isWriting = true;
     const newest = this.#newest;
     if (newest === undefined) return;
-    // A corrupt record may have been the newest. Replace it only once all other primaries have replied, using
-    // the newest of theirs.
+    // A corrupt record may have been the newest version. Overwrite it only once all other primaries have
+    // replied, so that the newest surviving record replaces it.
     const intact = this.#replicas.filter(
       ({ state, isPrimary }) => isPrimary && (state === 'current' || state === 'behind'),
     );

@@ -1,11 +1,12 @@
 /**
- * One round of a request: a message to all vnodes that vote on a key, and their replies. Each group needs its
- * own quorum. There is normally one group, the key's primaries, but during a ring change there are two, the
- * old and the new primaries.
+ * One round of a request: a message to all vnodes that vote on a key, and their replies. The vnodes form
+ * groups, and each group must reach a quorum separately. There is normally one group, the key's primaries.
+ * During a ring change there are two groups, the old and the new primaries.
  *
- * Invariant: a vnode counts once, however often it replies. A member that is a primary twice, as happens
- * where the ring wraps, has one vote, which counts once all its vnodes have replied. A vote therefore covers
- * every replica that it stands for, even if one of them moves to another member.
+ * Invariant: a vnode counts once, however often it replies. A member can own two of a key's primaries where
+ * the ring wraps around. Such a member has one vote, which counts once all of the member's vnodes have
+ * replied. A vote therefore remains true for each of those replicas, even if one of them moves to another
+ * member.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -54,8 +55,8 @@ export class ReplicaRound {
   }
 
   /**
-   * Sends or resends the message to those of `vnodes` that are reachable. Local vnodes go last, because they
-   * may reply within `send`, and all others must be pending by then.
+   * Sends or resends the message to the reachable vnodes in `vnodes`. Local vnodes go last, because they may
+   * reply synchronously, and the remote vnodes must be pending by then.
    */
   send(
     vnodes: readonly ReplicaVnode[],
@@ -70,8 +71,8 @@ export class ReplicaRound {
   }
 
   /**
-   * Returns the vnode that sent a reply, or undefined if it is unknown or has already replied. A reply still
-   * counts if the vnode was marked as failed.
+   * Returns the vnode that sent a reply, or undefined if the vnode is unknown or has already replied. A reply
+   * still counts if the vnode was marked as failed.
    */
   awaited(member: number, partition: number): ReplicaVnode | undefined {
     for (const [vnode, state] of this.#states)
@@ -109,8 +110,8 @@ export class ReplicaRound {
   }
 
   /**
-   * Whether the quorum depends on a fallback's vote while a primary has yet to reply. An empty or stale
-   * fallback says nothing about what the primary has. This is never true if no primary is reachable.
+   * Whether the quorum depends on a fallback's vote while a primary has yet to reply. This matters because
+   * the fallback may lack the primary's newest record. Always false if no primary is reachable.
    */
   get restsOnFallbacks(): boolean {
     if (!this.in('pending').some(({ isPrimary }) => isPrimary)) return false;
@@ -122,7 +123,8 @@ export class ReplicaRound {
   }
 
   /**
-   * Whether a primary has failed and none has replied, so that it may have a record that the fallbacks lack.
+   * Whether a primary has failed and no primary has replied. The failed primary may have a record that the
+   * fallbacks lack.
    */
   get isPrimaryUnread(): boolean {
     return !this.hasPrimary && this.in('failed').some(({ isPrimary }) => isPrimary);
@@ -184,7 +186,7 @@ function vnodeOf(known: ReplicaVnode[], vnode: ReplicaVnode): ReplicaVnode {
   return vnode;
 }
 
-/** More than half, so that any two majorities of the same members overlap. */
+/** Returns the smallest count above half, so that any two majorities of the same members overlap. */
 export function majority(members: number): number {
   return Math.floor(members / 2) + 1;
 }
@@ -196,12 +198,18 @@ export interface ReplicaMessages {
   sendPut(member: number, ref: RequestRef, partition: number, key: ByteRange, record: RecordView): void;
   /** `flags` is 0, or `flagVersionOnly`. */
   sendGet(member: number, ref: RequestRef, partition: number, key: ByteRange, flags: number): void;
-  /** Like `sendPut`, but the member rejects it if its view of the key's primaries differs from `view`. */
+  /**
+   * Like `sendPut`, but the member rejects the write if its hash of the key's primaries differs from
+   * `vote.view`.
+   */
   sendVotePut(vote: Vote, key: ByteRange, record: RecordView): void;
   sendVoteGet(vote: Vote, key: ByteRange, flags: number): void;
 }
 
-/** Identifies a vote's vnode and request, with the request's view of the key's primaries (see `viewOf`). */
+/**
+ * Identifies the vnode and the request that a vote belongs to. `view` is the requester's hash of the key's
+ * primaries (see `viewOf`).
+ */
 export interface Vote {
   readonly member: number;
   readonly partition: number;

@@ -9,11 +9,11 @@ export type FailureCode = 'busy' | 'unavailable' | 'storage-full' | 'uncertain';
 export interface RequestFailure {
   readonly kind: 'failed';
   readonly code: FailureCode;
-  /** The reply without its first word, which is derived from the code. */
+  /** The error reply without its first word. That word is derived from `code`. */
   readonly message: string;
 }
 
-/** Creates a definite failure. `cause` starts the message. */
+/** Creates the failure of a request that definitely had no effect. `cause` starts the message. */
 export function notDone(
   code: Exclude<FailureCode, 'uncertain'>,
   cause: string,
@@ -60,15 +60,18 @@ export function tooFewReachable(reachable: number, needed: number, voters: strin
   return notDone('unavailable', cause, 'Retry when more members are up.');
 }
 
-/** The write needs a version above one that is too far in the future for this node's clock to accept. */
+/**
+ * Creates the failure of a write to a key whose current version is too far ahead of this node's clock. The
+ * clock cannot issue a newer version.
+ */
 export function clockBehind(): RequestFailure {
   const cause = "the key's version is ahead of this node's clock by more than the maximum clock skew";
   return notDone('unavailable', cause, "Check the members' clocks.");
 }
 
 /**
- * Describes a missed quorum. `withinMs` is set for a timeout, and omitted if too many members failed before
- * the deadline.
+ * Describes a quorum that was not reached. `withinMs` is set for a timeout, and omitted if too many members
+ * failed before the deadline.
  */
 export function tooFewReplies(replied: number, needed: number, voters: string, withinMs?: number): string {
   const end = withinMs === undefined ? ', and too many others failed' : ` within ${withinMs} ms`;

@@ -1,6 +1,6 @@
 /**
- * Delivers the outcomes of plain requests to clients. `RequestReplies` reuses one outcome object, so replying
- * allocates nothing.
+ * Delivers the outcomes of plain requests (gets, puts and deletes without options) to clients.
+ * `RequestReplies` reuses one outcome object, so replying allocates nothing.
  */
 import { emptyRecordView, isAlive, type RecordView } from '../storage/index.js';
 import type { FailureCode, RequestFailure } from './request-failure.js';
@@ -8,10 +8,12 @@ import type { FailureCode, RequestFailure } from './request-failure.js';
 /** `ended` means that the key has a record but no value, because it was deleted or has expired. */
 export type OutcomeKind = 'found' | 'ended' | 'missing' | 'stored' | 'failed';
 
-/** An outcome is only valid until the receiver returns. */
+/** The object is reused, so an outcome is only valid until `ReplyReceiver.finish` returns. */
 export class RequestOutcome {
   kind: OutcomeKind = 'missing';
-  /** For `found` and `ended`, the newest record seen. For `stored`, its version is that of the write. */
+  /**
+   * For `found` and `ended`, the newest record seen. For `stored`, a record with the version of the write.
+   */
   record: RecordView = emptyRecordView();
   /** For reads, the wall clock time used to decide whether the record has expired. */
   nowMs = 0;
@@ -26,22 +28,30 @@ export class RequestOutcome {
   message = '';
 }
 
-/** Identifies who made a request. `Client` is the receiver's own client type. */
+/** Identifies who made a request. `Client` is the type that the `ReplyReceiver` uses for its clients. */
 export interface RequestOrigin<Client> {
   client: Client;
-  /** The request's position among the client's replies, or `immediateTicket`. */
+  /**
+   * The position reserved for this reply in the client's reply order, or `immediateTicket` if there is none.
+   */
   ticket: number;
   /** The reply format. The coordinator passes it back with the outcome without interpreting it. */
   form: number;
 }
 
-/** The ticket of a request that has no reserved reply position yet. */
+/** The value of `ticket` for a request that has no position reserved in the client's reply order yet. */
 export const immediateTicket = -1;
 
 export interface ReplyReceiver<Client> {
-  /** Called when a request has to wait for other members. Returns the ticket for its outcome. */
+  /**
+   * Called when a request has to wait for other members. Reserves a position in the client's reply order, and
+   * returns it as the new `ticket`.
+   */
   defer(client: Client, ticket: number): number;
-  /** Called exactly once per request, with its original or deferred ticket. */
+  /**
+   * Called exactly once per request. `ticket` is the request's original value, or the one that `defer`
+   * returned.
+   */
   finish(client: Client, ticket: number, form: number, outcome: RequestOutcome): void;
 }
 

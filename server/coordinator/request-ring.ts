@@ -2,8 +2,8 @@
  * The ring in the form that requests use: owners as this node's member numbers, their preference lists, and
  * the quorum capped at the number of members.
  *
- * Invariant: it is immutable. When the ring changes, the node replaces it in one assignment, so a request
- * sees one ring from start to finish.
+ * Invariant: a `RequestRing` is immutable. When the ring changes, the node replaces the object in one
+ * assignment, so a request sees one ring from start to finish.
  */
 import type { ByteRange } from '../byte-range.js';
 import { KeyPlacement, type PreferenceList, PreferenceLists, partitionId } from '../ring/index.js';
@@ -18,7 +18,7 @@ interface Primaries {
 }
 
 export interface RequestRing extends Primaries {
-  /** Increases with each decision, so the newer of two rings in a cluster has the higher epoch. */
+  /** Increases with each change that the claimant makes, so the newer of two rings has the higher epoch. */
   readonly epoch: number;
   readonly ringSize: number;
   /** The primaries after all pending handoffs complete, or undefined if there are none. */
@@ -41,7 +41,7 @@ export interface RingHolder {
 export function requestRing(options: {
   epoch: number;
   owners: Int16Array;
-  /** The future owner of each position. It has a different length during a resize. */
+  /** The future owner of each position. During a resize, this array and `owners` differ in length. */
   nextOwners: Int16Array;
   /** Maps a member number to a 32-bit ID that is the same on every node. */
   idOf: (member: number) => number;
@@ -93,8 +93,8 @@ function mixed(hash: number, word: number): number {
 }
 
 /**
- * Hashes a key's current and next primaries. Nodes that compute the same hash agree on the voters. Atomic
- * requests carry it, and a member that computes a different one rejects them.
+ * Hashes a key's current and next primaries. Nodes that compute the same hash agree on which vnodes vote.
+ * Atomic requests carry the hash, and a member that computes a different hash rejects the request.
  */
 export function viewOf({ placement, views, next }: RequestRing, { bytes, start, end }: ByteRange): number {
   const view = views[placement.position(bytes, start, end)]!;

@@ -1,9 +1,10 @@
 /**
- * The plain requests that wait for other members, stored as a struct of arrays. A request is just a slot
- * index, so it allocates nothing.
+ * The plain requests (gets, puts and deletes without options) that wait for other members, stored as a struct
+ * of arrays. A request is just a slot index, so it allocates nothing.
  *
- * Invariant: a reply only matches its own request. Each use of a slot has a new generation, and generations
- * start at random values, so replies to an earlier incarnation of the node match nothing either.
+ * Invariant: a reply only matches the request that it answers. Each use of a slot has a new generation
+ * number. Generations start at random values, so replies to requests from before a restart match nothing
+ * either.
  */
 import assert from 'node:assert/strict';
 import type { RequestRef } from '../protocol/index.js';
@@ -13,7 +14,7 @@ import { replicasMax } from './quorum.js';
 export const entryPending = 0;
 export const entryOk = 1;
 export const entryFailed = 2;
-/** The vnode failed, and a write definitely changed nothing there. */
+/** The vnode failed, and the write definitely did not change it. */
 export const entryRefused = 3;
 /** A fallback has replied to a get while a primary is still pending; see `countWaiting`. */
 const entryWaiting = 4;
@@ -45,7 +46,7 @@ export class RequestTable<Client> {
   readonly entryPartition: Int16Array;
   readonly entryState: Uint8Array;
   readonly entryIsPrimary: Uint8Array;
-  /** Saved for retries: the request's n, and where its key and value are in RequestBytes. */
+  /** Saved for retries: the request's n, and the location of its key and value in `RequestBytes`. */
   readonly copies: Uint8Array;
   readonly keptAt: Float64Array;
   readonly keyBytes: Uint32Array;
@@ -59,7 +60,8 @@ export class RequestTable<Client> {
   /** 1 if the replicas that replied to a get differ. */
   readonly replicasDiffer: Uint8Array;
   /**
-   * The newest reply so far and its sender. For a write, these hold its version, tombstone flag and expiry.
+   * The newest reply so far and the vnode that sent it. For a write, these fields hold the write's version,
+   * tombstone flag and expiry.
    */
   readonly best: Uint8Array;
   readonly bestMember: Int16Array;
@@ -161,7 +163,7 @@ export class RequestTable<Client> {
     );
   }
 
-  /** Adds a pending vnode and returns its entry. The list must not be full. */
+  /** Adds a pending vnode and returns its entry index. The slot's preference list must not be full. */
   addEntry(slot: number, member: number, partition: number, isPrimary: number): number {
     const entry = slot * replicasMax + this.entries[slot]!++;
     this.setEntry(entry, member, partition, isPrimary);
@@ -190,7 +192,7 @@ export class RequestTable<Client> {
     for (let i = 0; i < versionBytes; i++) target[at + i] = version[offset + i]!;
   }
 
-  /** Returns a vnode's pending entry, or -1 if it never got the request or has already replied. */
+  /** Returns a vnode's pending entry, or -1 if the vnode was not sent the request or has already replied. */
   pendingEntry(slot: number, member: number, partition: number): number {
     const first = slot * replicasMax;
     const end = first + this.entries[slot]!;
@@ -214,7 +216,7 @@ export class RequestTable<Client> {
     return true;
   }
 
-  /** The distinct members that rejected the write or were lost, optionally counting only primaries. */
+  /** The distinct members that rejected the write or went down, optionally counting only primaries. */
   failedMembers(slot: number, onlyPrimaries = false): number[] {
     const members = new Set<number>();
     const first = slot * replicasMax;
@@ -226,7 +228,7 @@ export class RequestTable<Client> {
     return [...members];
   }
 
-  /** Marks an entry as successful. It only counts if no other entry of the same member has. */
+  /** Marks an entry as successful. Only a member's first successful entry counts towards the quorum. */
   markOk(slot: number, entry: number): void {
     const member = this.entryMember[entry]!;
     if (!this.#hasEntry(slot, member, entryOk)) this.replied[slot]!++;
@@ -235,7 +237,7 @@ export class RequestTable<Client> {
 
   /**
    * Records an entry's reply to a get. A fallback's reply is deferred while a primary may still reply,
-   * because an empty or stale fallback says nothing about what the primary has.
+   * because the fallback may lack the primary's newest record.
    */
   markRead(slot: number, entry: number): void {
     if (this.entryIsPrimary[entry] === 1 || this.isHedged[slot] === 1 || !this.awaitsPrimary(slot)) {
@@ -263,8 +265,8 @@ export class RequestTable<Client> {
   }
 
   /**
-   * Whether a primary could not read the key and none has succeeded, so that it may have a record that the
-   * fallbacks lack.
+   * Whether a primary could not read the key and no primary has succeeded. The failed primary may have a
+   * record that the fallbacks lack.
    */
   isPrimaryUnread(slot: number): boolean {
     let isUnread = false;
@@ -289,7 +291,7 @@ export class RequestTable<Client> {
     return changed;
   }
 
-  /** Saves the record as the newest so far, except for its version. */
+  /** Saves the record as the newest so far. `setVersion` saves the version separately. */
   keepBest(slot: number, record: RecordView): void {
     const { value, valueStart, valueEnd } = record;
     this.bestTombstone[slot] = record.tombstone ? 1 : 0;

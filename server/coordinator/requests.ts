@@ -1,7 +1,7 @@
 /**
  * Wires together all the kinds of request that a node coordinates, and routes each vnode reply to the request
- * that waits for it. Plain requests use the slots of RequestTable, and all others use the higher slots of
- * OpenRequests.
+ * that waits for it. Plain requests (gets, puts and deletes without options) use the slots of `RequestTable`.
+ * All other requests use the higher slot numbers of `OpenRequests`.
  */
 import type { ByteRange } from '../byte-range.js';
 import { flagDiskFull, flagExisted, flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
@@ -37,8 +37,8 @@ export interface RequestLimits {
   /** The longest timeout that a request may specify. */
   readonly quorumTimeoutMsMax: number;
   /**
-   * Limit on the values held by those requests and by read repairs. A vnode's reply that exceeds it counts as
-   * an error.
+   * Limit on the total size of the values held by read repairs and by the requests that `quorumRequestsMax`
+   * covers. A vnode's reply that would exceed the limit counts as an error.
    */
   readonly quorumValueBytesMax: number;
   /**
@@ -47,14 +47,14 @@ export interface RequestLimits {
    */
   readonly hedgeMs: number;
   /**
-   * Size of the buffer that keeps recent keys and values for retries on fallbacks. A larger one covers busier
-   * periods. A request larger than an eighth of it is not kept, so such a write ends as UNCERTAIN if a member
-   * that it needs goes down.
+   * Size of the buffer that keeps recent keys and values for retries on fallbacks. A larger buffer allows
+   * retries under heavier load. A request larger than an eighth of the buffer is not kept, so a write of that
+   * size ends as UNCERTAIN if a member needed for its quorum goes down.
    */
   readonly keptBytesMax: number;
   /**
-   * Maximum number of gets that linger after replying to detect diverged replicas. Plain gets are also
-   * limited to an eighth of `requestsMax`.
+   * Maximum number of finished gets that keep waiting for late replies, to detect diverged replicas. Plain
+   * gets are also limited to an eighth of `requestsMax`.
    */
   readonly lingeringMax: number;
   /** How long a completed get keeps waiting for late replies. */
@@ -218,7 +218,7 @@ export class Requests<Client> {
     else this.#pending.onPutAck(member, ref, partition, isOk, existed, (flags & flagUncertain) !== 0);
   }
 
-  /** Handles a vnode's reply to a get. `record` is undefined if it could not read the key. */
+  /** Handles a vnode's reply to a get. `record` is undefined if the vnode could not read the key. */
   onGetReply(
     member: number,
     ref: RequestRef,
@@ -267,8 +267,8 @@ export class Requests<Client> {
 }
 
 /**
- * Every replica that replies to an atomic request is a distinct primary, so the highest requirement implies
- * the others.
+ * Every replica that replies to an atomic request is a primary on a distinct member. Meeting the largest of
+ * `needed`, `primaries` and `nodes` therefore meets all three.
  */
 function atomicOptions({
   needed,

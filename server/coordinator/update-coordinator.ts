@@ -1,12 +1,13 @@
 /**
  * Runs conditional updates for the keys that this node coordinates. Updates of one key run in arrival order,
- * and those of different keys run concurrently. Each reads the newest record from r members, applies the
- * update, and writes the result with a higher version to w members. A fallback only counts towards r once no
- * primary is left to reply, or after `hedgeMs` if one primary has replied.
+ * and updates of different keys run concurrently. Each update reads the newest record from r members,
+ * computes the new record, and writes it with a higher version to w members. A fallback only counts towards r
+ * once no primary is left to reply, or after `hedgeMs` if one primary has replied.
  *
- * A plain put through another node may land between the read and the write. Their versions then decide, as
- * for any two puts. A fallback can stand in for a member whose disk is full, but not for one that goes down
- * during the update. A failure before the write starts is definite.
+ * A plain put through another node may arrive between the read and the write. The write with the higher
+ * version then wins, as with any two puts. A fallback can stand in for a member whose disk is full, but not
+ * for a member that goes down during the update. An update that fails before its write starts definitely had
+ * no effect.
  */
 import type { ByteRange } from '../byte-range.js';
 import type { RequestRef } from '../protocol/index.js';
@@ -91,7 +92,10 @@ export class UpdateCoordinator {
     return this.#list.count === 0 ? undefined : this.#list.members[0];
   }
 
-  /** Runs an update after all earlier ones for its key. Calls `done` exactly once, possibly synchronously. */
+  /**
+   * Runs an update after all earlier updates of the same key. Calls `done` exactly once, possibly
+   * synchronously.
+   */
   run(key: ByteRange, update: ConditionalUpdate, done: (outcome: UpdateOutcome) => void): void {
     const { held, updatesMax, nowMs, timeoutMs } = this.#options;
     const { value } = update;
@@ -135,7 +139,10 @@ export class UpdateCoordinator {
     this.#advance(name, queue);
   }
 
-  /** Uses a loop instead of recursion, because many updates in a row may complete synchronously. */
+  /**
+   * Starts the key's queued updates in turn. Uses a loop, because many updates in a row may complete
+   * synchronously and recursion could overflow the stack.
+   */
   #advance(name: string, queue: KeyQueue): void {
     if (queue.isAdvancing) return;
     queue.isAdvancing = true;
@@ -168,8 +175,9 @@ export class UpdateCoordinator {
   }
 
   /**
-   * Replaces the `full` members among the writers with just enough fallbacks, so that every remaining writer is needed.
-   * Returns undefined if that is impossible or unsafe (see full-disks.ts).
+   * Replaces the writers whose disks are full (`full`) with fallbacks. The resulting group has exactly
+   * `needed` members, so all of them must acknowledge. Returns undefined if there are too few fallbacks or
+   * reads could miss the write (see full-disks.ts).
    */
   #writersWithout(
     key: ByteRange,
@@ -220,7 +228,7 @@ class RunningUpdate implements OpenRequest {
   /** Set when the write phase starts. */
   #writes: ReplicaRound | undefined;
   #newest: RecordView | undefined;
-  /** The size of the values that this update holds: the newest record, and the one computed from it. */
+  /** The size of the values that this update holds: the newest record read, and the record to write. */
   #heldBytes = 0;
   #record: RecordView | undefined;
   #returned: Buffer | undefined;
@@ -341,7 +349,10 @@ class RunningUpdate implements OpenRequest {
     this.#beginWrite(this.#start.writers);
   }
 
-  /** Repeats the write once, under the same version, if only full disks keep it from its quorum. */
+  /**
+   * Retries the write on fallbacks if only full disks prevented a quorum. The write is retried at most once,
+   * with the same version.
+   */
   #reroute(): boolean {
     if (this.#writes === undefined || this.#isRerouted) return false;
     const failed = failedMembers(this.#writes);

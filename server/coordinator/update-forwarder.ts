@@ -1,9 +1,9 @@
 /**
- * Forwards conditional updates to the member that coordinates their key, and runs those that other members
- * forward here. The update and its outcome are one message each.
+ * Forwards conditional updates to the member that coordinates their key, and runs the updates that other
+ * members forward to this node. The update and its outcome are one message each.
  *
- * Invariant: an update is forwarded at most once. The receiver runs it regardless of its own view of the
- * ring. If the coordinator goes down or times out, the update may have been applied.
+ * Invariant: an update is forwarded at most once. The receiver runs the update even if its ring names a
+ * different coordinator. If the coordinator goes down or times out, the update may have been applied.
  */
 import type { ByteRange } from '../byte-range.js';
 import {
@@ -39,7 +39,7 @@ export interface UpdateForwarderOptions {
 
 interface ForwardedUpdate {
   readonly member: number;
-  /** Whether the update has a `change`, which older members do not support. */
+  /** Whether the update has a `change`, which members running older rkv versions do not support. */
   readonly isChange: boolean;
   readonly deadlineMs: number;
   readonly done: (outcome: UpdateOutcome) => void;
@@ -49,7 +49,7 @@ export class UpdateForwarder {
   readonly #options: UpdateForwarderOptions;
   /** Keyed by slot, in deadline order. */
   readonly #waiting = new Map<number, ForwardedUpdate>();
-  /** Random, so that replies to an earlier incarnation of this node match nothing. */
+  /** Random, so that replies to updates forwarded before this node restarted match nothing. */
   readonly #generation: number;
   #nextSlot = 0;
 

@@ -1,7 +1,7 @@
 /**
- * The read-modify-write operations, such as INCR, APPEND, GETDEL and EXPIRE. Each kind is a pure function in
- * `valueChanges`. It runs on the member that coordinates the key, with an operand sent there as bytes. The
- * function that encodes each operand is next to it.
+ * The read-modify-write operations, such as INCR, APPEND, GETDEL and EXPIRE. Each kind of operation is a pure
+ * function in `valueChanges`. The function runs on the member that coordinates the key, and receives its
+ * operand as bytes. Each operand's encoder is defined next to the function that reads the operand.
  *
  * Results and error messages match Redis.
  */
@@ -10,7 +10,7 @@ import { neverExpires, type RecordView, recordOf } from '../storage/index.js';
 import { runCall, type VnodeCommands } from '../vnode/index.js';
 import { addFloats, readFloat } from './long-double.js';
 
-/** The wire number of each kind. A member rejects an update with a number that it does not know. */
+/** The number that identifies each kind in messages. A member rejects an update with an unknown number. */
 export const changeKind = {
   delete: 1,
   increment: 2,
@@ -57,7 +57,7 @@ const valueChanges: ReadonlyMap<number, ChangeFunction> = new Map<number, Change
   [changeKind.call, called],
 ]);
 
-/** Whether this version supports a kind of change sent by another member. */
+/** Whether this version of rkv supports a kind of change sent by another member. */
 export function isKnownChange(kind: number): boolean {
   return valueChanges.has(kind);
 }
@@ -124,7 +124,9 @@ function appended(operand: ByteRange, old: RecordView | undefined): ChangedValue
   return { record: recordOf(rangeOf(value), old?.expiresMs), result: lengthOf(value) };
 }
 
-/** Redis's maximum string size. The sending member has already checked its own, lower limit. */
+/**
+ * Redis's maximum string size. The sending member has already checked its configured limit, which is lower.
+ */
 const stringBytesMax = 512 * 1024 * 1024;
 
 /** Encodes the operand of `overwrite`: the offset, then the bytes. */

@@ -1,12 +1,12 @@
 /**
- * Reads all of the cluster's keys, or those after a cursor, in the order of their points on the ring. Each
- * range (a partition, or the rest of one) is requested from every reachable member, so keys are found
+ * Reads all of the cluster's keys, or the keys after a cursor, ordered by point (a key's hash on the ring).
+ * Each range (a partition, or the rest of one) is requested from every reachable member, so keys are found
  * wherever they are: on primaries, on fallbacks, or at either end of a transfer. Replies are merged by
  * version.
  *
- * Invariant: a read is either complete or fails. It waits for all members, so one that restarted empty cannot
- * hide keys. A range also needs replies from n - w + 1 primaries, so that at least one has every acknowledged
- * write.
+ * Invariant: a read either is complete or fails. A read waits for all members, so a member that restarted
+ * without its data cannot cause keys to be missed. A range also needs replies from n - w + 1 primaries, so
+ * that each acknowledged write is on at least one of them.
  *
  * A cursor is a point on the ring, so it stays valid on every node across membership and ring changes. A key
  * that exists throughout the read is returned exactly once.
@@ -46,11 +46,12 @@ export interface CoverageReadsOptions {
 /** Receives the keys of a read. Its methods are called one at a time, and none after `ended` or `failed`. */
 export interface CoverageConsumer {
   /**
-   * Receives the live keys up to a point, without duplicates and in point order. Return `more` to continue,
-   * `stop` to end the read, or `wait` to pause until the function returned by `begin` is called.
+   * Receives the live keys up to the ring point `covered`, without duplicates and in point order. Return
+   * `more` to continue, `stop` to end the read, or `wait` to pause until the function returned by `begin` is
+   * called.
    */
   page(keys: readonly PageEntry[], covered: number, visited: number): 'more' | 'stop' | 'wait';
-  /** Receives the number of live keys in a range. It is called instead of `page` where the members agree. */
+  /** Receives the number of live keys in a range. Called instead of `page` when the members' counts agree. */
   counted?(live: number): void;
   /** Called when the read is complete. */
   ended(): void;
@@ -64,7 +65,7 @@ interface CoverageQuery {
   /** Maximum number of keys to read per page. */
   readonly visitedMax: number;
   readonly counts: boolean;
-  /** How many ranges to read concurrently at first. The number grows if they turn out to be small. */
+  /** How many ranges to read concurrently at first. The number grows if the ranges hold few keys. */
   readonly rangesFirst: number;
 }
 
@@ -72,7 +73,7 @@ interface CoverageQuery {
 interface Read {
   readonly query: CoverageQuery;
   readonly consumer: CoverageConsumer;
-  /** In point order, so the first is the next to be delivered. */
+  /** In point order, so the first range is the next to be delivered. */
   readonly ranges: RangeRead[];
   /** The start of the next range. */
   front: number;
@@ -145,15 +146,15 @@ export class CoverageReads {
   }
 
   /**
-   * Called when a member has replied or failed, which may release the next batch of members or complete the
-   * range.
+   * Called when a member has replied or failed. The next batch of members may now be due, or the range may be
+   * complete.
    */
   #onProgress(read: Read, range: RangeRead): void {
     this.#requestBatch(range);
     if (range.isDone) this.#advance(read);
   }
 
-  /** Delivers keys and requests ranges until it has to wait. */
+  /** Delivers keys and requests more ranges until the read ends or has to wait. */
   #advance(read: Read): void {
     if (read.isAdvancing) return;
     read.isAdvancing = true;
@@ -163,7 +164,7 @@ export class CoverageReads {
 
   /** Takes one step. Returns false if there is nothing to do right now. */
   #step(read: Read): boolean {
-    // Request several ranges at once, because they can share frames.
+    // Request several ranges at once, because the requests can then share network frames.
     if (read.ranges.length <= read.rangesMax / 2 && read.front < pointMax) {
       while (read.ranges.length < read.rangesMax && read.front < pointMax)
         this.#request(read, read.ranges.length, read.front, read.query.counts);
@@ -179,8 +180,8 @@ export class CoverageReads {
     this.#drop(read, first);
     const failure = first.failure;
     if (first.epoch !== this.#options.epoch()) {
-      // Start these ranges again. Keys may have moved to a member that had already replied, and the ranges
-      // may have changed.
+      // The ring has changed, so restart all outstanding ranges. Keys may have moved to a member that had
+      // already replied, and the range boundaries may have changed.
       for (const range of [...read.ranges]) this.#drop(read, range);
       read.front = first.request.from;
     } else if (failure !== undefined) {
@@ -202,7 +203,10 @@ export class CoverageReads {
     read.consumer.counted?.(live);
   }
 
-  /** Each range costs a round trip, so read more at once when they are small. */
+  /**
+   * Doubles the number of concurrent ranges. Each range costs a round trip, which dominates when ranges hold
+   * few keys.
+   */
   #widen(read: Read): void {
     read.rangesMax = Math.min(read.rangesMax * 2, this.#options.limits.rangesMax);
   }
@@ -290,8 +294,9 @@ export class RangeRead {
   }
 
   /**
-   * Returns the reachable members to ask next. Non-primaries are asked first, and primaries once those have
-   * replied. Keys move from the former to the latter, so this order cannot miss a key in transit.
+   * Returns the reachable members to ask next. Non-primaries are asked first, and primaries after the
+   * non-primaries have replied. Handoff moves keys from non-primaries to primaries, so this order cannot miss
+   * a key in transit.
    */
   nextBatch(membersUp: readonly number[], deadlineMs: number): number[] {
     if (this.#waiting.size > 0) return [];
@@ -341,7 +346,10 @@ export class RangeRead {
     return true;
   }
 
-  /** Once the range is done, the error if too few members replied. */
+  /**
+   * The error reply if the range failed, for example because too few members replied. Read it once `isDone`
+   * is true.
+   */
   get failure(): string | undefined {
     const { needed } = this.#primaries;
     if (this.#reason === 'pattern') return 'ERR the pattern is too expensive to match; use fewer wildcards';
@@ -352,7 +360,10 @@ export class RangeRead {
       : `UNAVAILABLE ${cause}, so keys would be missing. Retry when more members are up.`;
   }
 
-  /** Once the range is done, the number of live keys if all non-empty members agree, otherwise undefined. */
+  /**
+   * The number of live keys if all members that have records agree, otherwise undefined. Read it once
+   * `isDone` is true.
+   */
   get agreedCount(): number | undefined {
     const holding = this.#counts.filter(({ records }) => records > 0);
     const [first = { live: 0, digest: 0 }] = holding;

@@ -1,8 +1,9 @@
 /**
  * Redis-compatible glob patterns for KEYS and SCAN: `*` matches any bytes, `?` one byte, `[a-c]` and `[^a-c]`
  * a class, and a backslash escapes the next byte. A pattern is compiled once. Matching never recurses and
- * only backtracks to the last star, so it costs at most the product of the two lengths, and a step limit
- * bounds that. This avoids the blow-up on patterns like `*a*a*a*a*b` that Redis had (CVE-2022-36021).
+ * only backtracks to the last star, so the cost is at most the pattern length times the key length. A step
+ * limit caps the cost further. This avoids the exponential matching time that Redis had on patterns like
+ * `*a*a*a*a*b` (CVE-2022-36021).
  */
 
 /** Results of `matches`. */
@@ -21,7 +22,7 @@ export class GlobPattern {
   readonly #tokens: Int32Array;
   readonly #classes: Uint8Array[] = [];
   readonly #stepsMax: number;
-  /** Total steps over all keys. The caller ends a page when there are too many. */
+  /** Total matching steps over all keys. The caller ends a page early when it has taken too many steps. */
   steps = 0;
 
   /** `stepsMax` limits the work per key. */

@@ -1,10 +1,12 @@
 /**
- * A window onto one vnode's keys, sorted by ring point. Each engine has its own scan order, but cluster-wide
- * pages need an order that all members share. A window holds a limited number of keys and stays open while it
- * is being read, so one scan of the vnode serves many pages.
+ * A window is a sorted copy of one vnode's keys within a range of ring points (key hashes). Each storage
+ * engine scans in a different order, but cluster-wide pages need an order that all members share. A window
+ * holds a limited number of keys and stays open while it is being read, so one scan of the vnode serves many
+ * pages.
  *
- * A window is told about new keys and rereads each record when a page needs it, so a page is never stale. Its
- * keys are packed into one buffer, because a million key objects would cause long garbage collection pauses.
+ * Newly written keys are added to the window, and each record is reread when a page needs it, so a page is
+ * never stale. The keys are packed into one buffer, because a million key objects would cause long garbage
+ * collection pauses.
  */
 import { emptyRecordView, type RecordView, type Storage, versionBytes } from '../storage/index.js';
 import { type GlobPattern, noMatch, tooCostly } from './glob-pattern.js';
@@ -37,14 +39,17 @@ export class KeyWindow {
   readonly #limits: WindowLimits;
   #keys = new KeyTable();
 
-  /** Covers `from` to `to`, or less if there are too many keys. Offer it every key, then call `settle`. */
+  /**
+   * The window covers `from` to `to`, or less if there are too many keys. Call `offer` with each of the
+   * vnode's keys, then call `settle`.
+   */
   constructor(from: number, to: number, limits: WindowLimits) {
     this.from = from;
     this.to = to;
     this.#limits = limits;
   }
 
-  /** Offers one of the vnode's keys. Duplicates are allowed before `settle`. */
+  /** Adds one of the vnode's keys if it is within the window's range. `settle` removes any duplicates. */
   offer(point: number, key: Buffer): void {
     if (point < this.from || point > this.to) return;
     this.#keys.insert(this.#keys.count, point, key, 0, key.length);

@@ -1,7 +1,8 @@
 /**
- * Pages of keys in ring point order, for one vnode, one member or the whole cluster. Merging pages keeps the
- * newest version of each key, so a tombstone hides older values. A merged page covers only the points that
- * all its inputs cover. This file also defines range requests, their replies and their limits.
+ * Pages of keys ordered by point (a key's hash on the ring), for one vnode, one member or the whole cluster.
+ * Merging pages keeps the newest version of each key, so a tombstone hides older values. A merged page covers
+ * only the points that all its inputs cover. This file also defines range requests, their replies and their
+ * limits.
  */
 import {
   compareVersions,
@@ -55,8 +56,8 @@ const tombstoneBit = 0x8000_0000;
 const endsBit = 0x4000_0000;
 
 /**
- * Encodes entries, big-endian. Each has its point (8), version (16), key length (4), optional expiry (8) and
- * key. The top bit of the key length marks a tombstone, and the next bit marks an expiry.
+ * Encodes entries, big-endian. Each entry has a point (8 bytes), version (16), key length (4), optional
+ * expiry (8) and key. The top bit of the key length marks a tombstone, and the next bit marks an expiry.
  */
 export function encodeEntries(entries: readonly PageEntry[]): Buffer {
   const bytes = Buffer.allocUnsafe(entries.reduce((sum, entry) => sum + entryBytes(entry), 0));
@@ -134,7 +135,8 @@ export interface RangeCount {
   /** The sum of the points of the live keys, modulo 2^52. */
   readonly digest: number;
   /**
-   * True if the member's own vnodes disagree or some keys expire, so that the keys must be merged instead.
+   * True if the member's vnodes disagree with each other or some keys have an expiry. The count is then
+   * unusable, and the keys must be merged instead.
    */
   readonly isMixed: boolean;
 }
@@ -145,8 +147,8 @@ export interface CoverageLimits {
   /** Records read before yielding to other events, which takes about a millisecond. */
   readonly sliceRecords: number;
   /**
-   * How many sorted windows a node keeps (at least the number of replicas), and the key count and size of
-   * each. Higher values use more memory but save vnode scans.
+   * How many windows of sorted keys (`KeyWindow`) a node keeps, and the maximum key count and size of each.
+   * Keep at least as many windows as replicas. Higher values use more memory but save vnode scans.
    */
   readonly windowsMax: number;
   readonly windowKeysMax: number;
