@@ -12,8 +12,8 @@ import type { VnodeCommands } from './vnode/index.js';
 /** The sending side of a byte stream. */
 export interface OutputPort {
   /**
-   * Sends bytes. Returns true if the caller may reuse the buffer immediately. Returns false if the port has
-   * taken ownership of it because the receiver is slow.
+   * Sends bytes. Returns true if the caller may reuse the buffer immediately. Returns false if the port keeps
+   * the buffer because the receiver is slow.
    */
   write(bytes: Buffer): boolean;
   /** Bytes that are still queued because the receiver is slow. */
@@ -43,13 +43,13 @@ export interface Environment {
   random(): number;
   readonly checksum: Checksum;
   readonly createStorage: StorageFactory;
-  /** The durable store shared by all partitions. Without it, all data is in memory. */
+  /** The durable store shared by all partitions. If undefined, all data is in memory. */
   readonly store?: NodeStore;
-  /** Persists the cluster state for the next start. Without it, the node starts as a new one every time. */
+  /** Persists the cluster state for the next start. If undefined, every start creates a new node. */
   saveCluster?(cluster: SavedCluster): void;
   /** Custom commands defined by the user. */
   readonly vnodeCommands?: VnodeCommands | undefined;
-  /** Users and their permissions. Without it, every client may do everything. */
+  /** Users and their permissions. If undefined, every client may do everything. */
   readonly access?: Access;
   /**
    * Connects to a member. The result arrives through the node's `linkOpened` or `linkClosed`, with the same
@@ -59,11 +59,11 @@ export interface Environment {
   /** Sends RKV.STATE to a server and calls `done` once, asynchronously. */
   fetchJoinOffer(place: JoinPlace, done: (offer: JoinOffer) => void): void;
   /**
-   * Proves to a joining node that this node knows the cluster secret, by signing the offer together with that
-   * node's hex challenge. Undefined if there is no secret.
+   * Proves to a joining node that this node knows the cluster secret, by signing the reply to RKV.STATE
+   * (`text`) together with the joining node's hex challenge. Undefined if there is no secret.
    */
   readonly proveOffer?: ((challenge: string, text: string) => string) | undefined;
-  /** Whether links use TLS. Nodes can only link if they agree on this. */
+  /** Whether links between members use TLS. Two nodes can only connect if they have the same setting. */
   readonly linksUseTls?: boolean;
   /** Counts connections rejected by the client limit, if there is one. */
   readonly rejectedClients?: () => number;
@@ -76,8 +76,8 @@ export interface Environment {
   /** Schedules one call to the node's `flush`, after the events that have already arrived. */
   requestFlush(): void;
   /**
-   * Returns the fraction of the CPU time it needed that this node recently got, from 0 to 1. Undefined if the
-   * node does not share a CPU.
+   * Returns the CPU time that this node recently got, as a fraction (0 to 1) of the time that it needed.
+   * Undefined if the node does not share a CPU.
    */
   cpuShare?(): number;
   /** Returns the process's resource usage since it started. Undefined in simulations. */
@@ -98,7 +98,8 @@ export interface ProcessUsage {
 export interface SavedCluster {
   readonly state: ClusterState;
   /**
-   * How many replicas its records have. This is below the cluster's n while more replicas are being created.
+   * How many replicas this node's records have. This is below the cluster's n while more replicas are being
+   * created.
    */
   readonly copies: number;
 }
@@ -113,7 +114,7 @@ export interface JoinPlace {
 export type JoinOffer =
   /** The server replied to RKV.STATE. */
   | { readonly kind: 'offered'; readonly text: string }
-  /** The server was reached but declined to make an offer. */
+  /** The server was reached but refused to send its cluster state. */
   | { readonly kind: 'refused'; readonly why: string }
   /** No server could be reached. */
   | { readonly kind: 'failed'; readonly why: string };
@@ -146,8 +147,8 @@ export interface Access {
   rightsNow(user: string, account: number): number | undefined;
   userNames(): readonly string[];
   /**
-   * Reloads the users and calls `done` once, asynchronously. On failure it passes an error message and keeps
-   * the old users. Undefined if there is no users file.
+   * Reloads the users and calls `done` once, asynchronously. On failure, `done` gets an error message and the
+   * old users stay in effect. Undefined if there is no users file.
    */
   readonly reload?: ((done: (problem: string | undefined) => void) => void) | undefined;
 }

@@ -1,7 +1,7 @@
 /**
  * Serves range requests, local and remote, from every vnode on this node that may hold matching keys:
- * primaries, fallbacks and partitions in transfer. It works in slices so that scanning a large vnode does not
- * block other clients. `work` runs one slice and schedules another if needed.
+ * primaries, fallbacks and partitions in transfer. The work is split into short slices, so that scanning a
+ * large vnode does not block other clients. `work` runs one slice and schedules another if needed.
  */
 import { KeyPlacement, pointMax, ringSizeMin } from '../ring/index.js';
 import { neverExpires, type RecordView, StorageError } from '../storage/index.js';
@@ -32,13 +32,16 @@ interface OpenWindow {
   usedMs: number;
 }
 
-/** A task yields how many records it has read since its last yield, and returns its reply. */
+/** A task yields the number of records read since the previous yield, and returns the reply. */
 type Task = Generator<number, RangeReply>;
 
 /** Used to compute keys' points, which do not depend on the ring size. */
 const keys = new KeyPlacement(ringSizeMin);
 
-/** A task's window may be evicted while it builds the next one. It then rebuilds, up to this many times. */
+/**
+ * A task that needs several `KeyWindow`s may find one evicted while it builds another. The task then builds
+ * the missing windows again, up to this many attempts.
+ */
 const buildsMax = 8;
 
 export class RangeServer {
@@ -108,8 +111,8 @@ export class RangeServer {
       for (const vnode of vnodesOf(request))
         if (this.#windowAt(vnode, request.from) === undefined && !vnode.storage.isEmpty())
           yield* this.#build(vnode, request.from);
-      // The vnodes may have changed before this point. From here, nothing else runs until the page is
-      // complete.
+      // The set of vnodes may have changed while the windows were being built, so look it up again. The code
+      // below does not yield, so nothing changes until the page is complete.
       const vnodes = vnodesOf(request).filter(({ storage }) => !storage.isEmpty());
       const windows = vnodes.map((vnode) => this.#windowAt(vnode, request.from));
       const pages: Page[] = [];
@@ -138,7 +141,9 @@ export class RangeServer {
     return open;
   }
 
-  /** Scans a vnode for the keys from a point onwards, including those added during the scan. */
+  /**
+   * Builds a window of the vnode's keys from the point `from` onwards, including keys added during the scan.
+   */
   *#build(vnode: Vnode, from: number): Generator<number> {
     const { limits, nowMs } = this.#options;
     const { windowKeysMax: keysMax, windowBytesMax: bytesMax } = limits;
@@ -216,7 +221,8 @@ export class RangeServer {
       digest = (digest + point) % pointMax;
     });
     const count = { records, live, digest, isMixed, ...state };
-    // A change during the count may or may not be included, so only cache a count if the state was stable.
+    // A write during the scan may or may not have been counted, so only cache the count if the vnode did not
+    // change.
     if (isSame(state, stateOf(vnode))) {
       const known = this.#counts.get(vnode) ?? new Map();
       this.#counts.set(vnode, known.set(request.from, count));
@@ -226,8 +232,8 @@ export class RangeServer {
 }
 
 /**
- * Counters that change whenever a vnode's keys do. Writes increase the first, and removals decrease the
- * others.
+ * Counters that change whenever a vnode's keys change. Writes increase `keyChanges`, and removals decrease
+ * `stored` and `storedLive`.
  */
 interface VnodeState {
   readonly keyChanges: number;

@@ -1,9 +1,9 @@
 /**
- * Adapts a user's seven storage functions (storage-definition.ts) to the server's `Storage` interface. It
- * encodes and decodes records, counts them and provides ordered scans.
+ * Adapts a user's seven storage functions (storage-definition.ts) to the server's `Storage` interface. The
+ * adapter encodes and decodes records, counts them and provides ordered scans.
  *
  * If `get` or `put` throws, only that request fails, and the error is reported. If any other function throws,
- * the storage's contents are unknown, so it rejects all further calls and the node must stop.
+ * the storage's contents are unknown, so the adapter rejects all further calls and the node must stop.
  */
 import { reasonOf } from '../../platform/rkv-error.js';
 import { positionOf, ringSizeOf } from '../ring/index.js';
@@ -43,8 +43,8 @@ export interface DefinedStorageOptions {
 }
 
 /**
- * Builds a unique name for one partition's storage. It includes the node name, because several nodes may
- * share a directory.
+ * Builds a unique name for one partition's storage. The name includes the node name, because several nodes
+ * may share a directory.
  */
 export function storageUid(node: string, partition: number): string {
   return `${node}-${ringSizeOf(partition)}-${positionOf(partition)}`;
@@ -167,8 +167,8 @@ export class DefinedStorage implements Storage {
   }
 
   /**
-   * Removes records left by a previous run, for example in a file. The other members resend whatever is still
-   * valid.
+   * Removes records left by a previous run, for example in a file. The other members resend the records that
+   * are still valid.
    */
   #removeLeftovers(): void {
     if (this.#orFail('isEmpty', true, () => this.#definition.isEmpty(this.#state))) return;

@@ -23,8 +23,8 @@ export async function vnodeCommandsOf(vnode: VnodeDefinition | string): Promise<
 }
 
 /**
- * Makes an uncaught error from one of these modules exit the process with a one-line message and exit code 3.
- * Errors from other code keep their stack trace. Only call this in a dedicated server process.
+ * Makes an uncaught error from one of the modules in `files` exit the process with a one-line message and
+ * exit code 3. Errors from other code keep their stack trace. Only call this in a dedicated server process.
  */
 export function endOnErrorsOf(files: readonly unknown[]): void {
   const paths = files.filter((file) => typeof file === 'string').map((file) => resolve(file));

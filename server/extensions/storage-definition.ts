@@ -19,24 +19,24 @@ export interface StorageDefinition<State = unknown> {
   /** Returns the bytes last stored under the key, or undefined if there are none. */
   get(state: State, key: string): Uint8Array | undefined;
   /**
-   * Stores the bytes under the key, replacing any previous ones. They contain the record's version followed
-   * by the client's value, and rkv never modifies them afterwards. If this throws, it must leave the storage
-   * unchanged.
+   * Stores the bytes under the key, replacing any previous bytes. The bytes contain the record's version
+   * followed by the client's value, and rkv never modifies them afterwards. If `put` throws, it must leave
+   * the storage unchanged.
    */
   put(state: State, key: string, bytes: Buffer): void;
   /** Removes the key if it exists. */
   delete(state: State, key: string): void;
   isEmpty(state: State): boolean;
   /**
-   * Folds over all entries in any order. It calls `visit` once per key, starting
-   * with `initial`, and returns the final result.
+   * Folds over all entries in any order. Calls `visit` once per key, with `initial` as the first accumulator,
+   * and returns the final result.
    */
   reduce<Result>(
     state: State,
     visit: (entry: readonly [key: string, bytes: Uint8Array], accumulator: Result) => Result,
     initial: Result,
   ): Result;
-  /** Releases the storage's resources. It is not used afterwards. */
+  /** Releases the storage's resources. rkv does not use the storage afterwards. */
   dispose(state: State): void;
 }
 

@@ -1,10 +1,11 @@
 /**
- * Handoff sends each vnode's records to the member that the ring assigns them to. It decides which transfers
- * are due, when, and in what order.
+ * Handoff sends each vnode's records to the member that the ring assigns them to. `Handoff` decides which
+ * transfers are needed, when they start, and in what order.
  *
- * - Hinted handoff: records of partitions that this node does not own go to their owners as soon as those
- *   are reachable, and are deleted here once they are durable there.
- * - Ownership and resize handoff: partitions go to their next owners, followed by changes until the switch.
+ * - Hinted handoff: a hint is a record of a partition that this node does not own. Hints go to the owner as
+ *   soon as it is reachable, and are deleted here once the owner has stored them durably.
+ * - Ownership and resize handoff: a partition goes to its next owner, and later writes are forwarded until
+ *   ownership changes.
  * - Repair: replicas receive the records that they lack (anti-entropy/).
  *
  * Transfers are started by events, such as a member coming up or a transfer finishing, and by a periodic
@@ -45,13 +46,15 @@ export interface HandoffOptions {
   readonly self: NodeName;
   clusterId(): string;
   readonly incarnation: number;
-  /** Identifies this node's data. It changes whenever acknowledged records may have been lost. */
+  /** Identifies this node's data. The ID changes whenever acknowledged records may have been lost. */
   readonly dataId: string;
-  /** Whether one of this node's partitions is missing records, because it lost them or never had them. */
+  /**
+   * Whether one of this node's partitions is missing records, because the node lost them or never had them.
+   */
   lacks(position: number): boolean;
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
-  /** Returns this node's vnodes for a future ring. */
+  /** Returns this node's vnodes for the new ring of a resize. */
   futureVnodes(ringSize: number): VnodeTable;
   readonly limits?: Partial<HandoffLimits>;
   nowMs(): number;
@@ -75,15 +78,15 @@ export interface HandoffOptions {
   handedOver(position: number): void;
   /** Whether the node is busy with requests, which take priority over transfers. */
   isBusy?(): boolean;
-  /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
+  /** Returns the CPU time that the node recently got, as a fraction (0 to 1) of the time that it needed. */
   cpuShare?(): number;
   /** Whether transfers must wait because this node is still copying records between its vnodes. */
   isPaused?(): boolean;
   /** During a resize, sends a record to its owner in the future ring. The message may be lost. */
   forwardRecord?(partition: number, key: Buffer, record: RecordView): void;
-  /** Whether this node also has records in vnodes of another ring. */
+  /** Whether this node also has records in the vnodes of a ring that is no longer in use. */
   hasRetiredVnodes?(): boolean;
-  /** Whether some of those records have not been moved to this ring's vnodes yet. */
+  /** Whether some records in those retired vnodes have not been moved to this ring's vnodes yet. */
   isMovingRecords?(): boolean;
   readonly log: HandoffLog;
 }
@@ -190,7 +193,10 @@ export class Handoff {
     this.#checkAtMs = 0;
   }
 
-  /** Called when the ring is retired. Ends all transfers, and returns the unfinished part of the resize. */
+  /**
+   * Called when a resize replaces this ring. Ends all transfers, and returns the unfinished part of the
+   * resize.
+   */
   close(): ResizeRemainder {
     this.#isClosed = true;
     const rest = this.#resize.finish();
@@ -205,8 +211,8 @@ export class Handoff {
   }
 
   /**
-   * Starts comparing this node's partitions with their replicas, unless that is in progress, and returns the
-   * progress.
+   * Starts comparing this node's partitions with their replicas, unless a comparison is already running.
+   * Returns the comparison's progress.
    */
   verify(): TreeExchangeReport {
     this.#antiEntropy.verify();
@@ -218,12 +224,15 @@ export class Handoff {
     return this.#antiEntropy.treeExchangeReport;
   }
 
-  /** Whether every reachable member has reported what it holds of the partitions that this node lost. */
+  /**
+   * Whether every reachable member has reported which records it holds for the partitions that this node
+   * lost.
+   */
   get isSure(): boolean {
     return this.#antiEntropy.repair.isSure;
   }
 
-  /** Whether any of this node's partitions is being refilled. */
+  /** Whether any of this node's partitions is still receiving its missing records from other members. */
   get isRefilling(): boolean {
     return this.#antiEntropy.repair.isRefillingAny;
   }
@@ -248,7 +257,8 @@ export class Handoff {
     else this.#transfers.onMessage(from, fromIncarnation, message);
     this.#ownership.step();
     this.#resize.step();
-    // A transfer that has finished or is only following changes frees a slot for the next one.
+    // A transfer frees its slot when it finishes or only has new writes left to forward, so another can
+    // start.
     if (this.#checkAtMs === 0 || (wasFull && this.#transfers.hasFreeSlot)) this.#startPending();
   }
 
@@ -284,7 +294,7 @@ export class Handoff {
   transfers(): TransferStatus[] {
     const { self, nowMs, vnodes } = this.#options;
     const now = nowMs();
-    // Call this first, because it ends the transfers of a cancelled resize.
+    // Call `#pending` before reading `outgoing`, because it ends the transfers of a cancelled resize.
     const pending = this.#pending();
     const outgoing = this.#transfers.outgoing;
     const waiting = pending
@@ -353,7 +363,9 @@ export class Handoff {
     return this.#ring.resize === undefined && this.#antiEntropy.isIdle && this.#pending().length === 0;
   }
 
-  /** Whether this node is a partition's next owner, in which case its records there are not hints. */
+  /**
+   * Whether this node is a partition's next owner. If so, the local records of the partition are not hints.
+   */
   #isNextOwner(position: number): boolean {
     return this.#ring.transitions.get(position)?.nextOwner === this.#options.self;
   }
@@ -393,7 +405,7 @@ export class Handoff {
       };
     }
     const vnode = vnodes.at(position);
-    // Records written from now on set the flag again, so they are sent by this transfer or the next.
+    // Records written from now on set `hasHints` again, so they are sent by this transfer or the next.
     if (this.#isNextOwner(position)) vnode.hasHints = false;
     const source = new FallbackSource(vnode, () => this.#isKeptFrom(target, position));
     return { source, following: undefined, ...task };
@@ -438,8 +450,8 @@ export class Handoff {
 }
 
 /**
- * Once the rest of a transfer has arrived, triggers read repair for the corrupt records that it could not
- * send. A fallback also drops them, or it would keep them forever.
+ * Triggers read repair for the corrupt records that a completed transfer could not send. A fallback also
+ * drops those records, because it would otherwise keep them forever.
  */
 function repairDamaged(
   transfer: OutgoingTransfer,

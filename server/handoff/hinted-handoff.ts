@@ -1,13 +1,13 @@
 /**
- * Hinted handoff: a fallback returns records to their owner. Each record is deleted here as soon as it is
- * durable there, so an interrupted transfer loses nothing and sends nothing twice. A record that was
- * overwritten in the meantime stays, and goes with the next transfer.
+ * Hinted handoff: a fallback returns records to their owner. The fallback deletes each record as soon as the
+ * owner has stored it durably, so an interrupted transfer loses nothing and sends nothing twice. A record
+ * that was overwritten in the meantime stays, and goes with the next transfer.
  *
- * A corrupt record cannot be sent, but does not block the transfer. Once all others have arrived, it is
- * dropped and logged, and read repair gives the primaries the newest remaining replica.
+ * A corrupt record cannot be sent, but does not block the transfer. Once all other records have arrived, the
+ * corrupt record is dropped and logged, and read repair gives the primaries the newest remaining replica.
  *
  * Records are kept if this node is or will become the owner. They are also kept if the receiver is no longer
- * the owner, because it may have been force-removed along with everything it received.
+ * the owner, because the receiver may have been force-removed along with everything it received.
  */
 import { emptyRecordView, StorageError } from '../storage/index.js';
 import { type ChunkBuilder, readChunk } from '../transfer/record-chunk.js';
@@ -65,7 +65,7 @@ export class FallbackSource implements RecordSource {
   failed(): void {}
 }
 
-/** Whether the record is still corrupt, since it may have been overwritten. */
+/** Whether the record is still corrupt. It may have been overwritten since the scan. */
 function isDamaged({ storage }: Vnode, key: Buffer): boolean {
   try {
     storage.get(key, 0, key.length, emptyRecordView());

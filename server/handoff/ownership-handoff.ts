@@ -1,13 +1,15 @@
 /**
- * Ownership handoff sends this node's partitions to their next owners. A partition's record source lives from
- * the first transfer until no records are left here, outlasting individual transfers and ring changes:
+ * Ownership handoff sends this node's partitions to their next owners. Each departing partition has an
+ * `OwnershipSource`, which lasts from the first transfer until no records are left here, across failed
+ * transfers and ring changes. A partition goes through these stages:
  *
- *   sending and following   the transition is decided; this node still owns and serves the partition
- *   reported                the receiver has everything; the cluster is told once, and may switch owners
- *   draining                the receiver is the owner; records are deleted here once all members know it
+ * - Sending and following: the claimant has scheduled the move. This node still owns and serves the
+ *   partition, and sends its records and all new writes.
+ * - Reported: the receiver has everything. This node tells the cluster once, and the owner may then change.
+ * - Draining: the receiver is the owner. This node deletes its records once all members know the new owner.
  *
- * If the transition is cancelled, the source is dropped, and the receiver treats its records as hints. If a
- * transfer fails while draining, this node treats the remaining records as hints.
+ * If the move is cancelled, the source is dropped, and the receiver returns its records by hinted handoff. If
+ * a transfer fails while draining, this node sends the remaining records by hinted handoff.
  */
 import type { NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -22,7 +24,7 @@ import type { Vnode, VnodeTable } from '../vnode/index.js';
 const drainRecords = 1000;
 /**
  * Busy members stagger the transfers of a new ring over this period. A transfer slows requests most when it
- * starts, so they should not all start at once.
+ * starts, so the members should not all start at once.
  */
 const beginWithinMs = 6000;
 
@@ -52,7 +54,9 @@ interface OwnershipHandoffOptions {
 export class OwnershipHandoff {
   readonly #options: OwnershipHandoffOptions;
   readonly #departing = new Map<number, DepartingPartition>();
-  /** The epoch at which the newest transitions were decided, and the time when they may start. */
+  /**
+   * The epoch at which the newest transitions were scheduled, and the time when their transfers may start.
+   */
   #newestSince = 0;
   #beginAtMs = 0;
 
@@ -65,7 +69,7 @@ export class OwnershipHandoff {
     return this.#departing.has(position);
   }
 
-  /** Whether a transition decided at this epoch may start. */
+  /** Whether the transfer for a transition scheduled at epoch `since` may start. */
   isDue(since: number, nowMs: number): boolean {
     if (since > this.#newestSince) {
       this.#newestSince = since;
@@ -76,7 +80,7 @@ export class OwnershipHandoff {
     return nowMs >= this.#beginAtMs;
   }
 
-  /** Returns this member's rank among those with departing partitions, in [0, 1). */
+  /** Returns this member's rank among the members with departing partitions, scaled to [0, 1). */
   #turn(): number {
     const { ring, self } = this.#options;
     const senders = new Set([...ring.transitions.keys()].map((position) => ring.ownerOf(position)));
@@ -123,8 +127,8 @@ export class OwnershipHandoff {
   /** Advances each partition to its next state where possible. Only `tick` deletes records. */
   step(): void {
     for (const [position, departing] of this.#departing) {
-      // A new claimant may not know that the partition has moved. This node then owns it again and keeps all
-      // records.
+      // A new claimant may not know that the partition has moved. This node then becomes the owner again and
+      // keeps all records.
       if (!departing.isDraining && this.#isDecided(position, departing)) this.#report(position, departing);
       else if (this.#options.ring.ownerOf(position) === departing.target) this.#drain(position, departing);
       else this.#forget(position, departing, 'the partition is no longer moving to that member');
@@ -166,8 +170,8 @@ export class OwnershipHandoff {
     const { transfer, source } = departing;
     const isComingBack = this.#options.ring.transitions.get(position)?.nextOwner === this.#options.self;
     if (transfer?.state !== 'following' || isComingBack) {
-      // Either the partition is coming back, or it is unknown which records the receiver has, so all are
-      // resent as hints.
+      // Either the partition is moving back to this node, or it is unknown which records the receiver has. In
+      // the second case, hinted handoff resends all records.
       this.#forget(position, departing, "the partition's owner has changed");
       return;
     }
@@ -188,7 +192,7 @@ export class OwnershipHandoff {
 
 /**
  * What an in-flight chunk contains: scanned records up to a key, changed keys from a serial number onwards,
- * or records that will be resent anyway.
+ * or records that a restarted scan will resend anyway.
  */
 type Sent =
   | { readonly kind: 'scanned'; readonly after: Buffer | undefined }
@@ -203,13 +207,13 @@ interface KeyFilter {
 }
 
 /**
- * The records of a partition that is moving to its next owner. It sends all records in scan order, and also
- * every key written since the scan started, with its record at the time of sending. However long the transfer
- * takes, the receiver only lags by the chunks in flight.
+ * The records of a partition that is moving to its next owner. The source sends all records in scan order. It
+ * also sends the current record of every key written since the scan started. However long the transfer takes,
+ * the receiver only lags by the chunks in flight.
  *
- * The source outlives its transfers. After one fails, the next resumes after the last acknowledged record,
- * unless the receiver may have lost data. Once the receiver is the owner, the source drains: it sends any
- * changes, and deletes the records that the receiver has.
+ * The source outlives its transfers. After a transfer fails, the next transfer resumes after the last
+ * acknowledged record, unless the receiver may have lost data. Once the receiver is the owner, the source
+ * drains: it sends any remaining changes, and deletes the local records that the receiver has.
  */
 export class OwnershipSource implements FollowingSource {
   readonly #vnode: Vnode;
@@ -258,7 +262,8 @@ export class OwnershipSource implements FollowingSource {
   }
 
   /**
-   * The keys, as Latin-1 strings, whose records the receiver may lack. Undefined means that it may lack any.
+   * The keys, as Latin-1 strings, whose records the receiver may lack. Undefined if the receiver may lack any
+   * record.
    */
   get unacknowledged(): readonly string[] | undefined {
     if (!this.#isScanAcked) return undefined;
@@ -266,7 +271,7 @@ export class OwnershipSource implements FollowingSource {
     return [...this.#changed.keys(), ...sent];
   }
 
-  /** Call this when one of the receiver's keys is written. */
+  /** Call this when a key that belongs to the receiver is written. */
   changed(key: Buffer, keyStart: number, keyEnd: number): void {
     // Keys written before the scan starts are found by the scan.
     if (this.#hasBegun) this.#note(key.toString('latin1', keyStart, keyEnd));
@@ -279,8 +284,9 @@ export class OwnershipSource implements FollowingSource {
   }
 
   fill(chunk: ChunkBuilder): void {
-    // The scan and the changes take turns, so that a hot key cannot starve the rest. Changes get priority
-    // when so many are waiting that a full rescan, which costs more, is close.
+    // Scanned records and changed keys take turns, so that a hot key cannot stall the scan. Changed keys get
+    // priority once half of `changedKeysMax` are waiting, because exceeding that limit forces a costly full
+    // rescan.
     const canChangesWait = !this.#wasScanned && this.#changed.size < this.#changedKeysMax / 2;
     const isScanNext = !this.#scan.isAtEnd && (this.#changed.size === 0 || canChangesWait);
     this.#wasScanned = isScanNext;
@@ -314,14 +320,17 @@ export class OwnershipSource implements FollowingSource {
     return isSent && (oldest.done === true || oldest.value > mark);
   }
 
-  /** Called when the receiver has become the owner, so that the records it has may be deleted here. */
+  /**
+   * Called when the receiver has become the owner. The local copies of transferred records may then be
+   * deleted.
+   */
   drain(): void {
     this.#isDraining = true;
   }
 
   /**
-   * Reads up to `recordsMax` records while draining, and deletes all except those with unacknowledged
-   * changes. Returns how many it read.
+   * Reads up to `recordsMax` records while draining, and deletes those that have no unacknowledged changes.
+   * Returns the number of records read.
    */
   deleteSome(recordsMax: number): number {
     if (!this.#isDraining || !this.#isScanAcked) return 0;
@@ -374,7 +383,10 @@ export class OwnershipSource implements FollowingSource {
     }
   }
 
-  /** A key that is already queued keeps its position, because its record is only read when it is sent. */
+  /**
+   * Queues a changed key. A key that is already queued keeps its place, because the record is read at send
+   * time and so includes the later change.
+   */
   #note(text: string): void {
     if (this.#changed.has(text)) return;
     if (this.#changed.size < this.#changedKeysMax) this.#changed.set(text, ++this.#serial);

@@ -27,7 +27,7 @@ interface PendingTransfersOptions {
   readonly resizeTransfers: readonly PendingTransfer[];
   /** Whether a partition is moving to another owner, or has moved and is being deleted here. */
   isDeparting(position: number): boolean;
-  /** Whether a partition is missing records here. It is not handed off until it is complete. */
+  /** Whether a partition is missing records here. A partition is not handed off until it is complete. */
   isRefilling(position: number): boolean;
 }
 
@@ -48,15 +48,15 @@ export function pendingTransfers(options: PendingTransfersOptions): PendingTrans
   for (const { position, storage, hasHints } of vnodes.running()) {
     const owner = ring.ownerOf(position);
     if (owner === self || storage.isEmpty() || isDeparting(position)) continue;
-    // The owner already has the records that came with the partition, but may lack those that requests wrote
-    // here.
+    // If the partition is moving to this node, its current owner already has the transferred records. That
+    // owner may only lack the records that requests wrote here (`hasHints`).
     const isComing = ring.transitions.get(position)?.nextOwner === self;
     if (hasHints || !isComing) pending.push({ kind: 'hinted', position, target: owner, since: 0 });
   }
   return pending.sort((a, b) => a.position - b.position);
 }
 
-/** The name ends with the receiver's name. */
+/** Names a transfer. The name ends with the receiver's name, which `Handoff.memberUp` matches on. */
 export function transferName({
   kind,
   position,

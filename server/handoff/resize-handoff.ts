@@ -1,11 +1,11 @@
 /**
  * Resize handoff sends the records of this node's partitions to their owners in the future ring, and forwards
- * changes until that ring is served. One partition maps to several future partitions, and so to several
- * members. Each gets a transfer of its share, and this node copies its own share locally. Once all of them
- * have everything, the partition is reported as complete.
+ * changes until that ring serves requests. One partition maps to several future partitions, and so to several
+ * members. Each of those members gets a transfer of its share of the records, and this node copies its share
+ * locally. Once every share has arrived, the partition is reported as complete.
  *
- * Arrivals are only tracked in memory. A future partition is complete once everything that can belong to it
- * has arrived.
+ * Arrivals are only tracked in memory. A future partition is complete once the records have arrived from
+ * every current partition that maps to it.
  */
 import { type NodeName, partitionId } from '../ring/index.js';
 import type { RingOwnership, RingResize } from '../ring/ownership.js';
@@ -42,13 +42,15 @@ interface ResizeProgress {
   readonly arrived: Set<number>;
 }
 
-/** The work that remains when the future ring starts being served. */
+/** The work that remains when the future ring starts serving requests. */
 export interface ResizeRemainder {
-  /** This node's positions in that ring that may be missing records. Undefined means any of them. */
+  /**
+   * This node's positions in the future ring that may be missing records. If undefined, any position may be.
+   */
   readonly unfilled: ReadonlySet<number> | undefined;
   /**
-   * For each position in the current ring, the Latin-1 keys that their new owners may lack. For a position
-   * that is not listed, they may lack any key.
+   * For each position in the current ring, the keys (as Latin-1 strings) that the new owners may lack. If a
+   * position is not listed, the new owners may lack any of its keys.
    */
   readonly unsent: ReadonlyMap<number, readonly string[]>;
 }
@@ -62,7 +64,7 @@ interface ResizeHandoffOptions {
   readonly transfers: TransferManager;
   /** See HandoffLimits. */
   readonly changedKeysMax: number;
-  /** Whether a partition is missing records here. It is not sent until it is complete. */
+  /** Whether a partition is missing records here. A partition is not sent until it is complete. */
   isRefilling(position: number): boolean;
   /** Called when all of a partition's records have reached their owners in the future ring. */
   handedOver(position: number): void;
@@ -109,14 +111,14 @@ export class ResizeHandoff {
     this.#progress!.departing.get(position)!.shares.get(target)!.transfer = transfer;
   }
 
-  /** Called when a transfer has ended. It restarts if the resize is still in progress. */
+  /** Called when a transfer has ended. The transfer is restarted later if the resize is still in progress. */
   ended(transfer: OutgoingTransfer): void {
     const { position, target } = transfer.options;
     const share = this.#progress?.departing.get(position)?.shares.get(target);
     if (share?.transfer === transfer) share.transfer = undefined;
   }
 
-  /** Whether the resize decided at this epoch is in progress. */
+  /** Whether the resize that started at epoch `since` is in progress. */
   isOf(since: number): boolean {
     this.#update();
     return this.#progress?.resize.since === since;
@@ -154,7 +156,10 @@ export class ResizeHandoff {
     }
   }
 
-  /** Copies changes in this node's own shares and, if `isMore` is set, some of the remaining records. */
+  /**
+   * Copies new writes in this node's shares to its future vnodes. If `isMore` is set, also copies some of the
+   * records that have not been copied yet.
+   */
   copy(isMore: boolean): void {
     const { self, transfers } = this.#options;
     const { throttle } = transfers;
@@ -163,10 +168,10 @@ export class ResizeHandoff {
       const own = shares.get(self)?.own;
       if (own === undefined || !(own.isFollowing || isOpen)) continue;
       const copy = () => own.step(throttle.chunkBytes);
-      // As in transfers, following changes is not throttled.
+      // Copying new writes is not throttled, just as in transfers to other members.
       if (own.isFollowing) copy();
       else throttle.run(copy);
-      // Under load, copy only one such chunk at a time.
+      // Under load, copy only one chunk of existing records per call.
       if (!own.isFollowing && throttle.isBusy) isOpen = false;
     }
   }
@@ -247,8 +252,8 @@ export class ResizeHandoff {
     vnode.onChange = (key, start, end) => {
       shares.get(ownerOf(key, start, end))?.source.changed(key, start, end);
       requestFlush();
-      // Other members may switch to the future ring first, and then no longer accept these transfers'
-      // messages.
+      // Also forward the record directly. Other members may switch to the future ring before this node does,
+      // and then reject the messages of resize transfers.
       if (departing.isReported && forwardRecord !== undefined && vnode.storage.get(key, start, end, found))
         forwardRecord(
           partitionId(mapping.positionOf(position, key, start, end), resize.owners.length),
@@ -259,7 +264,7 @@ export class ResizeHandoff {
     return departing;
   }
 
-  /** Stops following changes, and returns the transfers in progress. */
+  /** Stops tracking new writes, and returns the transfers in progress. */
   #end(): OutgoingTransfer[] {
     const departing = [...(this.#progress?.departing.values() ?? [])];
     this.#progress = undefined;
@@ -283,10 +288,10 @@ interface LocalTransferOptions {
   apply(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
 }
 
-/** Copies this node's own share of a partition to its future vnodes, and follows changes like a transfer. */
+/** Copies this node's share of a partition to its future vnodes, and then keeps copying new writes. */
 export class LocalTransfer {
   readonly #options: LocalTransferOptions;
-  /** The source's mark at the time the scan completed. */
+  /** The serial number of the source's latest change when the scan completed. */
   #mark: number | undefined;
   #isSyncing = false;
 
@@ -315,7 +320,7 @@ export class LocalTransfer {
     try {
       source.fill(chunk);
     } catch (error) {
-      // Anti-entropy repairs a corrupt record from the other replicas, and it is copied after that.
+      // Anti-entropy repairs the corrupt record from the other replicas, and a later step copies it.
       if (!(error instanceof UnreadableRecordError)) throw error;
       return;
     }
@@ -338,7 +343,7 @@ export class LocalTransfer {
     });
   }
 
-  /** Records that could not be stored are copied again as changes. */
+  /** Makes the source queue the records that could not be stored, so that they are copied again. */
   #failed(): void {
     this.#options.source.failed();
     this.#mark = undefined;

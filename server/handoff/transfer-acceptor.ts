@@ -33,7 +33,7 @@ export class TransferAcceptor implements TransferReceiver {
     const { self, ring, resize } = this.#options;
     const owner = ring.ownerOf(position);
     if (begin.kind === 'resize' && owner === from && resize().isOf(begin.since)) return undefined;
-    // Accept it even if the sender has an older ring in which it still owns the partition.
+    // The owner accepts the transfer, even if the sender has an older ring in which the sender is the owner.
     if (owner === self) return undefined;
     const transition = ring.transitions.get(position);
     const isDecided = owner === from && transition?.nextOwner === self && transition.since === begin.since;
@@ -85,8 +85,9 @@ export class TransferAcceptor implements TransferReceiver {
 const existing: RecordView = emptyRecordView();
 
 /**
- * Tracks the partitions that this node owns. One gained through a transfer is complete once that has arrived.
- * One gained without a transfer, for example because its owner was force-removed, is missing its records.
+ * Tracks the partitions that this node owns. A partition gained through a transfer is complete once the
+ * transfer has arrived. A partition gained without a transfer, for example because its owner was
+ * force-removed, is missing its records.
  */
 export class OwnedPartitions {
   readonly #self: NodeName;
@@ -95,7 +96,7 @@ export class OwnedPartitions {
   readonly #clusterId: () => string;
   /** Identifies the cluster that the owned partitions belong to, and whether this node was alone in it. */
   #cluster = '';
-  /** Maps each partition that this node will own to the epoch at which that was decided. */
+  /** Maps each partition that this node will own to the epoch at which the move was scheduled. */
   #coming = new Map<number, number>();
   readonly #arrived = new Map<number, number>();
 
@@ -105,14 +106,14 @@ export class OwnedPartitions {
     this.#clusterId = clusterId;
   }
 
-  /** Called when all of a partition's records have arrived for the transition of this epoch. */
+  /** Called when all of a partition's records have arrived for the transition scheduled at epoch `since`. */
   arrived(position: number, since: number): void {
     this.#arrived.set(position, since);
   }
 
   /** Reads the ring, and returns the partitions that this node has gained without their records. */
   update(): number[] {
-    // Records from another cluster, or from when the node was alone, do not count as this cluster's.
+    // Records from another cluster, or from when the node was alone, do not make a partition complete.
     const cluster = `${this.#clusterId()} ${this.#ring.isAlone}`;
     if (cluster !== this.#cluster) this.#owned.clear();
     this.#cluster = cluster;

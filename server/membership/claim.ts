@@ -1,17 +1,18 @@
 /**
  * The claim algorithm assigns partitions to members after joins and leaves. The result is always balanced, so
- * members differ by at most one partition. It also aims for spacing, so that preference lists have distinct
- * members: no member should own two of any `targetN` consecutive partitions. The rules, in order of priority:
+ * the members' partition counts differ by at most one. The algorithm also aims for spacing, so that
+ * preference lists have distinct members: no member should own two of any `targetN` consecutive partitions.
+ * The rules, in order of priority:
  *
  * - A balanced ring that no member is leaving stays as it is, so claiming is idempotent.
- * - If members only join, at most ceil(Q/S) + target_n partitions move per member, with the best spacing
- *   found within that limit. Fewer than target_n members get a plain stripe if the limit allows it, which
- *   it always does when starting from a single member.
- * - If a member leaves or an operator asks for a rebalance, spacing matters more than few moves. If a few
- *   moves cannot space the ring, it is restriped.
+ * - If members only join, at most ceil(ring size / members) + `targetN` partitions move per joining member,
+ *   with the best spacing found within that limit. With fewer than `targetN` members, the ring is striped
+ *   (assigned round-robin) if the limit allows. The limit always allows that when starting from one member.
+ * - If a member leaves or an operator asks for a rebalance, good spacing takes priority over moving few
+ *   partitions. If a few moves cannot achieve the spacing, the whole ring is striped again.
  *
- * The claim first moves as few partitions as balance requires, then improves the spacing by local search. It
- * is deterministic: ties are broken by a seed that the plan stores.
+ * The algorithm first moves as few partitions as balance requires, then improves the spacing by local search.
+ * It is deterministic: ties are broken by a seed that the plan stores.
  */
 import assert from 'node:assert/strict';
 import { stripe, targetN as targetNDefault } from '../ring/index.js';
@@ -21,8 +22,8 @@ export const unowned = -1;
 
 export interface ClaimOptions {
   /**
-   * The current owner of each position, as an index into the claiming members, or `unowned` if it must be
-   * given up.
+   * The current owner of each position, as an index into the members that may own partitions, or `unowned` if
+   * the position needs a new owner.
    */
   readonly before: Int16Array;
   /** The number of members that may own partitions. */
@@ -47,8 +48,8 @@ export function claim(options: ClaimOptions): Int16Array {
   const targetN = options.targetN ?? targetNDefault;
   assert(members > 0, 'a ring needs at least one member');
   const isFree = options.isRebalance === true || before.includes(unowned);
-  // A rebalance asks for no more consecutive distinct owners than there are members, because an impossible
-  // goal would mask the achievable ones. Other changes leave space for future members.
+  // A rebalance caps the spacing goal at the number of members, because penalties for an impossible goal
+  // would hide achievable improvements. Other changes keep `targetN`, to leave room for future members.
   const distinct = options.isRebalance === true ? Math.min(targetN, members) : targetN;
   const table = new ClaimTable(before, members, distinct);
   if (!isFree && isBalanced(table)) return Int16Array.from(before);
@@ -82,7 +83,10 @@ function stripedTable(before: Int16Array, members: number, distinct: number): Cl
   return table;
 }
 
-/** Returns how many partitions each member should own. Those with the most now may keep one extra. */
+/**
+ * Returns how many partitions each member should own. Any remainder goes to the members that own the most
+ * now.
+ */
 function quotas(table: ClaimTable): Int32Array {
   const [fewest] = evenShare(table);
   const quota = new Int32Array(table.counts.length).fill(fewest);
@@ -101,8 +105,8 @@ function fewestMoves(table: ClaimTable): number {
 
 /**
  * Moves as few partitions as balance requires. The member furthest below its quota takes the position with
- * the lowest penalty. Ties go to the first position target_n after its previous one, so a member that joins a
- * regular ring takes every fourth position.
+ * the lowest penalty. Ties go to the first position that is at least one member count past the position that
+ * the member took last. For example, the fourth member to join a regular ring takes every fourth position.
  */
 function balance(table: ClaimTable): void {
   const quota = quotas(table);
@@ -159,18 +163,21 @@ interface Change {
 /** For this many steps, a member may not return to a position that it left. */
 const tabuSteps = 12;
 
-/** How many other positions each step tries. This is enough, because a larger ring also gets more steps. */
+/**
+ * How many other positions each step tries. A fixed number is enough, because a larger ring gets more steps.
+ */
 const triesMax = 128;
 
 /**
  * A tabu search that exchanges partitions between members as long as that lowers the spacing penalty, or
- * keeps it with fewer moves. Every step keeps the ring balanced. The number of moves never exceeds the limit,
- * or never increases if it started above it.
+ * keeps the penalty equal with fewer moves. Every step keeps the ring balanced. The number of moves never
+ * exceeds `movesMax`. If the number starts above `movesMax`, it never increases.
  *
- * Each step picks a penalized position and tries it against up to 128 others in two ways: swapping their
- * owners, or returning the first to its previous owner in exchange for the second. It applies the best
- * change. If none is an improvement, it may apply an equally good one. To avoid cycles, a member may not
- * return to a position for a few steps after leaving it.
+ * Each step picks a penalized position and pairs it with up to 128 other positions. Each pair is tried in two
+ * ways: `swap` exchanges the two owners, and `return` gives the first position back to its original owner and
+ * compensates the current owner with the second position. The step applies the best change. If no change is
+ * an improvement, the step may apply one that is no worse. To avoid cycles, a member may not return to a
+ * position for a few steps after leaving it.
  */
 class Search {
   readonly #table: ClaimTable;
@@ -220,7 +227,7 @@ class Search {
     }
   }
 
-  /** Picks a random position whose owner has another partition too close to it. */
+  /** Picks a random position whose owner also owns another position that is too close. */
   #penalizedPosition(): number {
     const table = this.#table;
     const start = this.#random.below(table.ringSize);
@@ -310,9 +317,10 @@ const changeKinds = ['swap', 'return'] as const;
  * search decides which changes are allowed.
  *
  * The penalty is a weighted sum over all pairs of partitions that have the same owner and are less than
- * target_n apart, including across the wrap. Such a pair puts a member in a preference list twice. Adjacent
- * partitions affect lists of two, three and four, and a pair at distance three only lists of four. A list of
- * two weighs as much as ten lists of three, and a list of three as much as ten of four.
+ * `targetN` apart, including where the ring wraps around. Such a pair puts a member in a preference list
+ * twice. With a `targetN` of 4, an adjacent pair affects preference lists of length 2, 3 and 4, but a pair at
+ * distance 3 only affects lists of length 4. A duplicate in a list of length 2 weighs ten times as much as in
+ * a list of length 3, and a hundred times as much as in a list of length 4.
  */
 class ClaimTable {
   readonly ringSize: number;
@@ -326,8 +334,8 @@ class ClaimTable {
   moves = 0;
   readonly #weights: Float64Array;
   /**
-   * The largest distance that is penalized. On a small ring it is half the ring, so that no pair counts
-   * twice.
+   * The largest distance that is penalized. On a small ring, the distance is capped below half the ring size,
+   * so that no pair counts twice.
    */
   readonly #reach: number;
 
@@ -389,7 +397,7 @@ class ClaimTable {
     const apart = Math.abs(first - second);
     const isNear = Math.min(apart, ringSize - apart) <= this.#reach;
     const given = this.penalty + this.penaltyOf(first, owner) - this.penaltyOf(first, formerFirst);
-    // If the positions are close, the second one's penalty depends on the first one's new owner.
+    // If the positions are close, the penalty of `second` depends on the new owner of `first`.
     if (isNear) owners[first] = owner;
     const both = given + this.penaltyOf(second, formerFirst) - this.penaltyOf(second, owners[second]!);
     if (isNear) owners[first] = formerFirst;
@@ -402,7 +410,7 @@ class ClaimTable {
   }
 }
 
-/** Returns the weight for each distance. For target_n 4, distances one, two and three weigh 123, 12 and 1. */
+/** Returns the weight for each distance. With a `targetN` of 4, distances 1, 2 and 3 weigh 123, 12 and 1. */
 function pairWeights(targetN: number): Float64Array {
   const weights = new Float64Array(targetN);
   for (let distance = 1; distance < targetN; distance++) {

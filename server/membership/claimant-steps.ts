@@ -1,8 +1,9 @@
 /**
- * The changes that the claimant makes on its own, each as one step from one decision to the next. It
- * finalizes completed transitions, ends a resize, readmits members, reassigns the partitions of removed
- * members, resumes transitions that a down member interrupted, and removes members that have left. It moves
- * nothing without a plan, so a step on a balanced ring whose owners are all members changes nothing.
+ * The changes that the claimant (the member that assigns partitions) makes without an operator. Each step
+ * turns one `Decision` into the next. The claimant finalizes completed transitions, ends a resize, readmits
+ * members, reassigns the partitions of removed members, resumes transitions that a down member interrupted,
+ * and removes members that have left. It moves no partition without a plan, so a step changes nothing if the
+ * ring is balanced and all owners are members.
  */
 import type { NodeName } from '../ring/index.js';
 import {
@@ -51,7 +52,10 @@ export function claimantSteps(
   return { ...next, decision: { ...next.decision, epoch: state.decision.epoch + 1 } };
 }
 
-/** An exiting claimant leaves all decisions to its successor. If there is none, it still readmits members. */
+/**
+ * An exiting claimant leaves all decisions to its successor. If no member can succeed it, the claimant still
+ * readmits members.
+ */
 function mayDecide(state: ClusterState, self: NodeName): boolean {
   const candidates = membersWith(state, 'valid', 'leaving');
   const isLastVoter = candidates.length === 0 && state.members.get(self)?.status === 'exiting';
@@ -70,9 +74,9 @@ function withJoinsCancelled(state: ClusterState, self: NodeName): ClusterState {
 }
 
 /**
- * Admits rejoining members, and joining members that already own partitions. The latter were committed just
- * as they joined again with an empty disk. They must not wait for a second commit, because an operator could
- * clear it.
+ * Admits rejoining members, and joining members that already own partitions. A joining member owns partitions
+ * if its join was committed just as it joined again with an empty disk. Such a member must not wait for a
+ * second commit, because an operator could clear the staged join instead.
  */
 function withRejoinsAdmitted(state: ClusterState, self: NodeName): ClusterState {
   let next = state;
@@ -91,8 +95,8 @@ function withLastMemberKept(state: ClusterState, self: NodeName): ClusterState {
 
 /**
  * Switches transferred partitions to their new owners. Each decision costs every member a new ring and a
- * round of gossip, so completed transitions wait briefly for the others. The old owners keep serving in the
- * meantime, and the wait ends if one of them goes down.
+ * round of gossip, so completed transitions wait briefly for the unfinished ones. The old owners keep serving
+ * in the meantime. The wait ends early if a member involved in a transition is marked down or removed.
  */
 function withTransitionsDone(state: ClusterState, isDue: boolean): ClusterState {
   const { transitions } = state.decision;
@@ -107,8 +111,8 @@ function withTransitionsDone(state: ClusterState, isDue: boolean): ClusterState 
 }
 
 /**
- * Cancels transitions from or to a member that is down or removed. Those partitions stay put until it is
- * back.
+ * Cancels transitions from or to a member that is down or removed. Those partitions keep their owners until
+ * the member is back.
  */
 function withTransitionsDropped(state: ClusterState): ClusterState {
   const { transitions } = state.decision;
@@ -133,10 +137,15 @@ function withRemovedOwnersReplaced(state: ClusterState): ClusterState {
   return withDecision(state, { owners, transitions: transitionsFor({ ...decision, owners }, claimed) });
 }
 
-/** States in which nothing is left to claim. States are immutable, so one attempt each is enough. */
+/**
+ * States in which no partition is left to move. States are immutable, so each state needs checking only once.
+ */
 const claimedStates = new WeakSet<ClusterState>();
 
-/** Reclaims what an interrupted transition left undone, once nothing is in progress and no member is down. */
+/**
+ * Schedules the moves that interrupted transitions left undone, once no transition is in progress and no
+ * member is down.
+ */
 function withRestClaimed(state: ClusterState): ClusterState {
   if (claimedStates.has(state)) return state;
   const { decision } = state;

@@ -1,12 +1,13 @@
 /**
- * The changes that a node makes to the cluster state on its own, as one step of a pure function. The node
- * records which state it has seen, rejoins after being down, exits once it has handed everything off, and
- * votes for a new claimant if there is none. The claimant also takes the steps in claimant-steps.ts. A node
- * calls `tick` after every merge and periodically.
+ * The changes that a node makes to the cluster state without an operator, as one step of a pure function. The
+ * node records which state it has seen, rejoins after being down, exits once it has handed everything off,
+ * and votes for a new claimant if there is none. The claimant (the member that assigns partitions) also takes
+ * the steps in claimant-steps.ts. A node calls `tick` after every merge and periodically.
  *
  * Only the claimant assigns owners, and each term has one claimant, because a takeover needs a majority and
- * no member votes twice in a term. So (term, epoch) identifies a decision, whatever the network does. An old
- * claimant that has not heard of the takeover decides in its old term, which any newer term overrides.
+ * no member votes twice in a term. The pair (term, epoch) therefore identifies a decision, even if messages
+ * are lost or delayed. An old claimant that has not heard of the takeover still decides in its old term, and
+ * any newer term overrides those decisions.
  *
  * The exception is a two-member cluster, where one member may take over alone if the claimant is down.
  */
@@ -33,7 +34,9 @@ export interface MembershipView {
   readonly takeoverTimeoutMs: number;
   /** Whether this node's vnodes have handed off all records that other members need. */
   readonly isDrained: () => boolean;
-  /** Whether to finalize completed transitions now instead of waiting for those still in progress. */
+  /**
+   * Whether to finalize completed transitions now, instead of waiting for the transitions still in progress.
+   */
   readonly isHandoverDue: boolean;
 }
 
@@ -50,8 +53,8 @@ export function tick(state: ClusterState, self: NodeName, view: MembershipView):
 }
 
 /**
- * Whether no member is joining or leaving and no partition is moving. In that case, a step that changed
- * nothing need not be repeated while all members are up and the state is unchanged.
+ * Whether no member is joining or leaving and no partition is moving. If so, and `tick` changed nothing, the
+ * caller can skip `tick` until the state changes or a member goes down.
  */
 export const isAtRest = memoize(({ members, decision }: ClusterState): boolean => {
   const { transitions, resize } = decision;
@@ -93,9 +96,9 @@ function hasClaimant(state: ClusterState, self: NodeName, view: MembershipView):
 }
 
 /**
- * Votes for the first reachable member by name, in the lowest term that is still open. If a different member
- * becomes first, the node votes again in a new term. Once all nodes agree on who is up, they all vote for the
- * same member.
+ * Votes for the first reachable member in name order, in the lowest term that is still open. If the first
+ * reachable member changes, the node votes again in a new term. Once all nodes agree on which members are up,
+ * they all vote for the same member.
  */
 function vote(state: ClusterState, self: NodeName, view: MembershipView): ClusterState {
   if (!voters(state).includes(self) || hasClaimant(state, self, view)) return state;

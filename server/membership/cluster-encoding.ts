@@ -1,7 +1,7 @@
 /**
- * Encodes the cluster state as JSON for the ring file and for gossip, and computes digests of its parts. The
- * encoding is canonical, so equal states have equal digests. Decoding validates everything, because the text
- * may come from a corrupt disk or a node of another version.
+ * Encodes the cluster state as JSON for the ring file and for gossip, and computes digests of the state's
+ * parts. The encoding is canonical, so equal states have equal digests. Decoding validates everything,
+ * because the text may come from a corrupt disk or from a node that runs another rkv version.
  */
 import { hash } from 'node:crypto';
 import * as z from 'zod';
@@ -60,8 +60,8 @@ const partSchemas = {
         ...rest,
         owners: owners.map(nameOf),
         transitions: transitions.map(([at, owner, next, since]) => ({
-          // `| 0` makes this a small integer for V8. Next to an epoch it would be parsed as a float, which
-          // slows all partition code.
+          // `| 0` makes V8 store the position as a small integer. In an array that also holds a large epoch,
+          // it is parsed as a float, which slows all partition code.
           position: at | 0,
           owner: nameOf(owner),
           nextOwner: nameOf(next),
@@ -151,7 +151,9 @@ export const coreDigest = memoize((state: ClusterState): string =>
   ['members', 'decision', 'staged'].map((part) => partDigest(state, part as PartName)).join(''),
 );
 
-/** Parts are immutable and most changes leave most of them alone, so digests are cached. */
+/**
+ * Digests are cached per part, because parts are immutable and a change usually replaces only a few parts.
+ */
 const digestsByPart = new WeakMap<ClusterState[PartName], string>();
 
 function partText(state: ClusterState, part: PartName): string {
@@ -170,7 +172,10 @@ function sorted(value: object): object {
   );
 }
 
-/** Owners are indices into a list of names, so a ring of 1024 takes a few kilobytes instead of tens. */
+/**
+ * Owners are encoded as indices into a list of names, so 1024 partitions take a few kilobytes instead of tens
+ * of kilobytes.
+ */
 function decisionText({ decision }: ClusterState): string {
   const { term, epoch, claimant, owners, transitions, resize, seed } = decision;
   const all = [

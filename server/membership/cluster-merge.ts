@@ -1,8 +1,8 @@
 /**
  * Merges two states of the same cluster. For each part or entry, the newer value wins according to a total
  * order. The merge is therefore commutative, associative and idempotent, and never reverts to an older value.
- * Counters can only be equal after a disk was lost. The whole content is then compared, so that every node
- * picks the same value.
+ * If two different values have equal counters, as happens after a node loses its disk, their contents are
+ * compared, so that every node picks the same value.
  */
 import assert from 'node:assert/strict';
 import type { NodeName } from '../ring/index.js';
