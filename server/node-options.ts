@@ -1,6 +1,6 @@
 /**
- * A node's limits and timings, with their defaults and trade-offs. Limits for requests, coverage and
- * transfers are defined in their own folders.
+ * A node's limits and timings, with their defaults and trade-offs. Limits for requests, keyspace scans and
+ * transfers are defined in coordinator/, coverage/ and transfer/.
  */
 
 import {
@@ -18,7 +18,7 @@ import type { HandoffLimits } from './transfer/transfer-throttle.js';
 export interface ClientTimes {
   /**
    * Maximum time from a request's first byte to its last. A lower value frees memory held by slow senders
-   * sooner, and a higher one tolerates slow networks.
+   * sooner, and a higher value tolerates slow networks.
    */
   readonly clientRequestMs: number;
   /** Maximum time from connecting (or RESET) to authenticating, if the server has users. */
@@ -37,12 +37,13 @@ export const clientTimesDefault: ClientTimes = {
 
 export interface NodeLimits extends RequestLimits, ClientTimes {
   /**
-   * Maximum size of one command, and so the most that a connection can make the node buffer before it runs.
+   * Maximum size of one command. This also limits how much the node buffers per connection before running a
+   * command.
    */
   readonly clientRequestBytesMax: number;
   /**
-   * Maximum number of outstanding replies per client. At the limit, the client is paused until half are
-   * written.
+   * Maximum number of outstanding replies per client. At the limit, the node stops reading from the client
+   * until half of the replies are written.
    */
   readonly clientRepliesMax: number;
   /**
@@ -52,9 +53,9 @@ export interface NodeLimits extends RequestLimits, ClientTimes {
   /** A client with more unread output than this is disconnected. */
   readonly clientOutputBytesMax: number;
   /**
-   * Limit on incomplete requests and unread replies across all clients. Above it, the client that holds the
-   * most is disconnected. A higher value tolerates more slow clients, but needs that much memory on top of
-   * the data.
+   * Limit on the total size of incomplete requests and unread replies across all clients. Above the limit,
+   * the client that uses the most memory is disconnected. A higher value tolerates more slow clients, but
+   * needs that much memory in addition to the stored data.
    */
   readonly clientsBytesMax: number;
   /** Maximum number of links from non-members, such as nodes that are joining or were removed. */
@@ -64,17 +65,17 @@ export interface NodeLimits extends RequestLimits, ClientTimes {
   /** Timeout for an admin command forwarded to another member. It must exceed `adminPatienceMs`. */
   readonly adminTimeoutMs: number;
   /**
-   * Commands are not forwarded to a member that has been down this long. Before that, its links may still be
-   * opening.
+   * Admin commands are not forwarded to a member that has been down this long. A member that has been down
+   * for less time may still be connecting.
    */
   readonly adminReachMs: number;
   /** How long an admin command waits for all members to see the same state. */
   readonly adminPatienceMs: number;
   /**
-   * Maximum unsent bytes per member. Above it, the link is closed, which fails every request on it. It must
-   * therefore exceed what a single client can have outstanding: half of `clientOutputBytesMax` plus one
-   * value, from each of three vnodes, doubled because the socket still counts a partly sent batch. A higher
-   * value lets a stuck member briefly cost more memory.
+   * Maximum unsent bytes per member. Above this limit, the link is closed, which fails every request on the
+   * link. The limit must therefore exceed what a single client can have outstanding. That is half of
+   * `clientOutputBytesMax` plus one value, times three vnodes, and doubled because the socket still counts a
+   * partly sent batch. With a higher limit, a stuck member briefly uses more of this node's memory.
    */
   readonly linkOutputBytesMax: number;
   readonly keyBytesMax: number;
@@ -112,9 +113,9 @@ export interface LinkTimes {
    */
   readonly suspectMs: number;
   /**
-   * A link is closed if its messages may be older than this, even if it is never silent. This should exceed
-   * any pause that a node's links are meant to survive. Tombstones are kept longer than this
-   * (`reapQuarantineMs`).
+   * A link is closed if its messages may have been delayed by more than this, even if the link is never
+   * silent. The value should exceed any pause that a node's links are meant to survive. Tombstones are kept
+   * longer than this (`reapQuarantineMs`).
    */
   readonly lateMs: number;
   /**
@@ -146,9 +147,9 @@ export interface MembershipTimes {
   /** How often a node checks whether a membership step is due. */
   readonly stepMs: number;
   /**
-   * Transferred partitions change owner in a batch, once the ring is this old or all transfers are done. A
-   * higher value means fewer ring changes, each of which costs every member a few milliseconds, but writes go
-   * to both owners for longer.
+   * Transferred partitions change owner in a batch, once this long has passed since the last ring change or
+   * all transfers are done. A higher value means fewer ring changes, each of which costs every member a few
+   * milliseconds. However, writes then go to both the old and the new owner for longer.
    */
   readonly handoverMs: number;
 }

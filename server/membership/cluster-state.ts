@@ -39,11 +39,11 @@ export interface MemberEntry {
   readonly counter: number;
   /** The node that made the change. It breaks ties between concurrent increments of the counter. */
   readonly writer: NodeName;
-  /** host:clientPort/linkPort, written by the member itself. Empty if it has none. */
+  /** host:clientPort/linkPort, written by the member itself. Empty if the member has no address. */
   readonly address: string;
   /**
-   * True if the member is rejoining after being down or losing its data. The claimant admits it without a
-   * commit.
+   * True if the member is rejoining after being down or losing its data. The claimant admits a rejoining
+   * member without an operator's commit.
    */
   readonly isRejoin: boolean;
 }
@@ -53,11 +53,13 @@ export interface Transition {
   readonly position: number;
   readonly owner: NodeName;
   readonly nextOwner: NodeName;
-  /** The ring epoch at which it was scheduled. Its completion refers to this. */
+  /**
+   * The ring epoch at which the transition was scheduled. Its entry in `completions` refers to this epoch.
+   */
   readonly since: number;
 }
 
-/** The ring that replaces the current one once it is filled; see resize.ts. */
+/** The new ring, which replaces the current ring once it has received all records; see resize.ts. */
 export interface Resize {
   /** The owner of each position of the new ring. */
   readonly owners: readonly NodeName[];
@@ -65,7 +67,10 @@ export interface Resize {
   readonly since: number;
 }
 
-/** A claimant's decision. Each term has one claimant, so (term, epoch) identifies it. */
+/**
+ * The ring ownership as decided by the claimant (the member that assigns partitions). Each term has one
+ * claimant, so (term, epoch) identifies a decision.
+ */
 export interface Decision {
   /** Incremented by each takeover, which needs the votes of a majority. */
   readonly term: number;
@@ -76,17 +81,17 @@ export interface Decision {
   readonly owners: readonly NodeName[];
   /** Sorted by position, with at most one per position. */
   readonly transitions: readonly Transition[];
-  /** Set while the ring is being resized, during which there are no transitions. */
+  /** Set while the ring is being resized. There are no transitions during a resize. */
   readonly resize: Resize | undefined;
-  /** The last plan's seed, used to reclaim whatever that plan could not finish. */
+  /** The last plan's random seed. The claimant reuses it to finish any moves that were interrupted. */
   readonly seed: number;
 }
 
 /**
- * The change staged for a member, which becomes `none` once it is committed or cleared. A cleared join is
- * `cancel-join` until the claimant has removed the member, so the claimant resolves a race between commit and
- * clear. Ring-wide changes (rebalance, resize, abort-resize) are staged under the member that received the
- * command.
+ * The change staged for a member, which becomes `none` once the change is committed or cleared. A cleared
+ * join stays `cancel-join` until the claimant has removed the member, so that the claimant alone resolves a
+ * race between commit and clear. Ring-wide changes (rebalance, resize, abort-resize) are staged under the
+ * member that received the command.
  */
 export type StagedAction =
   | { readonly kind: 'none' }
@@ -105,13 +110,13 @@ export interface StagedEntry {
   readonly writer: NodeName;
 }
 
-/** The last core digest that a member has seen, with a counter that the member increments. */
+/** The `coreDigest` of the last state that a member has seen, with a counter that the member increments. */
 export interface SeenEntry {
   readonly counter: number;
   readonly digest: string;
 }
 
-/** A member's latest vote for a new claimant. It has one vote per term. */
+/** A member's latest vote for a new claimant. A member has one vote per term. */
 export interface VoteEntry {
   readonly term: number;
   readonly candidate: NodeName;
@@ -125,8 +130,8 @@ export interface ClusterState {
   readonly members: ReadonlyMap<NodeName, MemberEntry>;
   readonly decision: Decision;
   /**
-   * For each position, the `since` of the last transition or resize completed there, or 0 or missing if there
-   * was none. After a resize it may be longer than the ring.
+   * For each position, the `since` of the last transition or resize completed there. The entry is 0 or
+   * missing if there was none. After a resize, the array may be longer than the ring.
    */
   readonly completions: readonly number[];
   readonly staged: ReadonlyMap<NodeName, StagedEntry>;
@@ -135,8 +140,9 @@ export interface ClusterState {
 }
 
 /**
- * Creates the state of a node that its cluster has removed. It is alone, and does not serve clients until it
- * joins another cluster or an operator admits it to its own with plan and commit.
+ * Creates the state of a node that its cluster has removed. The node forms a single-node cluster. It does not
+ * serve clients until it joins another cluster, or an operator admits it to the single-node cluster with plan
+ * and commit.
  */
 export function createRemovedState(options: Parameters<typeof createClusterState>[0]): ClusterState {
   const { name } = options;
@@ -222,8 +228,8 @@ export function withMember(
 }
 
 /**
- * Returns the state with a member's own update of its address, or the same state if it is not a member or has
- * not moved.
+ * Returns the state with a new address for the member `name`. Returns the same state if `name` is not a
+ * member or the address is unchanged.
  */
 export function withAddress(state: ClusterState, name: NodeName, address: string): ClusterState {
   const entry = state.members.get(name);
@@ -268,9 +274,9 @@ export function futureOwners(decision: Decision): NodeName[] {
 }
 
 /**
- * Whether a node may serve clients in this state. A joining node may not, because the others may have
- * admitted it and sent it clients before it knows. Nor may an exiting node, which the others may already have
- * removed.
+ * Whether a node may serve clients in this state. A joining node may not, because the other members may have
+ * admitted it and sent it clients before it learns of the admission. An exiting node may not either, because
+ * the other members may already have removed it.
  */
 export function mayServe(state: ClusterState, self: NodeName): boolean {
   return !isOutside(state, self) && state.members.get(self)?.status !== 'exiting';
@@ -288,16 +294,16 @@ export function hasLeft(state: ClusterState, name: NodeName): boolean {
 }
 
 /**
- * Returns the status shown to operators. Internally, a node that has left is `joining` its own cluster, which
- * would be misleading.
+ * Returns the status shown to operators. Internally, a node that has left is `joining` a new single-node
+ * cluster. That status would mislead operators, so it is shown as `left`.
  */
 export function shownStatus(state: ClusterState, name: NodeName): MemberStatus | 'left' {
   return hasLeft(state, name) ? 'left' : state.members.get(name)!.status;
 }
 
 /**
- * Returns the ring that a node uses to place its records. Until a joining member is admitted, this is the
- * ring it had on its own, with an epoch lower than any decision's.
+ * Returns the ring that a node uses to place its records. Until a joining member is admitted, this is a
+ * single-node ring whose epoch is lower than that of any decision.
  */
 export function servedRing(state: ClusterState, self: NodeName): Ring {
   if (!isOutside(state, self)) return ringOf(state);

@@ -1,7 +1,8 @@
 /**
- * Gossip is how two members exchange the cluster state. In one round, A sends a digest, B replies with the
- * differing parts and its own digest, and A sends its differing parts. Any message may be lost, duplicated or
- * delayed, because parts merge and the next round starts afresh.
+ * Gossip is how two members exchange the cluster state. In one round, A sends a digest. B replies with B's
+ * version of the parts that differ and with B's digest. A then sends its version of the parts that differ.
+ * Any message may be lost, duplicated or delayed without harm, because parts merge in any order and the next
+ * round starts afresh.
  */
 import * as z from 'zod';
 import type { NodeName } from '../ring/index.js';
@@ -61,8 +62,8 @@ export function replyToDigest(state: ClusterState, from: NodeName, digest: Clust
 }
 
 /**
- * Merges a peer's parts into the state. Returns the same state if they are not newer or belong to another
- * cluster.
+ * Merges a peer's parts into the state. Returns the same state if the parts are not newer or belong to
+ * another cluster.
  */
 export function mergeDelta(state: ClusterState, delta: ClusterDelta): ClusterState {
   const other: ClusterState = { ...state, ...delta };
@@ -75,7 +76,7 @@ export function isSameState(a: ClusterState, b: ClusterState): boolean {
   return canMerge(a, b) && partNames.every((part) => partDigest(a, part) === partDigest(b, part));
 }
 
-/** Like `isSameState`, but ignores what others have seen, which a node relearns after a restart. */
+/** Like `isSameState`, but ignores the `seen` part, which a node relearns after a restart. */
 export function isSameCluster(a: ClusterState, b: ClusterState): boolean {
   return (
     canMerge(a, b) &&
@@ -91,8 +92,9 @@ export function deltaOf(state: ClusterState, parts: readonly PartName[] = partNa
 }
 
 /**
- * A removed member's state is ignored. It learns of its removal from its own entry, which any member may
- * send. A member marked as down is accepted, so that the reply tells it to rejoin.
+ * Returns why a peer's digest is refused, if it is. A removed member is refused, and learns of its removal
+ * from the member list, which any member may send. A member marked as down is accepted, so that the reply
+ * tells it to rejoin.
  */
 function refusal(state: ClusterState, from: NodeName, digest: ClusterDigest): GossipRefusal | undefined {
   if (digest.clusterId !== state.clusterId) return 'other-cluster';

@@ -1,6 +1,6 @@
 /**
  * The replies of the `rkv admin` commands about members and the ring. Tables and sentences match Riak Core's
- * wherever it has one, so that its manuals and scripts apply. Tables are 79 columns wide.
+ * output wherever it has an equivalent, so that Riak's manuals and scripts apply. Tables are 79 columns wide.
  */
 import { type NodeName, partitionName, stripe, targetN } from '../ring/index.js';
 import { compareTexts } from './cluster-merge.js';
@@ -400,8 +400,9 @@ export function joinedText(name: NodeName, target: NodeName, isRejoin: boolean):
 }
 
 /**
- * Formats the reply on a node that is joining a cluster but cannot reach any of its members. `reason` is why
- * the last link to the first of them failed, and `outcome` is a sentence about what the command did.
+ * Formats the reply on a node that is joining a cluster but cannot reach any of the cluster's members.
+ * `reason` is why the last connection to `members[0]` failed, and `outcome` is a sentence about what the
+ * command did.
  */
 export function clusterUnreachableText(
   self: NodeName,

@@ -1,10 +1,10 @@
 /**
- * A plan shows the operator the result of the staged changes, and a commit applies exactly that or nothing. A
- * plan stores its seed and a digest of the state it was made from, so every node computes the same plan from
- * the same inputs.
+ * A plan shows the operator the result of the staged changes, and a commit applies exactly that result or
+ * nothing. A plan stores its seed and a digest of the state it was made from, so every node computes the same
+ * plan from the same inputs.
  *
- * Unlike in Riak Core, a plan has at most one transition, because the claim goes straight to a stable ring.
- * The plan is empty if nothing is staged.
+ * Unlike in Riak Core, a plan has at most one cluster transition, because the claim algorithm reaches a
+ * stable ring in one step. The plan is empty if nothing is staged.
  */
 import type { NodeName } from '../ring/index.js';
 import { coreDigest } from './cluster-encoding.js';
@@ -111,8 +111,9 @@ export function isForced(action: StageableAction | undefined): boolean {
 }
 
 /**
- * Commits the plan on the claimant, and clears the staged changes that it applied. `plan` is the last one
- * shown, if any. If the state has changed since, the commit is refused and nothing changes.
+ * Commits the plan on the claimant, and clears the staged changes that the plan applied. `plan` is the last
+ * plan shown to the operator, if any. If the state has changed since then, the commit is refused and nothing
+ * changes.
  */
 export function commitPlan(state: ClusterState, plan: ClusterPlan | undefined, self: NodeName): CommitResult {
   const refused = (code: 'nothing_planned' | 'plan_changed' | 'ring_not_ready' | 'not_claimant') =>
@@ -121,7 +122,8 @@ export function commitPlan(state: ClusterState, plan: ClusterPlan | undefined, s
   if (stagedJoins(state).length === 0 && stagedChanges(state).size === 0) return refused('nothing_planned');
   if (plan === undefined || plan.transitions.length === 0) return refused('nothing_planned');
   if (!isReadyExceptForced(state, plan)) return refused('ring_not_ready');
-  // The same state and seed give the same plan, so recomputing it would only delay requests.
+  // Compare digests instead of recomputing the plan. The same state and seed give the same plan, and
+  // recomputing it would delay requests.
   if (plan.basis !== coreDigest(state)) return refused('plan_changed');
   // Completions, votes and seen entries are not part of the plan, and may have changed since.
   const { members, decision, staged } = plan.transitions[0]!.state;

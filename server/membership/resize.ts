@@ -2,10 +2,10 @@
  * Computes the owners after a change, either through transitions on the same ring or through a resize to a
  * different number of partitions.
  *
- * A resize is staged, planned and committed like any other change. The commit creates a new ring, which all
- * members fill while they serve the current one. Once it is filled, the claimant switches to it in one
- * decision. Until then the current ring is untouched, so the resize can be aborted at any time. No other
- * ownership change is possible during a resize.
+ * A resize is staged, planned and committed like any other change. The commit creates a new ring, and all
+ * members copy their records into it while they serve the current ring. Once all records are copied, the
+ * claimant switches to the new ring in one decision. Until then the current ring is untouched, so the resize
+ * can be aborted at any time. No other ownership change is possible during a resize.
  */
 import { type NodeName, stripe, targetN } from '../ring/index.js';
 import { type ClaimOptions, claim, unowned } from './claim.js';
@@ -39,7 +39,7 @@ export function isFilledFrom({ completions }: ClusterState, position: number, { 
   return (completions[position] ?? 0) >= since;
 }
 
-/** Stages an abort of the current resize, which the claimant applies as soon as it sees it. */
+/** Stages an abort of the current resize. The claimant applies the abort as soon as gossip delivers it. */
 export function abortResize(state: ClusterState, self: NodeName): StagingResult {
   const { resize } = state.decision;
   if (resize === undefined) return { kind: 'refused', code: 'not_resizing' };
@@ -48,8 +48,8 @@ export function abortResize(state: ClusterState, self: NodeName): StagingResult 
 }
 
 /**
- * The claimant's step for a resize: it applies a staged abort, or switches to the new ring once that is
- * filled.
+ * The claimant's step for a resize. Applies a staged abort, or switches to the new ring once all records have
+ * been copied to it.
  */
 export function withResizeEnded(state: ClusterState, self: NodeName): ClusterState {
   const { resize } = state.decision;
@@ -73,9 +73,9 @@ export function claimingMembers(state: ClusterState): NodeName[] {
 }
 
 /**
- * Claims partitions for the members that may own them. `future` holds the owners so far. Partitions of other
- * members, and any needed for balance, get new owners. Nothing moves from or to a member that is down. The
- * plan uses this, and so does the claimant to finish interrupted transitions.
+ * Assigns partitions to the members that may own them, starting from the owners in `future`. A partition gets
+ * a new owner if its owner may no longer own partitions, or if balance requires it. Nothing moves from or to
+ * a member that is down. Planning calls this, and the claimant calls it to finish interrupted transitions.
  */
 export function claimOwners(
   state: ClusterState,
@@ -99,8 +99,8 @@ export function claimOwners(
 }
 
 /**
- * Picks a reachable member, round-robin, for a partition whose owner was removed and whose claimed owner is
- * down.
+ * Picks a member that is not down, round-robin, for a partition whose owner was removed and whose newly
+ * assigned owner is down.
  */
 function substitute(members: readonly NodeName[], down: ReadonlySet<NodeName>, position: number): NodeName {
   const up = members.filter((name) => !down.has(name));

@@ -1,10 +1,10 @@
 /**
- * The ring file stores a node's last known cluster state, so that it restarts as the same member. Each save
- * creates a new file, and the last three are kept. If the newest is corrupt, an older one is enough, because
- * gossip supplies the rest.
+ * The ring file stores a node's last known cluster state, so that the node restarts as the same member. Each
+ * save creates a new file, and the last three are kept. If the newest file is corrupt, an older file is
+ * enough, because gossip supplies the later changes.
  *
  * A file is the line `rkv-ring <format> <checksum, 8 hex digits> <bytes>` followed by that many bytes of
- * JSON. The disk is passed in, and must write files atomically and durably.
+ * JSON. The caller provides a `RingDisk`, which must write files atomically and durably.
  */
 import * as z from 'zod';
 import { isNodeName, type NodeName } from '../ring/index.js';
@@ -22,7 +22,7 @@ export interface RingDisk {
 
 interface RingFileContent {
   readonly node: NodeName;
-  /** How many replicas this node's records have. This is below n while more are being created. */
+  /** How many replicas this node's records have. This is below n while more replicas are being created. */
   readonly copies: number;
   readonly state: ClusterState;
 }
@@ -72,7 +72,9 @@ export class RingFiles {
     return { content: undefined, skipped };
   }
 
-  /** Saves to a new file and removes all but the last three. If it throws, the older files remain. */
+  /**
+   * Saves to a new file and removes all but the last three files. If saving throws, the older files remain.
+   */
   save(content: RingFileContent): void {
     this.#disk.write(nameOf(this.#next), encodeRingFile(content, this.#checksum));
     this.#next++;

@@ -1,6 +1,6 @@
 /**
  * The ring is ready when every voter has seen this state's members, decision and staged changes. Members that
- * are down or joining do not count. Each member records the digest of the last state it saw in its own entry.
+ * are down or joining do not count. Each member records the digest of the last state it saw in `seen`.
  */
 import type { NodeName } from '../ring/index.js';
 import { coreDigest } from './cluster-encoding.js';
@@ -11,8 +11,8 @@ export function isRingReady(state: ClusterState): boolean {
 }
 
 /**
- * Returns the sorted voters that have not seen this state. A single-node cluster needs no gossip, so it has
- * none.
+ * Returns the sorted voters that have not seen this state. The list is empty for a single-node cluster, which
+ * needs no gossip.
  */
 export const unseenBy = memoize((state: ClusterState): readonly NodeName[] => {
   const names = voters(state);
@@ -22,7 +22,8 @@ export const unseenBy = memoize((state: ClusterState): readonly NodeName[] => {
 });
 
 /**
- * Like `isRingReady`, for a member that has just changed the state: whether all other voters have seen it.
+ * Whether all voters except `self` have seen the state. Use this instead of `isRingReady` on a member that
+ * has just changed the state.
  */
 export function isSeenByOthers(state: ClusterState, self: NodeName): boolean {
   const digest = coreDigest(state);
@@ -39,7 +40,10 @@ export function noteSeen(state: ClusterState, self: NodeName): ClusterState {
   return { ...state, seen };
 }
 
-/** The result of `ringready`: either all voters, or those that keep the ring from being ready. */
+/**
+ * The result of `ringready`. `nodes` lists all voters if the ring is ready, and otherwise the voters that
+ * keep it from being ready.
+ */
 export type RingReadiness =
   | { readonly kind: 'ready'; readonly nodes: readonly NodeName[] }
   | { readonly kind: 'nodes_down'; readonly nodes: readonly NodeName[] }

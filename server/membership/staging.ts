@@ -1,7 +1,8 @@
 /**
- * Staged changes are those that operators have requested but not committed. They are entries in the cluster
- * state, staged on any node and spread by gossip, so staging works while the claimant is down. The plan
- * validates them again as a whole. Each function returns the new state or the reason for refusing the change.
+ * Staged changes are changes that operators have requested but not committed. They are entries in the cluster
+ * state, staged on any node and spread by gossip, so staging works while the claimant is down. Planning
+ * validates all staged changes again together. Each function returns the new state or the reason for refusing
+ * the change.
  */
 import type { NodeName } from '../ring/index.js';
 import {
@@ -43,12 +44,13 @@ export type StagingResult =
 export type StageableAction = Exclude<StagedAction, { kind: 'none' | 'cancel-join' | 'abort-resize' }>;
 
 /**
- * Returns the state in which `self`, a single-node cluster so far, is joining the target's cluster. Its data
- * is untouched. The join is refused if `self` has other members or already belongs to this cluster. Repeating
- * a join changes nothing, because the first reply may have been lost.
+ * Returns the state in which `self`, a single-node cluster so far, is joining the target's cluster. The
+ * node's data is untouched. The join is refused if the node's current cluster has other members or is already
+ * the target's cluster. Repeating a join changes nothing, so a join can be retried if the first reply was
+ * lost.
  *
  * A node that is still a member but has lost its state rejoins without a commit, and gets its data back. If a
- * commit were needed, an operator could clear the join, and the node's partitions with it.
+ * commit were needed, an operator could clear the join, which would remove a member that owns partitions.
  */
 export function joinCluster(own: ClusterState, target: ClusterState, self: NodeName): StagingResult {
   if (own.clusterId === target.clusterId && stagedJoins(own).includes(self)) return staged(own);
@@ -77,8 +79,8 @@ export function stageChange(
 }
 
 /**
- * Marks a member as down, immediately and without a plan. It loses its vote but keeps its partitions. This is
- * refused while the failure detector sees it as up.
+ * Marks a member as down, immediately and without a plan. The member loses its vote but keeps its partitions.
+ * The change is refused while the failure detector considers the member up.
  */
 export function markDown(
   state: ClusterState,
@@ -95,8 +97,8 @@ export function markDown(
 
 /**
  * Clears all staged changes. The claimant removes joining members, which keep running with their data as
- * single-node clusters. The exception is a node that is alone and joining because its cluster removed it.
- * That join lets it serve again, so it stays staged.
+ * single-node clusters. The exception is a node that its cluster removed, and that is now joining a
+ * single-node cluster. Committing that join lets the node serve clients again, so the join stays staged.
  */
 export function clearStaged(state: ClusterState, self: NodeName): ClusterState {
   const actions = new Map<NodeName, StagedAction>();
@@ -129,9 +131,9 @@ export function stagedChanges(state: ClusterState): ReadonlyMap<NodeName, Stagea
 }
 
 /**
- * If `self` is waiting for its join to be decided and cannot reach any voter, returns those voters. Otherwise
- * returns an empty list. They may have committed the join and sent clients to `self`, so only an operator who
- * knows that they will not return can cancel it. See `withOwnJoinCancelled`.
+ * If `self` is waiting for its join to be decided and cannot reach any voter, returns the voters. Otherwise
+ * returns an empty list. The voters may have committed the join and sent clients to `self`, so only an
+ * operator who knows that they will not return can cancel the join. See `withOwnJoinCancelled`.
  */
 export function unreachableVoters(
   state: ClusterState,
@@ -145,8 +147,8 @@ export function unreachableVoters(
 }
 
 /**
- * Returns a local state in which `self` has been removed. It is not gossiped. If the cluster comes back,
- * `self` is in a different cluster and does not count as a member.
+ * Returns a local state in which `self` has been removed. This state is not gossiped. If the cluster comes
+ * back, `self` is in a different cluster by then and does not count as a member.
  */
 export function withOwnJoinCancelled(state: ClusterState, self: NodeName): ClusterState {
   return withMember(state, self, { status: 'invalid', writer: self });
@@ -166,8 +168,8 @@ export function withStaged(
 }
 
 /**
- * Returns why a change cannot be staged, or cannot stay staged alongside the others. Undefined means that it
- * can.
+ * Returns why a change cannot be staged, or cannot stay staged alongside the other staged changes. Returns
+ * undefined if the change is allowed.
  */
 export function changeRefusal(
   state: ClusterState,

@@ -1,7 +1,8 @@
 /**
- * Tracks whether this node has received the records that other members stored for it while it was away. It
- * polls each of them until none has a pending transfer for this node. Reads do not need this while all other
- * members are up, but if another member restarts first, it may hold the only up-to-date replica.
+ * Tracks whether this node has received the records that other members stored for it while it was away.
+ * `CatchUp` polls the other members until none has a pending hinted handoff for this node. Reads are correct
+ * without those records as long as all other members are up. But if another member restarts before this node
+ * has caught up, that member may hold the only up-to-date replica.
  *
  * A node counts as having been away when it has just started, or when it could not reach any other member.
  */
@@ -20,8 +21,8 @@ interface CatchUpOptions {
 /** A shorter interval finishes sooner, but each poll makes a member inspect its partitions. */
 const askEveryMs = 100;
 /**
- * One clean round is not enough, because a request that was in flight when this node returned may still write
- * to a fallback.
+ * How many polls in a row must find no pending handoff. One is not enough, because a request that was in
+ * flight when this node returned may still write to a fallback.
  */
 const cleanRoundsMin = 2;
 

@@ -1,13 +1,14 @@
 /**
- * Runs membership on a live node: it holds the cluster state, takes this node's steps, and gossips and saves
- * the result. The rules are in membership/. This file decides when they run and keeps the links in sync.
+ * Runs membership on a live node: holds the cluster state, applies this node's automatic changes (steps), and
+ * gossips and saves the result. The rules are in membership/. This file decides when the rules run, and keeps
+ * the links in sync with the member list.
  *
  * A new state is immediately gossiped as a digest to a few random members. A receiver whose state differs
  * replies with the differing parts, and gets this node's parts in return. Periodic digests make up for lost
  * messages.
  *
  * A node that was removed, or whose join was cleared, becomes a single-node cluster with a new ID and keeps
- * its data. A former member does not serve clients, because they would assume that it is still in the
+ * its data. A former member does not serve clients, because clients would assume that it is still in the
  * cluster.
  */
 import { hash } from 'node:crypto';
@@ -56,7 +57,7 @@ interface ClusterMembershipOptions {
   environment: Environment;
   /** Whether this node's vnodes have handed off every record that belongs to another member. */
   isDrained(): boolean;
-  /** Whether the state may be sent to others, which is only safe once it would survive a crash. */
+  /** Whether the state may be sent to other members. Sending is only safe once the state has been saved. */
   maySend(): boolean;
   /** Joins a server's cluster. The result shows up in the state. */
   rejoin(place: JoinPlace): void;
@@ -66,10 +67,13 @@ interface ClusterMembershipOptions {
   onChange(state: ClusterState): void;
 }
 
-/** How many members a new state is sent to. In a cluster of 64, it reaches everyone within a few rounds. */
+/**
+ * How many members a new state is sent to. With 64 members, the state reaches all of them within a few
+ * rounds.
+ */
 const fanout = 3;
 /**
- * Maximum number of steps per event. It is more than any event needs, and stops a bug from hanging the node.
+ * Maximum number of steps per event. No event needs this many; the limit stops a bug from hanging the node.
  */
 const stepsMax = 16;
 
@@ -84,7 +88,8 @@ export class ClusterMembership {
   /** The last state in which no step was due and all members were up. */
   #resting: ClusterState | undefined;
   /**
-   * Whether the node served clients on its own before joining. If so, it does again when the join is cleared.
+   * Whether the node served clients as a single-node cluster before joining. If so, it resumes serving when
+   * the join is cleared.
    */
   #servedAlone: boolean;
 
@@ -92,8 +97,8 @@ export class ClusterMembership {
     this.#options = options;
     this.#state = options.state;
     this.#decidedMs = options.environment.nowMs();
-    // A node that starts as joining was previously alone. One that starts alone but does not serve was
-    // removed.
+    // A node that starts with the status `joining` in a larger cluster was serving alone before. A node that
+    // starts alone and may not serve was removed from a cluster.
     this.#servedAlone = isAlone(options.state) === mayServe(options.state, options.self);
     this.linkPeers();
   }
@@ -102,7 +107,10 @@ export class ClusterMembership {
     return this.#state;
   }
 
-  /** Adopts a state that is newer or belongs to another cluster, and takes the steps that follow from it. */
+  /**
+   * Adopts a state that is newer or belongs to another cluster, and applies any automatic changes that are
+   * due.
+   */
   apply(next: ClusterState): void {
     const before = this.#state;
     this.#state = next;
@@ -136,9 +144,10 @@ export class ClusterMembership {
   }
 
   /**
-   * Handles another cluster's state while this node is alone. If that cluster lists this node, then the node
-   * has lost its data or was started by mistake, and its answers would contradict the cluster's. It therefore
-   * stops serving and rejoins as that member. The cluster readmits it without a commit and restores its data.
+   * Handles another cluster's state while this node is alone. If that cluster lists this node as a member,
+   * the node has lost its data or was started by mistake, and its replies would contradict the cluster's. The
+   * node therefore stops serving and rejoins. The cluster readmits the node without a commit and restores its
+   * data.
    */
   onForeignGossip(from: NodeName, text: string): ForeignState {
     const { self, environment, rejoin, onFormerCluster } = this.#options;
@@ -189,16 +198,16 @@ export class ClusterMembership {
   }
 
   /**
-   * Called when another node announces its ring epoch. If it differs from this node's, one of them has a
-   * stale state.
+   * Called when another node announces its ring epoch. If the epoch differs from this node's, one of the two
+   * nodes has a stale state.
    */
   onRingEpoch(from: NodeName, isSame: boolean): void {
     if (!isSame) this.#send(from, encodeDigest(digestOf(this.#state)), '');
   }
 
   /**
-   * Called when a link opens. The other node needs the member list first, and the whole state if it has lost
-   * its own.
+   * Called when a link opens. Sends the whole state, because the other node needs the member list first and
+   * may have lost its copy of the state.
    */
   onOpened(member: number): void {
     const name = this.#options.registry.nameOf(member);
@@ -207,8 +216,8 @@ export class ClusterMembership {
   }
 
   /**
-   * Links to all members, and to removed members that are still connected, so that they learn of their
-   * removal.
+   * Keeps links to all members. Also links to removed members that are still connected, so that they learn of
+   * their removal.
    */
   linkPeers(): void {
     const { self, links, registry } = this.#options;
@@ -311,7 +320,8 @@ export class ClusterMembership {
   }
 
   /**
-   * A digest alone may always be sent, because it reveals no state and only prompts the receiver for news.
+   * A digest may be sent even if the state is unsaved, because a digest contains no state and only prompts
+   * the receiver to send its changes.
    */
   #send(to: NodeName, digest: string, delta: string): void {
     const { links, registry, maySend } = this.#options;
@@ -322,9 +332,9 @@ export class ClusterMembership {
 }
 
 /**
- * Generates a cluster ID from 64 random bits. If the node has left a cluster or an operator cancelled its
- * join, the ID ends with a marker for that cluster instead. The node then stays alone when that cluster
- * contacts it, even after a restart.
+ * Generates a cluster ID from 64 random bits. `left` is the ID of a cluster that the node has left, or whose
+ * join an operator cancelled. If `left` is given, the last 32 bits are a hash of it. That hash makes the node
+ * stay alone when the former cluster contacts it, even after a restart.
  */
 export function freshClusterId(random: () => number, left?: string): string {
   const word = () =>
@@ -347,9 +357,10 @@ function statuses({ members }: ClusterState): string {
 const retryMs = 1000;
 
 /**
- * Saves the cluster state for the node's next start whenever a relevant part changes, and before it is sent
- * to others. A failed save is retried. Until then, the node uses the new state but does not send it
- * (`isBehind`), because a vote or decision that was sent and then lost in a crash could be made twice.
+ * Saves the cluster state for the node's next start whenever a relevant part changes, and before the state is
+ * sent to other members. A failed save is retried. Until it succeeds, the node uses the new state but does
+ * not send it (`isBehind`), because a vote or decision that was sent and then lost in a crash could be made
+ * twice.
  */
 export class ClusterSaver {
   readonly #environment: Environment;
@@ -358,7 +369,9 @@ export class ClusterSaver {
   #wanted: SavedCluster | undefined;
   #retryAtMs = 0;
 
-  /** `found` is the state that the node started with, and would start with again. */
+  /**
+   * `found` is the state that the node started with. A restart would use it again until a new state is saved.
+   */
   constructor(environment: Environment, found: ClusterState) {
     this.#environment = environment;
     this.#found = found;

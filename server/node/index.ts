@@ -1,4 +1,4 @@
-/** A node assembled from the pure components, and the environment that it needs. */
+/** A node, assembled from components that do no I/O themselves. */
 
 export { freshClusterId } from './cluster-membership.js';
 export { clockReservation } from './node-disk.js';

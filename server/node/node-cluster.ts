@@ -36,9 +36,9 @@ interface NodeClusterOptions {
   node: NodeOptions;
   limits: NodeLimits;
   environment: Environment;
-  /** The caller uses this to save the state in `onChange`. */
+  /** The caller uses this saver to save the state in `onChange`. */
   saver: ClusterSaver;
-  /** Handles a member's vnode request, or its reply to one. Returns false if the message is invalid. */
+  /** Handles another member's vnode request or reply. Returns false if the message is invalid. */
   onMessage(peer: Peer, message: LinkMessage): boolean;
   onUp(member: number): void;
   onDown(member: number): void;
@@ -194,7 +194,7 @@ export class NodeCluster {
   }
 
   /**
-   * Why clients should use another node, or undefined if this one can serve requests and has all its data.
+   * Why clients should use another node, or undefined if this node can serve requests and has all its data.
    */
   get unreadyBecause(): string | undefined {
     if (this.served.closedBecause !== undefined) return this.served.closedBecause;
@@ -214,7 +214,10 @@ export class NodeCluster {
     return this.served.closedBecause === undefined && up >= needed;
   }
 
-  /** Until this is true, a read might only find this node's empty replicas and those of fallbacks. */
+  /**
+   * Whether a quorum is reachable and this node has restored its records. Until then, a read might only reach
+   * empty replicas on this node and on fallbacks.
+   */
   get #isRefilled(): boolean {
     const { up, needed } = this.#reach;
     return up >= needed && !this.#options.handoff().isRefilling;
@@ -287,9 +290,10 @@ export class NodeCluster {
   }
 
   /**
-   * A member has already seen this incarnation or a later one, so the data directory must be an old copy.
-   * This does not apply to in-memory nodes, whose incarnations are random, or to a new directory, which
-   * starts at 1. Those get their data restored.
+   * Warns that this node's data directory is an old copy, because another member has already seen this
+   * incarnation (start count) or a later one. In-memory nodes are exempt, because their incarnations are
+   * random. A new directory is also exempt, because it starts at 1. In both cases, the other members restore
+   * the data.
    */
   #onLaterIncarnation(from: NodeName, later: number): void {
     const { environment, node } = this.#options;
@@ -308,8 +312,8 @@ export class NodeCluster {
   }
 
   /**
-   * Warns when another member has restarted from an old copy. A joining member is exempt, because it may have
-   * forgotten this node without restarting.
+   * Warns when another member has restarted from an old copy of its data directory. A joining member is
+   * exempt, because it may have forgotten this node without restarting.
    */
   #onRepeatedIncarnation(member: NodeName, start: number): void {
     const { environment } = this.#options;

@@ -1,6 +1,6 @@
 /**
- * Connects keyspace scans to a node: the scans that it coordinates, the ranges that it serves to others, and
- * the messages between them. The rules for reading a range are in coverage/.
+ * Connects keyspace scans to a node: the scans that the node coordinates, the ranges that it serves to other
+ * members, and the messages for both. The rules for reading a range are in coverage/.
  */
 import { rangeOf } from '../byte-range.js';
 import type { RingHolder } from '../coordinator/index.js';
@@ -109,7 +109,7 @@ export class NodeCoverage {
     return true;
   }
 
-  /** Does one slice of the work on requested ranges. */
+  /** Does a limited amount of work on the queued range requests. */
   work(): void {
     this.#server.work();
   }
@@ -123,7 +123,10 @@ export class NodeCoverage {
     this.#server.tick(nowMs);
   }
 
-  /** Returns the vnodes that may hold a range's keys: the responsible partition and those that follow it. */
+  /**
+   * Returns the local vnodes that may hold a range's keys: those of the n consecutive partitions that start
+   * at the range's partition.
+   */
   #vnodesOf({ from, ringSize }: RangeRequest): Vnode[] {
     const { quorum } = this.#options.rings.current;
     const vnodes = this.#options.vnodes.of(ringSize);
@@ -137,7 +140,8 @@ export class NodeCoverage {
   }
 
   /**
-   * Returns a point's primaries, and how many must reply so that at least one has every acknowledged write.
+   * Returns the primaries for a ring point, and how many must reply so that each acknowledged write is on at
+   * least one of them.
    */
   #primariesOf(point: number): { members: Set<number>; needed: number } {
     const { placement, owners, ringSize, quorum } = this.#options.rings.current;

@@ -1,7 +1,7 @@
 /**
- * The parts of a node that only apply with durable storage. It holds replies until their records are durable,
- * stops the clock from repeating a version across restarts, records the cluster and ring epoch, and counts
- * failed reads.
+ * The parts of a node that only apply with durable storage. `NodeDisk` holds replies until their records are
+ * durable, stops the clock from repeating a version across restarts, records the cluster ID and ring epoch,
+ * and counts failed reads.
  */
 import type { Environment, LogEvent } from '../environment.js';
 import { type HybridClock, maxSkewMsDefault, type NodeStore, type StorageError } from '../storage/index.js';
@@ -50,7 +50,7 @@ export class NodeDisk {
     return this.#environment.store?.clockFloorMs ?? 0;
   }
 
-  /** Restricts the clock to times that the store has reserved. */
+  /** Keeps the clock below the upper bound that the store has persisted (see `ClockReserve`). */
   limitClock(clock: HybridClock, wallMs: number, hasOthers: boolean): void {
     const { store } = this.#environment;
     if (store === undefined) return;
@@ -70,7 +70,7 @@ export class NodeDisk {
     this.#readFailures.tick(nowMs, (event) => this.#environment.log(event));
   }
 
-  /** Starts one sync for all replies held since the last one. */
+  /** Starts one disk sync for all replies held since the previous sync. */
   flush(): void {
     this.#gate?.sync();
   }
@@ -85,8 +85,8 @@ export class NodeDisk {
       this.#clusterId = clusterId;
       store?.setClusterId(clusterId, noted);
     }
-    // Never lower the saved epoch. An older ring means that a newer one was lost, and the disk should keep
-    // that evidence.
+    // Never lower the saved epoch. If the ring is older than the saved epoch, a newer ring was lost, and the
+    // saved epoch is needed to detect that.
     if (store !== undefined && epoch > store.ringEpoch) store.saveRingEpoch(epoch, noted);
   }
 
@@ -100,30 +100,35 @@ export class NodeDisk {
   }
 }
 
-/** How far ahead of the wall clock a reservation reaches, and how much must remain before it is renewed. */
+/**
+ * The clock's ceiling (the latest time it may use) is set `aheadMs` ahead of the wall clock, and is raised
+ * when less than `leftMsMin` remains.
+ */
 const aheadMs = 1500;
 const leftMsMin = 500;
 /**
- * A clock that is ahead of the wall clock only advances through its counter, by one millisecond per 65,536
- * versions.
+ * The headroom for a hybrid clock that is ahead of the wall clock. Such a clock only advances through its
+ * counter, by one millisecond per 65,536 versions.
  */
 const countedMs = 100;
 /** The most that other nodes' versions and the counter can push the clock past its ceiling. */
 const marginMs = maxSkewMsDefault + countedMs;
 
 /**
- * Returns the next time to reserve. If the hybrid clock is ahead of the wall clock, this is only slightly
- * later, so that repeated restarts do not push it further and further ahead.
+ * Returns the next upper bound on version times for the store to persist. If the hybrid clock is far ahead of
+ * the wall clock, the bound is only `countedMs` past the hybrid clock, so that repeated restarts do not push
+ * the clock further and further ahead.
  */
 export function clockReservation(wallMs: number, latestMs: number): number {
   return Math.ceil(Math.max(wallMs + aheadMs + marginMs, latestMs + countedMs));
 }
 
 /**
- * Reserves time for the clock. About once a second, the store persists an upper bound on all versions issued,
- * so a node that restarts with its wall clock set back still issues higher versions. After a pause or on a
- * slow disk, the wall clock may pass the reservation. The hybrid clock then stalls, and client writes must
- * wait, or they would lose to writes made elsewhere in the meantime.
+ * About once a second, makes the store persist an upper bound on the times of all issued versions. A node
+ * that restarts with its wall clock set back starts above that bound, and so still issues higher versions.
+ * After a pause or on a slow disk, the wall clock may pass the bound. The hybrid clock then stalls, and
+ * client writes must wait, because their versions would be older than those of earlier writes through other
+ * nodes.
  */
 export class ClockReserve {
   readonly #clock: HybridClock;
@@ -152,8 +157,8 @@ export class ClockReserve {
     this.#store.reserveClock(reservedMs, () => {
       this.#isReserving = false;
       // Raise the ceiling even if a full or hanging disk could not persist it. Other members can still store
-      // writes, and those must be newer than what they have. A wall clock set back before the next start is
-      // the smaller risk.
+      // this node's writes, and those writes need newer versions than the existing records. This risks
+      // repeating versions if the wall clock is set back before the next start, which is less harmful.
       clock.ceilingMs = reservedMs - marginMs;
     });
   }
@@ -161,7 +166,7 @@ export class ClockReserve {
 
 /** Other members accept versions that are this far ahead of their clocks. */
 const aheadMsMax = 250;
-/** How far ahead one or several consecutive crashes can leave the clock. */
+/** How far ahead of the wall clock the hybrid clock can be after one or more consecutive crashes. */
 const crashedMsMax = 2 * clockReservation(0, 0);
 
 interface ClockCatchUpOptions {
@@ -175,10 +180,10 @@ interface ClockCatchUpOptions {
 
 /**
  * After a restart, holds client writes until the wall clock has caught up with the versions that the node may
- * already have issued. New versions must exceed those, and other members would reject them as too far in the
- * future. Everything else keeps running. The wait is a second or two after a crash and immediate restart, and
- * zero after a clean shutdown. A larger gap means that the clock was set back, which is logged, and writes do
- * not wait.
+ * already have issued. New versions must exceed the old ones, so other members would otherwise reject them as
+ * too far in the future. Everything else keeps running. The wait is a second or two after a crash and
+ * immediate restart, and zero after a clean shutdown. A gap above `crashedMsMax` means that the wall clock
+ * was set back. In that case the node logs a warning, and writes do not wait.
  */
 class ClockCatchUp {
   /** Whether client writes must wait. */

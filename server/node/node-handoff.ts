@@ -48,7 +48,7 @@ export interface NodeHandoffOptions {
   isPaused(): boolean;
   /** Whether vnodes of another ring size still hold records. */
   hasRetiredVnodes(): boolean;
-  /** Whether some of those records have not been moved to this ring's vnodes yet. */
+  /** Whether some records in those vnodes have not been moved to this ring's vnodes yet. */
   isMovingRecords(): boolean;
   forwardRecord(partition: number, key: Buffer, record: RecordView): void;
 }
@@ -71,9 +71,9 @@ export function nodeHandoff(options: NodeHandoffOptions): Handoff {
     self,
     incarnation: incarnation,
     clusterId: () => state().clusterId,
-    // This uses the incarnation and not the store ID. A node that returns with its data but an older ring
-    // file treats records it was given as hints, and deletes them once the owner has them. With the same ID,
-    // the owner would never resend them.
+    // Use the incarnation, which changes on every start, instead of the store ID. A node that restarts with
+    // its data but an older ring file hands received records back to their owner and deletes them. If the ID
+    // stayed the same, the owner would assume that this node still had the records and never resend them.
     dataId: `${self} ${incarnation}`,
     lacks: options.lacks,
     ring: new HandoffRing(self, state, quorum),
@@ -122,8 +122,8 @@ export function reapQuarantineMs(requestTimeoutMs: number): number {
 }
 
 /**
- * Handles a transfer message from one incarnation of a member, and returns false if it is invalid. A message
- * for another ring size is dropped. Its transfer restarts once both nodes serve the same ring.
+ * Handles a transfer message from one incarnation of a member, and returns false if the message is invalid. A
+ * message for another ring size is dropped, and its transfer restarts once both nodes serve the same ring.
  */
 export function takeTransferMessage(
   handoff: Handoff,
@@ -141,8 +141,8 @@ export function takeTransferMessage(
 }
 
 /**
- * The cluster's owners and transitions, cached per state because handoff reads them many times a second. A
- * ring of another size gets its own handoff, and this one then stops updating.
+ * The cluster's owners and transitions, cached per state because handoff reads them many times a second.
+ * After a resize, the node creates a new `Handoff` and `HandoffRing`, and this object stops updating.
  */
 class HandoffRing implements RingOwnership {
   readonly n: number;
@@ -213,8 +213,8 @@ interface Known {
   readonly everybody: readonly NodeName[];
   readonly epoch: number;
   /**
-   * Counts every node that has ever been a member, because replicas created for one that has left remain and
-   * are kept in sync.
+   * Counts every node that has ever been a member, because the replicas added when a member joined are kept,
+   * and kept in sync, after that member leaves.
    */
   readonly membersEver: number;
   readonly owners: readonly NodeName[];

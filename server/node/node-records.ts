@@ -1,7 +1,7 @@
 /**
- * Keeps a node's records where the ring places them. It manages the vnodes, the additional replicas that a
- * growing cluster needs, and handoff to other members. When the ring is resized, all of these restart for the
- * new ring, and the records in the old ring's vnodes are moved over.
+ * Keeps a node's records where the ring places them. `NodeRecords` manages the vnodes, the additional
+ * replicas that a growing cluster needs, and handoff to other members. When the ring is resized, these three
+ * are created again for the new ring, and the records in the old ring's vnodes are moved over.
  */
 
 import { rangeOf } from '../byte-range.js';
@@ -18,7 +18,7 @@ import { type NodeHandoffOptions, nodeHandoff, takeTransferMessage } from './nod
 /** How many records get additional replicas per tick, which is a few milliseconds of work. */
 const recordsPerStep = 2000;
 
-/** These gauges reset with each ring. All other values are counters that carry over. */
+/** These gauges are reset when the ring is resized. All other values are counters that carry over. */
 const gauges = new Set([
   'handoffs_sending',
   'handoffs_receiving',
@@ -27,8 +27,8 @@ const gauges = new Set([
 ]);
 
 /**
- * The reference for puts that need no reply. A real request has it with a probability of 2^-32, and even then
- * for another partition.
+ * The request reference for puts whose reply is ignored. A real request has the same reference with a
+ * probability of 2^-32, and even then the reply does not match, because it names another partition.
  */
 const noRequest = { slot: 0, generation: 0 };
 
@@ -57,11 +57,14 @@ export class NodeRecords {
   #vnodes!: VnodeTable;
   #backfill!: ReplicaBackfill;
   #handoff!: Handoff;
-  /** The vnodes of rings that are neither served nor being filled, by ring size. */
+  /**
+   * The vnodes of retired rings, by ring size. A ring is retired if it is neither being served nor the target
+   * of a resize.
+   */
   readonly #retired = new Map<number, RetiredVnodes>();
   /** The keys that a ring had not sent yet when it was retired, by ring size. */
   readonly #unsent = new Map<number, Unsent>();
-  /** The size of the ring being filled, and whether its vnodes were empty at the start. */
+  /** The size of the new ring during a resize, and whether its vnodes were empty when the resize started. */
   #future: { readonly ringSize: number; readonly wasEmpty: boolean } | undefined;
   /** Counter totals from earlier rings. */
   readonly #counted = new Map<string, number>();
@@ -210,7 +213,8 @@ export class NodeRecords {
 
   /**
    * Tracks the start or cancellation of a resize. After a cancellation, the new ring's vnodes only hold
-   * duplicates, except where requests (such as atomic ones) have written to them directly.
+   * copies of records in the current ring, except where requests (such as atomic requests) wrote to those
+   * vnodes directly.
    */
   #noteFuture(): void {
     const ringSize = this.#options.state().decision.resize?.owners.length;

@@ -39,8 +39,8 @@ interface ReplicaServiceOptions {
   framesTo(member: number): FrameWriter;
   served: ServedRing;
   /**
-   * Whether a member may have routed a request here using a stale ring, given that this node does not own the
-   * partition.
+   * Whether a member may have routed a request here because of a stale ring. This is only possible if this
+   * node does not own the partition.
    */
   isMisrouted(member: number, partition: number): boolean;
   /** Called when an atomic write takes effect here, possibly long after it was requested. */
@@ -109,7 +109,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     else this.#options.framesTo(member).voteGet(ref, partition, view, key, flags);
   }
 
-  /** Acknowledges a put, treating this node like any other member. */
+  /** Acknowledges a put. `member` may be this node. */
   putAck(member: number, ref: RequestRef, partition: number, flags: number): void {
     if (member === selfNumber) this.#options.requests().onPutAck(member, ref, partition, flags);
     else this.#options.framesTo(member).putAck(ref, partition, flags);
@@ -134,7 +134,8 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     key: ByteRange,
     record: RecordView,
   ): void {
-    // A corrupt record may have been newer than this one, so the vnode may not vote until it is repaired.
+    // A corrupt local record may have been newer than this write, so the vnode may not vote until the record
+    // is repaired.
     const mayVote = this.#mayVote(view, key, partition) && this.#isReadable(key, partition);
     if (!mayVote) {
       this.putAck(member, ref, partition, flagFailed);
@@ -144,8 +145,8 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     const { hasHints } = vnode;
     this.#onPut(member, ref, partition, key, record);
     this.#options.onAtomicPut(key);
-    // A partition's next owner votes in addition to a majority of the current owners, so they need no hint
-    // from it.
+    // Restore `hasHints`, because this write needs no hinted handoff. A partition's next owner votes in
+    // addition to a majority of the current owners, so that majority already has the write.
     if (this.#options.served.has(partition)) vnode.hasHints = hasHints;
   }
 
@@ -162,8 +163,8 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
   }
 
   /**
-   * A voter must have the same view of the voters as the sender, and must not have lost data that it voted
-   * for.
+   * A vnode may only vote if this node agrees with the sender on the key's primaries (`view`), and the vnode
+   * is not restoring lost records, which may include writes that it acknowledged.
    */
   #mayVote(view: number, key: ByteRange, partition: number): boolean {
     const { served, vnodes } = this.#options;
@@ -179,7 +180,7 @@ export class ReplicaService implements ReplicaMessages, GatedReplies {
     const { clock, vnodes } = this.#options;
     let flags = 0;
     if (!clock.observe(record.version, record.versionOffset)) {
-      // A version from the future would beat every write until that time.
+      // A version from the future would override every write until the clocks reach its time.
       this.skewedPuts++;
       flags = flagFailed;
     } else {

@@ -1,19 +1,24 @@
 /**
- * Detects whether a node is busy with requests, so that transfers can yield to them. It counts client chunks
- * and peer messages in windows of 100 ms.
+ * Detects whether a node is busy with requests, so that transfers can slow down in favour of the requests.
+ * `RequestLoad` counts chunks of client input and messages from other members, in windows of 100 ms.
  */
 
 const spanMs = 100;
-/** This is 500 per second, so that monitoring and admin commands do not count as load. */
+/**
+ * The number of events that makes a window busy. This is 500 per second, high enough that monitoring and
+ * admin commands do not count as load.
+ */
 const eventsMin = 50;
 /**
- * How long a node stays busy after its last busy window, because requests that a transfer delays look like no
- * load. A longer time would slow transfers that start after the load has ended.
+ * How long a node counts as busy after its last busy window. A transfer can delay requests so much that the
+ * node briefly appears idle. A longer time would slow transfers that start after the load has ended.
  */
 const holdMs = 200;
 
 export class RequestLoad {
-  /** Incremented for each event that someone is waiting on. */
+  /**
+   * The node increments this for each chunk of client input and each request or reply from another member.
+   */
   events = 0;
   isBusy = false;
   #spanEndMs = 0;

@@ -73,8 +73,8 @@ export class RkvNode implements NodeView {
     this.#consistency = options.consistency ?? consistencyDefault;
     this.#environment = environment;
     this.#wallMs = environment.wallMs();
-    // The components call each other once events arrive. During construction, each needs only those created
-    // before it.
+    // The order matters: each constructor only uses the components created before it. Callbacks may use later
+    // components, because they only run once events arrive.
     this.#disk = this.#createDisk();
     this.#vnodes = this.#createVnodes();
     this.#clock = this.#createClock();
@@ -284,7 +284,7 @@ export class RkvNode implements NodeView {
     return this.#cluster.state;
   }
 
-  /** Why clients should use another node, or undefined if this one is ready. */
+  /** Why clients should use another node, or undefined if this node is ready. */
   get unreadyBecause(): string | undefined {
     const because = this.#cluster.unreadyBecause;
     if (because !== undefined) return because;
@@ -308,7 +308,7 @@ export class RkvNode implements NodeView {
     return this.#vnodes.running().some(({ firstExpiryMs }) => firstExpiryMs !== Number.POSITIVE_INFINITY);
   }
 
-  /** Whether this node considers another one up. If not, fallbacks stand in for it. */
+  /** Whether this node considers the named member up. Fallbacks stand in for a member that is not up. */
   hears(name: NodeName): boolean {
     const { registry } = this.#cluster;
     return registry.isUp[registry.numberOf(name)] === 1;
@@ -471,8 +471,8 @@ export class RkvNode implements NodeView {
     const { clusterId, decision } = this.clusterState;
     this.#records.wantCopies(this.quorum.n);
     this.#saver.save(this.clusterState, this.#records.copies);
-    // If the data recorded a newer epoch than the ring file, the next start would mistake that file for an
-    // old copy.
+    // Do not store the epoch while the ring file is unsaved. If the store had a newer epoch than the ring
+    // file, the next start would mistake the ring file for an old copy.
     this.#disk.inCluster(clusterId, this.#saver.isBehind ? 0 : ringEpoch(decision));
     this.#records.ringChanged();
   }
