@@ -37,7 +37,7 @@ export interface MemberEntry {
   readonly status: MemberStatus;
   /** Incremented by every change to this entry. */
   readonly counter: number;
-  /** The node that made the change. It breaks ties between concurrent increments of the counter. */
+  /** The node that made the change. This name breaks ties between concurrent increments of the counter. */
   readonly writer: NodeName;
   /** host:clientPort/linkPort, written by the member itself. Empty if the member has no address. */
   readonly address: string;
