@@ -2,12 +2,13 @@
  * Decides when a member is considered down: when it has been silent for `suspectMs`, or when its messages may
  * be more than `lateMs` old.
  *
- * A stopped member is silent, but a slow link is not, because its backlog keeps arriving. Each heartbeat
- * therefore carries the sender's time and echoes the latest time received from the other side. Everything
- * after it was sent later than the echoed time on the receiver's own clock, so clocks need not agree. A link
- * that might deliver anything older than `lateMs` is closed, so no message takes effect later than that.
+ * Silence reveals a stopped member but not a slow link, which keeps delivering old messages. Each heartbeat
+ * therefore carries the sender's time and echoes the latest time that the sender has received. When a node
+ * sees its own time echoed, it knows that all following messages were sent after that time. Only one clock is
+ * involved, so the clocks of the two nodes need not agree. A link is closed if it might deliver a message
+ * older than `lateMs`, so no message takes effect more than `lateMs` after it was sent.
  *
- * peer-links.ts opens connections and closes those of suspected members.
+ * peer-links.ts opens connections and closes the connections of suspected members.
  */
 import type { LinkTimes } from '../node-options.js';
 import { flagHeard, type LinkMessage } from '../protocol/index.js';
@@ -40,7 +41,7 @@ export class FailureDetector {
   }
 
   /**
-   * Discounts time during which this node itself was stalled, because the others' messages are still waiting
+   * Keeps a stall of this node from counting as silence of other nodes, whose messages may still be waiting
    * to be read. Call this on every tick, before `silence`.
    */
   excusePause(links: Iterable<Peer | IncomingLink>, nowMs: number): void {
@@ -63,8 +64,8 @@ export class FailureDetector {
   ): void {
     peer.clockMs = slot;
     if ((flags & flagHeard) === 0) return;
-    // Times are sent modulo 2^32. A time from an earlier incarnation of this node may look very old, which
-    // has no effect.
+    // Times are sent modulo 2^32. An echoed time from before this node restarted may look very old. That is
+    // harmless, because `sentAfterMs` never decreases.
     const agoMs = (Math.floor(nowMs) - generation) >>> 0;
     link.sentAfterMs = Math.max(link.sentAfterMs, nowMs - agoMs);
   }

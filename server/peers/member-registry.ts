@@ -1,7 +1,7 @@
 /**
- * Assigns numbers to members in the order in which this node learns of them, starting with 0 for itself. A
- * number is stable for the life of the process, so tables of requests, links and liveness can be arrays.
- * Numbers are local, and other nodes only know names.
+ * Assigns numbers to members in the order in which this node learns of them. This node is number 0. A number
+ * is stable for the life of the process, so tables of requests, links and liveness can be arrays. The numbers
+ * are local to this process, and nodes identify each other by name.
  *
  * This file also derives the 32-bit node ID used in versions, which depends only on the name.
  */
@@ -17,7 +17,7 @@ const memberNumbersMax = 0x7fff;
 export const selfNumber = 0;
 
 export class MemberRegistry {
-  /** 1 for this node and each member that is up. The links keep it up to date. */
+  /** Indexed by member number: 1 for this node and each member that is up. `PeerLinks` updates the array. */
   readonly isUp = new Uint8Array(memberNumbersMax);
   /** 1 for each member, this node included, whose disk was full when it last reported. */
   readonly isDiskFull = new Uint8Array(memberNumbersMax);
@@ -60,9 +60,9 @@ export class MemberRegistry {
 }
 
 /**
- * Returns the 32-bit ID that identifies a node in versions. Two names with the same ID cannot share a
- * cluster, because they could issue the same version. With 64 members, that affects one cluster in two
- * million.
+ * Returns the 32-bit ID that identifies a node in record versions. Two nodes whose names have the same ID
+ * cannot be in one cluster, because they could issue the same version. About one in two million 64-member
+ * clusters has such a collision.
  */
 export function nodeIdOf(name: string): number {
   return Number.parseInt(hash('sha256', name, 'hex').slice(0, 8), 16);

@@ -1,11 +1,12 @@
 /**
- * Manages the links to other members and tracks which are up. Each node opens one connection to every other
- * member and sends all its requests and replies on it, one frame per tick. It receives on the connection that
- * the other opened, so each pair of nodes has one connection per direction.
+ * Manages the links to other members and tracks which members are up. Each pair of nodes has one connection
+ * per direction. A node sends all its requests and replies on the connection that it opened, one frame per
+ * tick, and receives on the connection that the other node opened.
  *
  * `setPeers` specifies the members to connect to. A node in the same cluster that is not a known member,
- * because it is joining or was removed, may only introduce itself and gossip. While this node is alone, so
- * may a node from another cluster, which could be the one that this node belonged to before it lost its data.
+ * because it is joining or was removed, may only introduce itself and gossip. While this node has no other
+ * members, it also accepts a hello and gossip from another cluster, because it may have belonged to that
+ * cluster before losing its data.
  *
  * An invalid message (a corrupt frame, another cluster or an unsupported protocol version) closes the link
  * and is logged. Messages on a lost connection are not resent. failure-detector.ts decides when a silent or
@@ -32,10 +33,10 @@ import { type MemberRegistry, selfNumber } from './member-registry.js';
 import { batchBytesMax, IncomingLink, type IncomingPort, Peer } from './peer.js';
 
 /**
- * How another cluster's state relates to this node.
- * - other: this node is not a member of it.
- * - joined: this node is a member, and has now rejoined it.
- * - asked: this node is a member, and has requested the rest of the state, which older versions omit.
+ * The result of receiving the state of another cluster.
+ * - other: this node is not a member of that cluster.
+ * - joined: this node is a member, and has now rejoined that cluster.
+ * - asked: this node is a member, and has requested the part of the state that older rkv versions omit.
  */
 export type ForeignState = 'other' | 'joined' | 'asked';
 
@@ -52,23 +53,26 @@ interface PeerLinksOptions {
   outputBytesMax: number;
   strangersMax: number;
   environment: Environment;
-  /** Handles a member's message of any kind not handled here. Returns false if it is invalid. */
+  /**
+   * Handles a member's message of any kind that `PeerLinks` does not handle. Returns false if the message is
+   * invalid.
+   */
   onMessage(peer: Peer, message: LinkMessage): boolean;
-  /** Handles gossip from any node in the cluster. Either text may be empty. */
+  /** Handles gossip from any node in the cluster. `digest` or `delta` may be empty. */
   onGossip(from: NodeName, digest: string, delta: string): void;
   /** Handles another cluster's state while this node is alone. */
   onForeignGossip(from: NodeName, delta: string): ForeignState;
   /**
-   * Called if a member has linked with an earlier process of this node that had the same or a higher
-   * incarnation.
+   * Called if a member was linked to an earlier process of this node whose incarnation (the number that
+   * identifies one start of a node) was at least as high as the current one.
    */
   onLaterIncarnation(from: NodeName, incarnation: number): void;
   /**
-   * Called if a member's new process has the same incarnation as its previous one, which it cannot always
-   * detect itself.
+   * Called if a member has restarted with the same incarnation as before. The member cannot always detect
+   * this itself.
    */
   onRepeatedIncarnation(member: NodeName, incarnation: number): void;
-  /** Called when a node announces the ring epoch that its later requests use. */
+  /** Called when a node announces the ring epoch that its requests will use from now on. */
   onRingEpoch(from: NodeName, epoch: number): void;
   /** Called when the connection to a member has opened and only the hello has been sent. */
   onOpened(member: number): void;
@@ -87,7 +91,7 @@ export class PeerLinks {
   #peers: Peer[] = [];
   /** Links from nodes that are not members. */
   readonly #otherLinks = new Set<IncomingLink>();
-  /** The nodes that this process has sent a hello to. Only they can know its incarnation. */
+  /** The nodes that this process has sent a hello to. No other node can know this process's incarnation. */
   readonly #greeted = new Set<NodeName>();
   readonly #message = new LinkMessage();
   readonly #checksum: Checksum;
@@ -173,7 +177,7 @@ export class PeerLinks {
     return false;
   }
 
-  /** Tells all members which ring this node's later requests use. */
+  /** Tells all members which ring epoch this node's requests will use from now on. */
   sendRingEpoch(epoch: number): void {
     for (const peer of this.#peers) if (peer.port !== undefined) this.framesTo(peer.member).ringEpoch(epoch);
   }
@@ -342,7 +346,8 @@ export class PeerLinks {
   }
 
   /**
-   * A link must start with a hello from another node in this cluster, or in one that this node may belong to.
+   * Handles a link's first message. It must be a hello from another node in this cluster, or in a cluster
+   * that this node may have belonged to before losing its data.
    */
   #onHello(link: IncomingLink, message: LinkMessage): string | undefined {
     const { environment, strangersMax, onIncomingChanged } = this.#options;
@@ -370,9 +375,10 @@ export class PeerLinks {
   }
 
   /**
-   * A data directory restored from a copy repeats an incarnation. If it repeats the most recent one,
-   * whichever side gets the first hello notices, because a new process knows no peer and no peer
-   * knows it.
+   * Detects a reused incarnation number, which occurs when a data directory is restored from a copy. If the
+   * most recent number is reused, the node that receives the first hello notices. The restarted node sees its
+   * own number in the hello of a peer that it has not greeted yet. The peer sees a known number in a hello
+   * from a process that has never heard from the peer.
    */
   #checkIncarnations(hello: Hello & { readonly name: NodeName }, own: number): void {
     const { name, incarnation, heardIncarnation, protocolVersion } = hello;
@@ -387,7 +393,10 @@ export class PeerLinks {
     }
   }
 
-  /** From a node in another cluster, only its state is used, and only if it lists this node. */
+  /**
+   * Handles a message from a node in another cluster. Only gossip with that cluster's state is used, and only
+   * if the state lists this node as a member.
+   */
   #onForeign(link: IncomingLink, { kind, delta }: LinkMessage): string | undefined {
     if (kind !== messageKind.gossip || delta === '') return undefined;
     switch (this.#options.onForeignGossip(link.name!, delta)) {
@@ -471,8 +480,8 @@ export class PeerLinks {
     const member = registry.nameOf(peer.member);
     if (now) {
       peer.receivedMs = environment.nowMs();
-      // Reset the backoff only now. An open outgoing connection is not enough, because a node that rejects
-      // this one accepts it first.
+      // Reset the backoff only when both connections are up. An open outgoing connection is not enough,
+      // because the other node accepts the connection before it decides whether to reject this node.
       peer.retryWaitMs = times.retryFirstMs;
       environment.log({ level: 'info', event: 'link-up', member });
       onUp(peer.member);
@@ -488,8 +497,8 @@ export class PeerLinks {
 
 /**
  * Validates a link's first message, and returns the hello or an error message. `own` is this node's hello.
- * The other node must share a protocol version, and have a different name that its connection is allowed to
- * use.
+ * The two nodes must have a protocol version in common and different names. With TLS, the other node's
+ * certificate must also match its name.
  */
 function readHello(
   { kind, hello }: LinkMessage,

@@ -8,13 +8,13 @@ import { type Checksum, FrameReader, FrameWriter, linkProtocolOldest } from '../
 import type { NodeName } from '../ring/index.js';
 
 /**
- * A larger batch is sent before the tick ends, so the other side can start on it and the memory can be
- * reused.
+ * Once the queued messages exceed this size, they are sent without waiting for the end of the tick. The
+ * receiver can then start processing them, and the buffer can be reused.
  */
 export const batchBytesMax = 256 * 1024;
 
 export class Peer {
-  /** The member number that this node assigned to it. */
+  /** The number that this node's `MemberRegistry` assigned to the peer. */
   readonly member: number;
   /** The messages queued during this tick. */
   readonly frames: FrameWriter;
@@ -27,21 +27,24 @@ export class Peer {
   isConnecting = false;
   /** The incoming connection, once its hello has arrived. */
   incoming: IncomingLink | undefined;
-  /** The incarnation of the peer's process, taken from its hello message. */
+  /** The number that identifies this start of the peer's process, taken from its hello message. */
   incarnation = 0;
-  /** A higher incarnation that it had earlier. This is kept until the next hello reports it back. */
+  /**
+   * The peer's previous incarnation, if that was higher than the current one. It is kept until this node's
+   * next hello reports it to the peer.
+   */
   laterIncarnation: number | undefined;
-  /** Its last incarnation that answered a heartbeat, and so has received this node's hello. */
+  /** The last incarnation of the peer that answered a heartbeat, and so has received this node's hello. */
   answeredIncarnation = 0;
   /** The newest link protocol that both nodes support. Features of newer versions must not be sent. */
   protocolVersion = linkProtocolOldest;
-  /** When data was last received from it. */
+  /** When data was last received from the peer. */
   receivedMs = 0;
-  /** The time in its last heartbeat on this link, if there has been one. */
+  /** The peer's clock reading in its last heartbeat on this link, if there has been one. */
   clockMs: number | undefined;
-  /** The ring epoch that its requests use, or 0 until it announces one. */
+  /** The ring epoch that the peer's requests use, or 0 until the peer announces one. */
   ringEpoch = 0;
-  /** When it went down. This is meaningless while it is up. */
+  /** When the peer went down. The value is meaningless while the peer is up. */
   downSinceMs: number;
   /** When the next connection attempt may start, and the backoff after that. */
   retryAtMs = 0;
@@ -63,7 +66,10 @@ export class Peer {
     this.frames = new FrameWriter(options.checksum);
   }
 
-  /** Without a connection the messages are dropped, and their requests finish by quorum or timeout. */
+  /**
+   * Sends the queued messages. Without a connection they are dropped, and the affected requests either reach
+   * a quorum among other members or time out.
+   */
   sendFrames(): void {
     const frames = this.frames.take();
     if (frames !== undefined) this.frames.release(this.port === undefined || this.port.write(frames));
@@ -72,7 +78,7 @@ export class Peer {
 
 /** The receiving end of a link. The node never writes to it. */
 export interface IncomingPort {
-  /** Returns an error if the other end may not use this node name. Undefined if any name is allowed. */
+  /** Returns an error message if the other end may not use this node name. Omitted if any name is allowed. */
   readonly nameProblem?: (name: NodeName) => string | undefined;
   destroy(): void;
 }
@@ -83,12 +89,16 @@ export class IncomingLink {
   readonly reader: FrameReader;
   /** The other node's name, once its hello has arrived. */
   name: NodeName | undefined;
-  /** Its member number, or -1 until it is known to be a member. */
+  /** The other node's member number, or -1 until it is known to be a member. */
   member = -1;
-  /** From its hello: its incarnation, and the newest link protocol that both nodes support. */
+  /**
+   * The other node's incarnation, and the newest link protocol that both nodes support. The hello sets both.
+   */
   incarnation = 0;
   protocolVersion = linkProtocolOldest;
-  /** Its cluster ID, if that is a different cluster that may list this node as a member. */
+  /**
+   * The other node's cluster ID, if it differs from this node's. That cluster may list this node as a member.
+   */
   foreignCluster: string | undefined;
   /** When data was last received on this link. */
   receivedMs = 0;

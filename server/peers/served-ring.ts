@@ -1,7 +1,7 @@
 /**
- * The ring that a node serves, derived from the cluster state. It is kept both by name, for sending to
- * others, and by member number, for requests. A node that is joining or has left serves no keys
- * (`closedBecause`).
+ * The ring that a node serves, derived from the cluster state. It is kept in two forms: with member names,
+ * for sending to other nodes, and with member numbers, for routing requests. A node that is joining or has
+ * left serves no keys (see `closedBecause`).
  */
 
 import { type Quorum, type RequestRing, type RingHolder, requestRing } from '../coordinator/index.js';
@@ -48,8 +48,8 @@ export class ServedRing implements RingHolder {
   }
 
   /**
-   * Records that this node has lost its data but is still a member of this cluster. It serves no requests
-   * until `returned`.
+   * Records that this node has lost its data but is still a member of the given cluster. The node serves no
+   * requests until `returned` is called.
    */
   set formerCluster(clusterId: string) {
     this.#formerCluster = clusterId;
@@ -57,12 +57,15 @@ export class ServedRing implements RingHolder {
     this.#closedBecause = this.#whyClosed(this.#state);
   }
 
-  /** Whether the node has rejoined but has not been refilled yet. */
+  /**
+   * Whether the node has rejoined its cluster after losing its data, and is waiting for the data to be
+   * restored.
+   */
   get isReturning(): boolean {
     return this.#isReturning && this.#closedBecause === undefined;
   }
 
-  /** Called when the other members have refilled this node. */
+  /** Called when the other members have restored this node's data. */
   returned(): void {
     this.#isReturning = false;
   }
@@ -77,7 +80,7 @@ export class ServedRing implements RingHolder {
     return this.has(partition) && this.#current.owners[positionOf(partition)] === selfNumber;
   }
 
-  /** Updates the ring from a state. Returns false if it is unchanged. */
+  /** Updates the ring from a cluster state. Returns false if the ring is unchanged. */
   update(state: ClusterState): boolean {
     const { clusterId, members, decision } = this.#state;
     this.#state = state;
@@ -100,7 +103,7 @@ export class ServedRing implements RingHolder {
     return requestRing({
       epoch,
       owners: owners.map((owner) => numbers[owner]!),
-      // A joining member still serves its own ring, from which nothing is handed off.
+      // A joining member still has its own single-node ring (epoch 0), whose partitions are never handed off.
       nextOwners: isOwnRing
         ? owners.map((owner) => numbers[owner]!)
         : Int16Array.from(futureOwners(state.decision), (name) => registry.numberOf(name)),

@@ -1,6 +1,7 @@
 /**
- * The launcher's handle on one forked server process: its IPC messages, the last lines of its standard error,
- * and its exit. Both sides validate the messages they receive. `server-process.ts` is the child's side.
+ * Represents a forked server process in the parent process (the launcher). It provides the child's IPC
+ * messages, the last lines of its standard error, and its exit status. Both sides validate the messages they
+ * receive. `server-process.ts` is the child's side.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -48,7 +49,7 @@ type LauncherMessage = z.infer<typeof launcherMessageSchema>;
 const serverMessageSchema = z.discriminatedUnion('kind', [
   /** The server's ports are open. */
   z.strictObject({ kind: z.literal('listening'), clientPort: z.int(), linkPort: z.int() }),
-  /** The server is linked to all members except the missing ones. */
+  /** The server is linked to all members except those listed in `missing`. */
   z.strictObject({ kind: z.literal('ready'), missing: z.array(z.string()) }),
   /** All in-flight requests have finished. */
   z.strictObject({ kind: z.literal('drained') }),
@@ -61,13 +62,13 @@ export type ServerMessage = z.infer<typeof serverMessageSchema>;
 export interface ChildExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The last lines that it wrote to standard error. */
+  /** The last lines that the process wrote to standard error. */
   readonly errorLines: readonly string[];
 }
 
 /** Number of standard error lines kept to explain why a process exited. */
 const errorLinesMax = 20;
-/** Longer than the server's `drainTimeoutMs`. */
+/** How long to wait for the `drained` message. This is longer than the server's `drainTimeoutMs`. */
 const drainedTimeoutMs = 10_000;
 /** The time between SIGTERM and SIGKILL. */
 const stopTimeoutMs = 3000;
@@ -93,7 +94,8 @@ export class ChildServer {
     this.#process = fork(entry, [JSON.stringify(options)], {
       // The server must not inherit the launcher's loaders, debuggers or profilers.
       execArgv: [...serverV8Flags],
-      // The secret is not passed as an argument, because every user on the machine can read those.
+      // The secret is passed in the environment, because every user on the machine can read a process's
+      // arguments.
       env: { ...environmentOf(options), RKV_CLUSTER_SECRET: secret },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
@@ -219,8 +221,8 @@ export function exitText({ code, signal }: Pick<ChildExit, 'code' | 'signal'>): 
 }
 
 /**
- * Node.js loads extra CA certificates at startup, which is slow. These servers only need them if a user's
- * module uses TLS.
+ * Returns the child's environment variables. Loading `NODE_EXTRA_CA_CERTS` slows down Node.js startup, so the
+ * variable is kept only if the server loads a custom module, which might use TLS.
  */
 function environmentOf({ data, vnode }: ProcessOptions): NodeJS.ProcessEnv {
   const { NODE_OPTIONS: _, ...environment } = process.env;

@@ -1,8 +1,8 @@
 /**
- * Implements `--join`. A new server connects to a member as a client and fetches the cluster state. It then
- * starts either as a joining member that waits for plan and commit, or as the member it was before it lost
- * its data. With a cluster secret, the reply must be signed, so that an impostor cannot pull this node into
- * its own cluster.
+ * Implements `--join`. A new server connects to a member as a client and fetches the cluster state. The
+ * server then starts either as a joining member, which waits for an operator to plan and commit the change,
+ * or as the member that it was before it lost its data. With a cluster secret, the reply must be signed, so
+ * that an impostor cannot make this node join the impostor's cluster.
  */
 import { type JoinContext, joinResult } from '../admin/join.js';
 import { type ClientOptions, RkvClient } from '../client/index.js';
@@ -23,7 +23,7 @@ interface JoinAtStartOptions {
 
 const retryMs = 500;
 /**
- * Rejections are retried for this long, because the cluster may still be linked to this node's previous
+ * A rejected join is retried for this long, because the cluster may still be linked to this node's previous
  * process.
  */
 const refusalsMs = 10_000;
@@ -68,7 +68,7 @@ export function joinOfferFetcher(options: JoinOffersOptions): Environment['fetch
   };
 }
 
-/** Signs an offer and the joining node's challenge with the cluster secret. */
+/** Signs the cluster state (`text`) and the joining node's challenge with the cluster secret. */
 export function offerProof(secret: ClusterSecret, challenge: string, text: string): Buffer {
   return secret.proof('rkv join offer 1', Buffer.from(challenge), Buffer.from(text));
 }
@@ -118,7 +118,7 @@ function failedOffer(error: Error): JoinOffer {
   return { kind: 'refused', why: `${error.message.replace(/\.$/, '')}${hint}` };
 }
 
-/** The client's own hint suggests flags that `rkv server` does not have. */
+/** Replaces the error message of `RkvClient`, which suggests flags that `rkv server` does not have. */
 const closedHint =
   'it closed the connection without a reply; if it uses TLS, start this node with --tls-cert, --tls-key and --tls-ca';
 const loginHint = ' (set RKV_USER and RKV_PASSWORD to a user of that cluster with admin rights)';

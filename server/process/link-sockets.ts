@@ -102,7 +102,10 @@ export class LinkSockets {
     server.on('connection', (socket: Socket) => this.#track(socket));
   }
 
-  /** Connects to a member. The node always gets `linkClosed` eventually, even if the connection fails. */
+  /**
+   * Connects to a member. The node's `linkClosed` is always called eventually, even if the connection attempt
+   * fails.
+   */
   connect(member: number, address: MemberAddress): void {
     const node = this.#options.node();
     if (node === undefined || this.#isClosed) return;

@@ -22,7 +22,7 @@ import type { ServerMember } from './start-server.js';
 /** The maximum number of servers in a local cluster. */
 export const localNodesMax = 64;
 const readyTimeoutMsDefault = 30_000;
-/** Timeout for servers that are started later, when the machine may be under load. */
+/** Startup timeout for servers that `restart` or `join` starts, when the machine may be under load. */
 const laterReadyTimeoutMs = 120_000;
 
 /** Options for `startLocalCluster`. */
@@ -38,8 +38,8 @@ export interface LocalClusterOptions {
   /** The default consistency level of requests. Defaults to sloppy. */
   readonly consistency?: Consistency;
   /**
-   * Node i serves clients on basePort + i - 1, and links on that port + 1000. The default, 0, picks free
-   * ports.
+   * Node i listens for clients on basePort + i - 1, and for other nodes on that port + 1000. The default, 0,
+   * picks free ports.
    */
   readonly basePort?: number;
   /**
@@ -73,7 +73,7 @@ export interface LocalMember extends ServerMember {
 export interface LocalCluster {
   /** Every server that has been started, including those that have exited. */
   readonly members: readonly LocalMember[];
-  /** Members listed in the data directories that this cluster did not start and cannot reach. */
+  /** Members that the data directories list, but that were not started here and cannot be reached. */
   readonly missing: readonly string[];
   /** Rejects new requests, and resolves when all in-flight requests have finished. */
   drain(): Promise<void>;
@@ -83,13 +83,13 @@ export interface LocalCluster {
   kill(index: number, signal: NodeJS.Signals): Promise<void>;
   /**
    * Kills the server at an index if it is running, then starts it with the same ports and data. Resolves when
-   * its links are up. Without a data directory the server starts empty, and one added by `join` cannot be
-   * restarted because it would not remember its cluster.
+   * the server's links are up. Without a data directory, the server restarts empty, and a server added by
+   * `join` cannot be restarted because it would not remember its cluster.
    */
   restart(index: number): Promise<void>;
   /**
-   * Starts another server and joins it to the cluster. Resolves with its index when all transfers to it are
-   * done.
+   * Starts another server and joins it to the cluster. Resolves with the new server's index once its
+   * partitions have been transferred to it.
    */
   join(): Promise<number>;
   /** Makes the server at an index leave the cluster, and stops it once it has handed off its data. */
@@ -135,7 +135,9 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
   }
 }
 
-/** Functions cannot be passed to another process. */
+/**
+ * Throws unless the option is unset or a module path, because functions cannot be passed to another process.
+ */
 function checkIsFile(option: string, given: unknown): void {
   if (given !== undefined && typeof given !== 'string')
     throw definiteError(
@@ -153,7 +155,10 @@ class RunningLocalCluster implements LocalCluster {
   readonly #readyTimeoutMs: number;
   /** Servers that `restart` or `leave` stopped on purpose. */
   readonly #ended = new Set<ChildServer>();
-  /** A random secret keeps other servers out. One from the environment lets them join. */
+  /**
+   * The cluster secret. By default it is random, so outside servers cannot join. If RKV_CLUSTER_SECRET is
+   * set, any server with the same secret can join.
+   */
   readonly #secret = process.env.RKV_CLUSTER_SECRET || freshSecretText();
   #isStopping = false;
 
@@ -211,7 +216,8 @@ class RunningLocalCluster implements LocalCluster {
     const child = this.#startChild(index);
     this.#children[index] = child;
     this.members[index] = await this.#bound(child, laterReadyTimeoutMs);
-    // The other members tell it who has joined since. Addresses do not change.
+    // The restarted server learns about members that joined later from the other members. Their addresses do
+    // not change.
     this.#begin(
       child,
       'local',

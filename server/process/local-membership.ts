@@ -9,10 +9,16 @@ import type { ServerMember } from './start-server.js';
 
 const pollMs = 25;
 const settleTimeoutMs = 120_000;
-/** How long a commit is retried. The claimant may be changing, or still finishing another change. */
+/**
+ * How long a commit is retried. The claimant (the member that coordinates ring changes) may be in the process
+ * of being replaced, or may still be finishing another change.
+ */
 const commitTimeoutMs = 30_000;
 
-/** A cluster waits for twice this time for members that it did not start. */
+/**
+ * `missingMembers` waits this long before it starts checking, and then this long again before it reports
+ * members as missing.
+ */
 const missingAfterMs = 3000;
 
 const statusSchema = z.looseObject({
@@ -25,9 +31,10 @@ const transfersSchema = z.looseObject({
 const ringStatusSchema = z.looseObject({ unreachable: z.array(z.string()) });
 
 /**
- * Finds members that this cluster did not start and cannot reach, since data directories remember every
- * server that ever joined. Resolves with their names once the server at `at` has been missing only such
- * members for a while, or with an empty list once `isOver` returns true.
+ * Finds unreachable members that the local cluster did not start (those not in `given`). Such members can
+ * exist because a data directory remembers every server that ever joined. Resolves with their names once, for
+ * `missingAfterMs`, they have been the only members that the server at `at` cannot reach. Resolves with an
+ * empty list once `isOver` returns true.
  */
 export async function missingMembers(options: {
   at: Pick<ServerMember, 'host' | 'clientPort'>;
@@ -54,7 +61,7 @@ export async function missingMembers(options: {
   });
 }
 
-/** Joins `member`, which must be a single-node cluster, to the cluster of the others. */
+/** Joins `member`, which must be a single-node cluster, to the cluster that `others` belong to. */
 export async function joinLocally(member: ServerMember, others: readonly ServerMember[]): Promise<void> {
   const [first] = others;
   if (first === undefined)
@@ -65,7 +72,7 @@ export async function joinLocally(member: ServerMember, others: readonly ServerM
   await untilSettled(all, (status) => status.get(member.name) === 'valid');
 }
 
-/** Makes a member leave, and calls `end` once it has handed off all its data. */
+/** Makes a member leave, and calls `end` once the member has handed off all its data. */
 export async function leaveLocally(
   member: ServerMember,
   others: readonly ServerMember[],
@@ -77,7 +84,7 @@ export async function leaveLocally(
   await withClient(first, async (client) => {
     await administer(client, 'leave', member.name);
     await commitStaged(client);
-    // Once it has done so, it rejects clients.
+    // Poll another member, because the leaving member rejects clients once it has handed off its data.
     await until(`${member.name} has handed over its data`, settleTimeoutMs, async () => {
       const status = (await statusOf(client)).get(member.name);
       return status === undefined || status === 'exiting' || status === 'invalid';
@@ -122,8 +129,8 @@ async function untilSettled(
 }
 
 /**
- * Whether transfers have settled. Members that are down are not waited for, because nothing is transferred
- * for them.
+ * Whether a member with this status has no transfers to wait for. That includes members that are down,
+ * because nothing is transferred for them.
  */
 function isAtRest(status: string): boolean {
   return status === 'valid' || status === 'down';

@@ -27,9 +27,9 @@ export function logLines(node: string, options: LogOptions = {}): (event: LogEve
 }
 
 /**
- * Turns what libraries and user modules print with `console`, and Node.js warnings, into log events, so that every line on
- * standard error has the log's format. This changes global state, so call it only in a process that rkv owns. Returns a
- * function that restores `console`.
+ * Turns Node.js warnings and the `console` output of libraries and user modules into log events, so that
+ * every line on standard error has the log's format. This changes global state, so call it only in a process
+ * that rkv owns. Returns a function that restores `console`.
  */
 export function logLibraryOutput(log: (event: LogEvent) => void): () => void {
   const { error, warn } = console;
@@ -66,7 +66,7 @@ const eventsMax = 256;
 
 /**
  * Logs each distinct event at most once every 10 s, so that unauthenticated peers cannot fill the disk with
- * log lines. The next line reports the number of suppressed events as `untold`.
+ * log lines. When the event is next logged, its `untold` field gives the number of suppressed repeats.
  */
 export class RateLimitedLog {
   readonly #written = new Map<string, { atMs: number; untold: number }>();

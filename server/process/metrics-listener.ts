@@ -29,7 +29,7 @@ export class MetricsListener {
     this.#node = node;
     collectDefaultMetrics({ register: this.#registry });
     this.server = createServer((request, response) => void this.#respond(request, response));
-    // Monitoring requests are small, so a slow request is not a legitimate one.
+    // Monitoring requests are small, so a legitimate client sends one well within this timeout.
     this.server.requestTimeout = 5000;
     this.server.maxConnections = 64;
   }

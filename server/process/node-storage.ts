@@ -22,13 +22,13 @@ export interface DataOptions {
    */
   readonly engine?: EngineName;
   /**
-   * A custom engine, or the path of a module that exports one. It has no data directory, so the other members
-   * resend its records after a restart.
+   * A custom engine, or the path of a module that exports one. A custom engine has no data directory, so the
+   * other members resend this node's records after a restart.
    */
   readonly storage?: StorageDefinition | string;
   /** The data directory, which is created if necessary. It belongs to a single node. */
   readonly directory?: string;
-  /** What an acknowledged write survives. Defaults to `sync`. */
+  /** Which failures an acknowledged write survives. Defaults to `sync`. */
   readonly durability?: Durability;
   /** Opens the directory even if it has lost acknowledged writes. */
   readonly acceptLoss?: boolean;
@@ -48,11 +48,11 @@ export interface NodeStorage {
   readonly clusterId: string | undefined;
   /** The number of partitions when the node last started, if known. */
   readonly ringSize: number | undefined;
-  /** The last ring epoch that the node used in that cluster, or 0 if unknown. */
+  /** The last ring epoch that the node used in cluster `clusterId`, or 0 if unknown. */
   readonly ringEpoch: number;
   /**
-   * Assigns the records to this cluster, overriding what the store says. The ring file is saved first, so it
-   * is authoritative.
+   * Assigns the records to the given cluster, replacing the cluster ID in the store. If the store and the
+   * ring file disagree, the ring file is authoritative, because it is saved first.
    */
   rebind(clusterId: string): Promise<void>;
   /** Rejects with a ServerError if the records belong to another cluster. */
@@ -120,7 +120,7 @@ async function openDefined({ nodeName, data, log }: OpenOptions): Promise<NodeSt
     );
   const definition =
     typeof storage === 'string' ? await loadStorage(storage) : checkedStorage(storage, 'data.storage');
-  // A broken function may fail on every request, so its errors are rate-limited.
+  // A faulty function in a custom engine may fail on every request, so the errors are rate-limited.
   const problems = new RateLimitedLog(log);
   let reportFailure: (error: ServerError) => void = () => {};
   const failed = new Promise<ServerError>((resolve) => {
@@ -199,7 +199,10 @@ async function openDurable(
   };
 }
 
-/** Must complete before the node starts, because it may only issue versions within a reserved time. */
+/**
+ * Saves an upper bound on the timestamps of the versions that the node will issue. This must complete before
+ * the node starts, because the node may only issue versions up to the saved bound.
+ */
 function reserveClock(store: DurableStore): Promise<void> {
   const ceilingMs = clockReservation(Date.now(), store.clockFloorMs);
   return completed((done) => store.reserveClock(ceilingMs, done));

@@ -82,12 +82,15 @@ export function realEnvironment({
 }
 
 const spanMs = 250;
-/** Minimum run time plus wait time for a sample. With less activity, the previous share is kept. */
+/**
+ * A sample counts only if the thread's run time plus wait time reaches this value. Otherwise the previous
+ * share is kept.
+ */
 const activeNsMin = 5e6;
 
 /**
- * Measures what fraction of the CPU time it needs the main thread gets when it competes with other programs.
- * The Linux scheduler reports how long a thread has run and how long it has waited for a CPU.
+ * Measures how much CPU time the main thread gets when it competes with other programs, as run time / (run
+ * time + time spent waiting for a CPU). The Linux scheduler reports both times.
  */
 export class CpuShare {
   readonly #read: () => string;
@@ -96,7 +99,7 @@ export class CpuShare {
   #waitedNs = 0;
   #share = 1;
 
-  /** `read` returns /proc/self/schedstat, or throws where it does not exist. */
+  /** `read` returns the contents of /proc/self/schedstat, or throws if that file does not exist. */
   constructor(read: () => string = () => readFileSync('/proc/self/schedstat', 'latin1')) {
     this.#read = read;
   }

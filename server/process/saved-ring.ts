@@ -51,7 +51,8 @@ export function knownCluster(options: {
   const files = new RingFiles(ringDirectory(directory), (bytes) => crc32(bytes));
   const { content, skipped } = files.load();
   for (const { file, why } of skipped) log({ level: 'warn', event: 'ring-file-skipped', file, reason: why });
-  // Falling back to an older file would make the node forget what it has announced since.
+  // Refuse to start if a newer rkv version wrote a file. Falling back to an older file would make the node
+  // forget changes that it has already announced to other members.
   if (skipped.some(({ isNewer }) => isNewer))
     throw definiteError(
       'bad-data',
@@ -146,10 +147,10 @@ interface RingAgeOptions {
 }
 
 /**
- * Checks that the ring files are not older than the data. That can happen after restoring an old backup, or
- * if the newest file could not be written or read. If there are other members, this only logs a warning,
- * because they know the newer ring. Otherwise it throws a ServerError, because the node would assume that it
- * is the whole cluster.
+ * Checks that the ring files are not older than the data. They can be older after an old backup is restored,
+ * or if the newest file could not be written or read. If there are other members, this function only logs a
+ * warning, because those members know the newer ring. Otherwise it throws a ServerError, because the node
+ * would assume that it is the whole cluster.
  */
 export function checkRingAge({ directory, name, state, data, log }: RingAgeOptions): void {
   const fileEpoch = ringEpoch(state.decision);

@@ -57,7 +57,8 @@ export class SocketPort implements ClientPort {
 
   #awaitDrain(): void {
     this.#isAwaitingDrain = true;
-    // 'drain' only fires above the high-water mark. An empty write completes once all earlier writes have.
+    // The 'drain' event only fires if the queue exceeded the high-water mark. An empty write is used instead,
+    // because its callback runs once all earlier writes have completed.
     this.#socket.write(nothing, () => this.#drained());
   }
 
@@ -86,10 +87,10 @@ const shared = Buffer.allocUnsafeSlow(64 * 1024);
  * Starts reading from an accepted connection, and returns the socket to use from now on. The accepted socket
  * must be paused (`pauseOnConnect`) and have no listeners.
  *
- * Node.js allocates 64 KiB for every read from an accepted socket. That is an eighth of the cost of a small
- * request, and up to a quarter between members. Only outgoing sockets can reuse a buffer (`onread`), so this
- * moves the accepted socket's handle to a new socket with that option. With TLS, or if there is no handle, it
- * falls back to ordinary reads.
+ * Node.js allocates 64 KiB for every read from an accepted socket. The allocation accounts for an eighth of
+ * the cost of a small client request, and up to a quarter for traffic between members. Only outgoing sockets
+ * can reuse a buffer (the `onread` option), so this function moves the accepted socket's handle to a new
+ * socket with that option. With TLS, or if there is no handle, it falls back to ordinary reads.
  */
 export function readBytes(accepted: Socket, onBytes: OnBytes): Socket {
   const owner = accepted as HandleOwner;
@@ -100,7 +101,8 @@ export function readBytes(accepted: Socket, onBytes: OnBytes): Socket {
     return accepted;
   }
   owner._handle = null;
-  // Without its handle this closes nothing, but it removes the socket from the server's connection count.
+  // The socket no longer has a handle, so `destroy` leaves the connection open. It only removes the socket
+  // from the server's connection count.
   accepted.destroy();
   const onread = {
     buffer: shared,

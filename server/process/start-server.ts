@@ -37,9 +37,9 @@ import { listen } from './sockets.js';
 export const drainTimeoutMs = 6000;
 
 /**
- * How long a node that starts alone waits before serving clients. It may be a cluster member that has lost
- * its data, in which case the others will connect to it first. This is slightly more than their longest
- * reconnect delay.
+ * How long a node that starts alone waits before serving clients. The node may be a cluster member that has
+ * lost its data, in which case the other members connect to it during this time. The value is slightly more
+ * than a member's longest delay between reconnection attempts.
  */
 const formerClusterMs = 1400;
 /**
@@ -74,7 +74,7 @@ export interface ServerOptions {
   readonly linkPort: number;
   /** The users who may log in. Without users, the server needs a loopback address or client certificates. */
   readonly users?: readonly User[] | undefined;
-  /** Reloads the users. It should reject with a human-readable message. */
+  /** Reloads the users. On failure, the promise should reject with a human-readable message. */
   readonly readUsers?: (() => Promise<readonly User[]>) | undefined;
   /** The shared secret that nodes use to authenticate each other. */
   readonly clusterSecret?: ClusterSecret | undefined;
@@ -110,8 +110,8 @@ export interface ClusterOptions {
   /** Nodes with a different cluster ID are rejected. Defaults to a random ID. */
   readonly clusterId?: string;
   /**
-   * Number of partitions in a new cluster; an existing ring keeps its size. Defaults to the data directory's,
-   * or 64.
+   * Number of partitions in a new cluster; an existing ring keeps its size. Defaults to the size recorded in
+   * the data directory, or 64.
    */
   readonly ringSize?: number | undefined;
   readonly quorum: Quorum;
@@ -120,8 +120,8 @@ export interface ClusterOptions {
   /** All members, this server included. */
   readonly members: readonly ServerMember[];
   /**
-   * Set this for a brand-new cluster. The node then does not wait to see whether a former cluster contacts
-   * it.
+   * Set this for a brand-new cluster. The node then serves clients without first waiting for members of a
+   * previous cluster to contact it.
    */
   readonly isNew?: boolean;
   /** Servers of a cluster to join if this node is alone. `begin` waits until one of them replies. */
@@ -228,8 +228,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         options;
       if (listeners.metrics !== undefined) listeners.metrics.isDraining = true;
       if (shutdownDelayMs > 0) log({ level: 'info', event: 'shutdown-begun', servesForMs: shutdownDelayMs });
-      // Wait even if no client is connected right now. In a rolling restart, the previously restarted member
-      // needs a moment before all the others route requests to it again.
+      // Wait even if no client is connected right now. In a rolling restart, the other members need a moment
+      // before they all route requests to the previously restarted member again.
       await untilTrue(() => node === undefined || !listeners.clients.hasServed, shutdownDelayMs);
       await drain(node, listeners, { timeoutMs, log });
     },
@@ -340,10 +340,13 @@ async function createNode(parts: NodeParts): Promise<CreatedNode> {
   return { node, mayBeKnown: copies === undefined && isAlone(state) && cluster.isNew !== true };
 }
 
-/** Resolves when the node can serve clients and no former cluster has claimed it, or after a timeout. */
+/**
+ * Resolves when the node can serve clients, or after a timeout. A node that starts alone first waits in case
+ * members of a previous cluster contact it.
+ */
 async function untilServing({ node, mayBeKnown }: CreatedNode, isStopped: () => boolean): Promise<void> {
-  // Counts timer ticks instead of elapsed time, so the wait stretches on a busy machine, where the others are
-  // slower too.
+  // Count timer ticks instead of elapsed time, so that the wait gets longer on a busy machine, where the
+  // other members are also slower to reconnect.
   const isStillAlone = (): boolean => mayBeKnown && !isStopped() && isAlone(node.clusterState);
   for (let waitedMs = 0; waitedMs < formerClusterMs && isStillAlone(); waitedMs += tickMs)
     await new Promise((resolve) => setTimeout(resolve, tickMs));
@@ -359,8 +362,8 @@ interface FoundCluster {
 }
 
 /**
- * Loads the cluster from the ring files, or creates one from the given members. If the node is alone and
- * `join` is set, it joins that cluster.
+ * Loads the cluster state from the ring files, or creates one from the given members. If the node is alone
+ * and `join` is set, the node joins the cluster of the servers listed there.
  */
 async function findCluster(
   { name, cluster, storage, options, log }: NodeParts,
@@ -389,7 +392,7 @@ async function findCluster(
     join.length === 0 || !isAlone(own)
       ? own
       : withAddresses(await joinAtStart({ places: join, context, fetchJoinOffer, log }), members);
-  // The ring files are authoritative about which cluster owns the data. Without any, ring epochs start again
+  // The ring files decide which cluster owns the data. If there are no ring files, ring epochs start again
   // from 0.
   const isSame = storage.clusterId === state.clusterId;
   if (files !== undefined && isSame !== (known !== undefined)) await storage.rebind(state.clusterId);

@@ -1,33 +1,34 @@
 /**
  * Parses RESP commands from a stream of chunks. Arguments are offsets into the input buffer, so parsing
- * allocates no strings or objects. A command that spans chunks is collected in a growing buffer and parsing
- * resumes where it stopped, so a large value is copied once and never rescanned. For commands of many
- * megabytes, complete arguments are set aside a megabyte at a time, because copying them all into a larger
- * buffer would block other clients.
+ * allocates no strings or objects. A command that spans chunks is collected in a growing buffer (the carry
+ * buffer) and parsing resumes where it stopped, so a large value is copied once and never rescanned. For a
+ * command of many megabytes, each full megabyte of complete arguments is set aside in its buffer and parsing
+ * continues in a new buffer. Copying all the arguments into a larger buffer would block other clients.
  *
- * It accepts the same input as Redis (arrays of bulk strings, and inline commands), with the same error
- * messages.
+ * The parser accepts the same input as Redis (arrays of bulk strings, and inline commands), with the same
+ * error messages.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../byte-range.js';
 
 export interface CommandLimits {
   /**
-   * Maximum number of arguments, including the name. The default is Redis's limit. A higher one lets a
-   * command block the node for longer.
+   * Maximum number of arguments, including the command name. The default is Redis's limit. A higher limit
+   * lets one command block the node for longer.
    */
   readonly argumentsMax: number;
   /** Maximum size of one argument. */
   readonly argumentBytesMax: number;
   /**
-   * Maximum size of one command, and so the most that a connection can make the node buffer before replying.
+   * Maximum size of one command. This also limits how much input a connection can make the node buffer before
+   * it replies.
    */
   readonly commandBytesMax: number;
   /** Maximum size of an inline command or a length line. Redis's limit is 64 KiB. */
   readonly lineBytesMax: number;
   /**
-   * Once the buffer reaches this size, complete arguments are set aside instead of growing it. A higher value
-   * means fewer buffers per large command, but longer pauses while one grows.
+   * Once the carry buffer reaches this size, its complete arguments are set aside and a new buffer is
+   * started. A higher value means fewer buffers per large command, but longer pauses while a buffer grows.
    */
   readonly asideBytes: number;
 }
@@ -53,15 +54,15 @@ const readNothing = 0;
 export const readError = -1;
 
 /**
- * Redis's argument size limit, above which input is malformed. Arguments between rkv's limit and this one are
- * skipped.
+ * Redis's argument size limit. A longer argument is a protocol error. An argument that exceeds
+ * `argumentBytesMax` but not this limit is skipped.
  */
 const skippedBytesMax = 512 * 1024 * 1024;
 
 /** A carry buffer larger than this is released when it is empty. */
 const carryBytesKept = 64 * 1024;
 const argumentsInitial = 8;
-/** Argument arrays longer than this are released too. */
+/** The `starts` and `ends` arrays are released after use if they have more entries than this. */
 const argumentsKept = 1024;
 
 const CR = 13;
@@ -75,16 +76,20 @@ const lineIncomplete = -2;
 const lineInvalid = -3;
 
 /**
- * Arguments that were set aside in their original buffers. Argument 0 always stays with the last arguments.
+ * Arguments of a large command that were set aside in their original buffers. Argument 0, the command name,
+ * is always in the reader's current buffer instead.
  */
 class AsideArguments {
-  /** Arguments with a lower number than this are stored here. */
+  /** Arguments from index 1 up to, but excluding, this index are stored here. */
   end = 1;
   bytes = 0;
   readonly #buffers: Buffer[] = [];
-  /** For each buffer, the number after its last argument. */
+  /** For each buffer, the index of its last argument plus one. */
   readonly #ends: number[] = [];
-  /** The buffer used by the last lookup, since arguments are usually read in order. */
+  /**
+   * The index of the buffer that the last lookup used. The next lookup starts there, because arguments are
+   * usually read in order.
+   */
   #last = 0;
 
   add(buffer: Buffer, end: number): void {
@@ -101,7 +106,10 @@ class AsideArguments {
   }
 }
 
-/** A command that has been taken from its reader. Argument 0 is its name. */
+/**
+ * A command returned by `CommandReader.takeCommand`, which stays valid after its chunk ends. Argument 0 is
+ * the command name.
+ */
 export class HeldCommand {
   readonly count: number;
   readonly #buffer: Buffer;
@@ -154,7 +162,7 @@ export class CommandReader {
   #commandStart = 0;
   /** The start of the command that `next` last returned. */
   #foundStart = 0;
-  /** If true, `next` returns that command again. */
+  /** If true, `next` returns the previous command again. */
   #isPutBack = false;
   /** The number of arguments left in the current array, or 0 between commands. */
   #argumentsLeft = 0;
@@ -209,8 +217,8 @@ export class CommandReader {
   /** Saves the unread bytes, which may include complete commands, for the next chunk. */
   endChunk(): void {
     const rest = this.#end - this.#commandStart;
-    // A command with set-aside arguments is always first in its buffer, so a later start means that it has
-    // finished.
+    // A command with set-aside arguments always starts at offset 0. If the current command starts at a higher
+    // offset, the set-aside arguments belong to a finished command and can be released.
     if (this.#commandStart > 0) this.#aside = undefined;
     if (rest === 0) {
       this.#carried = 0;
@@ -226,7 +234,8 @@ export class CommandReader {
         this.buffer.copy(this.#carry, 0, shift, this.#end);
       }
       this.#carried = rest;
-      // A command with many arguments spans many chunks, but only needs shifting for the first.
+      // A command with many arguments spans many chunks, but its offsets only need adjusting after the first
+      // chunk.
       if (shift > 0) this.#shiftBy(shift);
       this.#commandStart = 0;
       this.#end = rest;
@@ -251,7 +260,7 @@ export class CommandReader {
     }
     const command = new HeldCommand(this, this.#aside);
     this.#aside = undefined;
-    // The command takes the buffer with it, so move the remaining bytes to a new one.
+    // The returned command keeps the buffer, so move the remaining bytes to a new buffer.
     this.#carry = Buffer.from(this.buffer.subarray(this.#at, this.#end));
     this.#carried = this.#carry.length;
     this.buffer = this.#carry;
@@ -337,7 +346,8 @@ export class CommandReader {
       }
       const argumentEnd = this.#at + this.#argumentBytes;
       if (argumentEnd + 2 > this.#end) return readNothing;
-      // Grow only as arguments arrive, because announcing a million of them costs a client nothing.
+      // Grow the arrays only as arguments arrive. Otherwise a client could force a large allocation just by
+      // announcing a million arguments.
       if (this.count === this.starts.length) this.#growArguments(this.count + 1);
       this.starts[this.count] = this.#at;
       this.ends[this.count++] = argumentEnd;
@@ -414,7 +424,8 @@ export class CommandReader {
     const text = this.buffer.toString('latin1', this.#at + 1, Math.min(lineEnd, this.#at + 24));
     this.#at = lineEnd + 2;
     this.#searched = this.#at;
-    // As strict as Redis's string2ll: at most one minus sign, and no leading zeroes, spaces or empty line.
+    // Like Redis's string2ll, allow one leading minus sign, and reject leading zeroes, spaces and an empty
+    // line.
     if (!/^(0|-?[1-9][0-9]{0,17})$/.test(text)) return lineInvalid;
     return Math.max(Number(text), -1);
   }
@@ -481,7 +492,10 @@ export class CommandReader {
     this.ends = new Int32Array(argumentsInitial);
   }
 
-  /** Whether the buffer is large, would have to grow, and is at least half filled with complete arguments. */
+  /**
+   * Whether the carry buffer is large, would have to grow to fit `bytes` more, and is at least half filled
+   * with complete arguments.
+   */
   #mayLayAside(bytes: number): boolean {
     const { length } = this.#carry;
     if (length < this.#limits.asideBytes || this.#carried + bytes <= length) return false;
@@ -489,15 +503,15 @@ export class CommandReader {
   }
 
   /**
-   * Sets the incomplete command's finished arguments aside, and continues in a new buffer with its name and
-   * the remaining bytes.
+   * Sets aside the arguments received so far, and continues in a new buffer that holds the command name and
+   * the unparsed bytes.
    */
   #layAside(): void {
     const old = this.#carry;
     this.#aside ??= new AsideArguments();
     this.#aside.add(old, this.count);
     const [nameStart, nameEnd] = [this.starts[0]!, this.ends[0]!];
-    // Including the line ending after the name ensures that the carry is never empty.
+    // The line ending after the name is copied too, so that the carry buffer is never empty.
     const at = nameEnd - nameStart + 2;
     const carry = Buffer.allocUnsafeSlow(Math.max(this.#limits.asideBytes, at + this.#carried - this.#at));
     old.copy(carry, 0, nameStart, nameEnd + 2);
