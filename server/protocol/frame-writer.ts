@@ -29,7 +29,10 @@ export type Checksum = (bytes: Buffer) => number;
 export const frameHeaderBytes = 12;
 export const frameFormatVersion = 1;
 export const frameMagic = 0x524b;
-/** A new frame starts once the body reaches this size. A larger size delays the reader's first message. */
+/**
+ * A new frame starts once the body reaches this size. A larger size would add latency, because the receiver
+ * needs the whole frame before it handles any message.
+ */
 const frameBodyBytesSplit = 256 * 1024;
 /** The largest body that is accepted: a full frame plus one message with the largest key and value. */
 export const frameBodyBytesMax = 20 * 1024 * 1024;
@@ -37,7 +40,10 @@ export const frameBodyBytesMax = 20 * 1024 * 1024;
 const bytesInitial = 16 * 1024;
 const bytesKept = 1024 * 1024;
 
-/** Identifies a request at its coordinator by its table slot and the slot's generation. */
+/**
+ * Identifies a request by its slot in the coordinator's request table, and by a generation number that
+ * distinguishes successive uses of the slot.
+ */
 export interface RequestRef {
   slot: number;
   generation: number;
@@ -47,7 +53,7 @@ export class FrameWriter {
   readonly #checksum: Checksum;
   #buffer: Buffer = nothing;
   #end = 0;
-  /** The start of the current frame, whose header is filled in when it ends. */
+  /** The start of the current frame. The header is filled in when the frame ends. */
   #frameStart = 0;
 
   constructor(checksum: Checksum) {
@@ -172,7 +178,7 @@ export class FrameWriter {
     this.#header(messageKind.ringEpoch, 0, 0, ref, 0);
   }
 
-  /** Either text may be empty. */
+  /** Writes a gossip message. `digest` or `delta` may be empty. */
   gossip(digest: string, delta: string): void {
     const texts = [Buffer.from(digest), Buffer.from(delta)] as const;
     const bytes = texts[0].length + texts[1].length;
@@ -231,8 +237,8 @@ export class FrameWriter {
   }
 
   /**
-   * `nowMs` is the sender's time, and `heardMs` is the latest time that it has received from the receiver, if
-   * any.
+   * Writes a heartbeat. `nowMs` is this node's time. `heardMs` is the time in the latest heartbeat from the
+   * other node, if there has been one.
    */
   heartbeat(nowMs: number, heardMs: number | undefined, isDiskFull = false): void {
     const times = { slot: Math.floor(nowMs) >>> 0, generation: heardMs ?? 0 };
@@ -240,7 +246,10 @@ export class FrameWriter {
     this.#header(messageKind.heartbeat, flags, 0, times, 0);
   }
 
-  /** Starts a message, and a frame if none is open, and reserves `bytes` for the message's content. */
+  /**
+   * Writes a message header, starting a new frame if necessary, and reserves `bytes` for the message's
+   * content.
+   */
   #header(kind: number, flags: number, partition: number, ref: RequestRef, bytes: number): void {
     this.#reserve(frameHeaderBytes * 2 + headerBytes + bytes);
     if (this.#end - this.#frameStart > frameBodyBytesSplit) this.#endFrame();

@@ -1,8 +1,11 @@
 /**
  * Defines and parses the messages between nodes; frame-writer.ts writes them. Numbers are big-endian. Every
- * message starts with this 12-byte header:
+ * message starts with this 12-byte header, shown by byte offset:
  *
  *   0  kind    1  flags    2  partition ID    4  slot    8  request generation
+ *
+ * Slot and generation normally identify a request (see `RequestRef`). Some kinds use the header fields for
+ * other values, as noted below.
  *
  * The rest depends on the kind. Sizes are in bytes, and the expiry (8) is only present with `flagExpires`.
  *
@@ -14,21 +17,23 @@
  *   votePut      view (4), a hash of the key's primaries as the sender sees them; then like put
  *   voteGet      view (4), then like get
  *   update       a conditional update for the key's coordinator; like put with a zero version. A tombstone
- *                means "keep the value". The partition is 1 if the reply may carry a version, and 0 from
- *                older nodes.
+ *                means "keep the value". The partition field is 1 if the reply may carry a version. Older
+ *                nodes send 0.
  *   updateReply  length (4), the new record's version (16) if flagged, then the old value or the error
- *   hello        cluster ID and node name, each with a one-byte length. The partition is the oldest
- *                supported protocol version, flags the newest (0 if the same), slot the sender's
- *                incarnation, and generation the last incarnation of the receiver it has seen (0 if none).
- *   heartbeat    no content. Slot is the sender's own time in milliseconds. With `flagHeard`, generation is
- *                the latest such time that the sender has received from the receiver.
+ *   hello        cluster ID and node name, each with a one-byte length. The partition field holds the
+ *                oldest supported protocol version, and flags holds the newest (0 if the same). Slot holds
+ *                the sender's incarnation. Generation holds the receiver's last incarnation that the sender
+ *                has seen (0 if none).
+ *   heartbeat    no content. Slot holds the sender's time in milliseconds. With `flagHeard`, generation
+ *                holds the time in the latest heartbeat that the sender got from the receiver.
  *   ringEpoch    no content. All later requests on this link use the ring with this epoch, whose high and
  *                low halves are in slot and generation.
  *   gossip       digest length (4), delta length (4), digest, delta; either text may be empty
- *   peerRequest  length (4), text of a command for the receiver; slot and generation identify it
- *   peerReply    length (4), text of its result
- *   transfer     content length (4), content. Flags is the kind of transfer message, slot the transfer's
- *                number, and generation the sender's incarnation (transfer/transfer-message.ts).
+ *   peerRequest  length (4), text of a command for the receiver; slot and generation identify the request
+ *   peerReply    length (4), text of the command's result
+ *   transfer     content length (4), content. Flags holds the kind of transfer message, slot holds the
+ *                transfer's number, and generation holds the sender's incarnation
+ *                (transfer/transfer-message.ts).
  *   scan         reads a ring range: from (8), to (8), maximum keys to visit (4), pattern length (4), pattern
  *   scanReply    covered (8), digest (8), keys visited (4), records (4), live records (4), length of the
  *                entries (4), entries in the format defined by coverage/
@@ -53,8 +58,8 @@ import {
  */
 export const linkProtocolVersion = 6;
 /**
- * Nodes that only support older protocols are rejected, so an upgrade must go through a version that supports
- * both.
+ * The oldest link protocol that this node supports. A node that only supports older protocols is rejected, so
+ * it must first be upgraded to an rkv version that supports both its protocol and this one.
  */
 export const linkProtocolOldest = 5;
 
@@ -94,8 +99,8 @@ export const flagUncertain = 16;
 export const flagExpires = 32;
 
 /**
- * In heartbeat: the sender's disk is full. In putAck, with `flagFailed`: that is why the write was rejected. Older nodes
- * ignore this bit, so it needs no new protocol version.
+ * In heartbeat: the sender's disk is full. In putAck, with `flagFailed`: the write was rejected because the
+ * disk is full. Older nodes ignore this bit, so it needs no new protocol version.
  */
 export const flagDiskFull = 64;
 
@@ -111,7 +116,10 @@ export const flagCounts = 1;
 export const flagPattern = 2;
 /** In scanReply: the member's vnodes have different counts. */
 export const flagMixed = 2;
-/** In scanReply, with `flagFailed`: the member is busy, or the pattern is too expensive to match. */
+/**
+ * In scanReply, with `flagFailed`: the member is busy (`flagBusy`), or the pattern is too expensive to match
+ * (`flagCostly`).
+ */
 export const flagBusy = 16;
 export const flagCostly = 32;
 
@@ -127,7 +135,10 @@ export interface Hello {
   readonly nodeName: string;
 }
 
-/** Maximum size of a message's text. The state of 1024 members and partitions takes a tenth of it. */
+/**
+ * Maximum size of a message's text. The state of a cluster with 1024 members and 1024 partitions takes a
+ * tenth of this size.
+ */
 export const textBytesMax = 4 * 1024 * 1024;
 
 /** What `read` returns for an invalid message. */
@@ -142,8 +153,8 @@ export class LinkMessage {
   flags = 0;
   partition = 0;
   /**
-   * Read as a signed number, so that V8 always stores it and every index derived from it as a small integer.
-   * Once a field has held anything else, all reads of it get slower.
+   * The slot is read as a signed number, so that V8 always stores it, and every index derived from it, as a
+   * small integer. Once a field has held a value outside that range, all reads of the field get slower.
    */
   slot = 0;
   generation = 0;
@@ -157,7 +168,7 @@ export class LinkMessage {
   readonly range = new RangeFields();
   /** Set for hello. */
   hello: Hello | undefined;
-  /** Set for gossip. Either may be empty. */
+  /** Set for gossip. `digest` or `delta` may be empty. */
   digest = '';
   delta = '';
   /** Set for peerRequest and peerReply. */

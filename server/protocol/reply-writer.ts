@@ -1,6 +1,7 @@
 /**
- * Writes RESP replies into one growing buffer, which the owner sends without copying. It uses RESP2 until the
- * client selects RESP3. The two differ in how they encode nulls, maps, sets and verbatim strings.
+ * Writes RESP replies into one growing buffer, which the caller sends without copying. The writer uses RESP2
+ * until the client selects RESP3. The two protocols differ in how they encode nulls, maps, sets and verbatim
+ * strings.
  */
 import assert from 'node:assert/strict';
 
@@ -60,8 +61,9 @@ export class ReplyWriter {
 
   /**
    * Writes an error such as `ERR syntax error`. As in Redis, line breaks become spaces. The text is written
-   * as Latin-1, so that a client gets back the bytes it sent. Text with other characters is written as UTF-8,
-   * because truncating them to one byte could produce a line break.
+   * as Latin-1, so that client input quoted in the error comes back as the same bytes. Text with characters
+   * outside Latin-1 is written as UTF-8, because truncating such a character to one byte could produce a line
+   * break.
    */
   error(text: string): void {
     const line = /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, ' ') : text;

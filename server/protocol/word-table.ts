@@ -33,7 +33,10 @@ export class WordTable {
   }
 }
 
-/** Case-insensitive FNV-1a. Words that are longer than any known one need not be hashed completely. */
+/**
+ * Computes a case-insensitive FNV-1a hash of at most the first 32 bytes. That is enough, because no known
+ * word is longer.
+ */
 function hashOf(bytes: Buffer, start: number, end: number): number {
   let hash = 0x811c9dc5;
   const stop = end - start > 32 ? start + 32 : end;

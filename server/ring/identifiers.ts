@@ -1,8 +1,8 @@
 /**
- * Identifiers for a ring's parts, and their validation. A partition has three:
+ * Defines and validates ring sizes, partition identifiers and node names. A partition has three identifiers:
  *
- * - position: 0 to ringSize - 1. The code computes with this.
- * - index: position * 2^160 / ringSize, as in Riak Core. Users and command replies see this.
+ * - position: 0 to ringSize - 1. Used in internal calculations.
+ * - index: position * 2^160 / ringSize, as in Riak Core. Shown to users and in command replies.
  * - id: position + ringSize, which also encodes the size of the partition's ring.
  */
 
@@ -32,7 +32,7 @@ export function checkedRingSize(size: number): number {
   return size;
 }
 
-/** The number of possible SHA-1 hashes, and so of points on the ring. */
+/** The number of possible SHA-1 hashes, which is also the number of points on the ring. */
 export const hashSpace = 2n ** 160n;
 
 /** Returns the index of the partition at a position: position * 2^160 / ringSize. */
@@ -45,8 +45,8 @@ export function partitionIndex(position: number, ringSize: number): bigint {
 }
 
 /**
- * Returns the index in decimal, as shown in replies and logs. Names are cached per ring size, because many
- * replies need them.
+ * Returns a partition's index in decimal, as shown in replies and logs. The strings are cached per ring size,
+ * because many replies need them.
  */
 export function partitionName(position: number, ringSize: number): string {
   let names = namesBySize.get(ringSize);
@@ -115,8 +115,8 @@ export function partitionText(id: number): string {
 }
 
 /**
- * A validated node name in Erlang's `name@host` form, for example node1@127.0.0.1. Names identify and order
- * nodes, so each must have one spelling and is never trimmed, lowercased or resolved.
+ * A validated node name in Erlang's `name@host` form, for example node1@127.0.0.1. Nodes are identified and
+ * sorted by name, so a name is compared exactly and is never trimmed, lowercased or resolved.
  */
 export type NodeName = string & { readonly brand: 'NodeName' };
 

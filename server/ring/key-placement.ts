@@ -27,7 +27,7 @@ const blockKeyBytesMax = sha1BlockMessageBytesMax - keyStartBytes;
 
 export class KeyPlacement {
   readonly ringSize: number;
-  /** See `topWord`. */
+  /** The second 32 bits of the hash that `topWord` last computed, as a signed number. */
   lowWord = 0;
   readonly #shift: number;
   readonly #mask: number;

@@ -8,7 +8,7 @@ export interface RingTransition {
   readonly since: number;
 }
 
-/** The ring that replaces the current one once it is filled. */
+/** The resized ring, which replaces the current ring once the data has been copied to it. */
 export interface RingResize {
   /** The owner of each position in the new ring. */
   readonly owners: readonly NodeName[];
@@ -18,8 +18,8 @@ export interface RingResize {
 
 export interface RingOwnership {
   /**
-   * Whether this node is a single-node cluster or is still waiting to be admitted. It then owns all
-   * partitions.
+   * Whether this node is a single-node cluster or is still waiting to be admitted to a cluster. In both cases
+   * the node owns all partitions.
    */
   readonly isAlone: boolean;
   readonly ringSize: number;
@@ -29,7 +29,10 @@ export interface RingOwnership {
    * The members that may hold records now, which excludes those that are joining, marked as down or removed.
    */
   readonly members: readonly NodeName[];
-  /** All members that have not been removed, since any of them may hold records or come back with some. */
+  /**
+   * All members that have not been removed. Any of them may hold records, or may still have records when it
+   * comes back up.
+   */
   readonly allMembers: readonly NodeName[];
   /** Increases with each decision about owners and transitions. */
   readonly epoch: number;

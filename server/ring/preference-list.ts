@@ -28,7 +28,10 @@ export class PreferenceList {
 export class PreferenceLists {
   readonly #owners: Int16Array;
   readonly #ringSize: number;
-  /** For each position, the last selection that used it as a fallback, so that no selection uses it twice. */
+  /**
+   * For each position, the number of the last `select` call (`#selection`) that took a fallback from it. This
+   * keeps one call from using a position twice.
+   */
   readonly #usedBy: Uint32Array;
   #selection = 0;
 
@@ -40,9 +43,9 @@ export class PreferenceLists {
   }
 
   /**
-   * Fills `out` with the preference list for `position`, without allocating, and returns its length. That is
-   * n (capped at the ring size), or less if too few positions have reachable owners. `isUp[member]` is 1 or
-   * 0.
+   * Fills `out` with the preference list for `position`, without allocating, and returns the list's length.
+   * The length is n (capped at the ring size), or less if too few positions have reachable owners.
+   * `isUp[member]` is 1 or 0.
    */
   select(position: number, n: number, isUp: Uint8Array, out: PreferenceList): number {
     const mask = this.#ringSize - 1;
@@ -65,8 +68,8 @@ export class PreferenceLists {
   }
 
   /**
-   * Walks the ring after the primaries twice: first for members that are not listed yet, then for any that
-   * are up.
+   * Chooses fallbacks from the positions that follow the primaries, in two passes. The first pass takes only
+   * members that are not in the list yet, and the second takes any member that is up.
    */
   #addFallbacks(position: number, wanted: number, isUp: Uint8Array, out: PreferenceList): void {
     this.#selection = (this.#selection + 1) >>> 0;
@@ -91,7 +94,10 @@ export class PreferenceLists {
     }
   }
 
-  /** Returns the first step at or after `step` whose primary is down, or `wanted` if there is none. */
+  /**
+   * Returns the first offset from `position`, at or after `step`, whose primary is down. Returns `wanted` if
+   * there is none.
+   */
   #nextDown(position: number, step: number, wanted: number, isUp: Uint8Array): number {
     const mask = this.#ringSize - 1;
     let next = step;

@@ -26,7 +26,10 @@ export interface Ring {
 /** The maximum cluster size, which is one member per partition of the largest ring. */
 const membersMax = 1024;
 
-/** Creates a cluster's first ring, with striped owners. Throws a RingError if an option is invalid. */
+/**
+ * Creates a cluster's first ring, assigning partitions round-robin (see `stripe`). Throws a RingError if an
+ * option is invalid.
+ */
 export function createRing(options: {
   clusterId: string;
   ringSize: number;
@@ -78,13 +81,15 @@ function checkedMembers(members: readonly NodeName[]): readonly NodeName[] {
 export const targetN = 4;
 
 /**
- * Assigns all positions to members 0..members-1 at once, like Riak Core's sequential claim. Members differ by
- * at most one partition. With four or more members, any four consecutive partitions have distinct owners,
- * even across the wrap. Previous owners are ignored; minimizing moves is the job of membership/claim.ts.
+ * Assigns all positions to members 0..members-1 in round-robin order, like Riak Core's sequential claim. The
+ * members' partition counts differ by at most one. With four or more members, any four consecutive partitions
+ * have distinct owners, even where the ring wraps around. Previous owners are ignored; minimizing moves is
+ * the job of membership/claim.ts.
  *
- * Three members on a ring of 16 give `abcabcabcabcabca` (37.5%, 31.3%, 31.3%). Five would end in `...e|a` and
- * meet `abc` across the wrap, so the last round is padded to four and each earlier round gives up one: `abce
- * abde acde abcd`.
+ * Three members on a ring of 16 give `abcabcabcabcabca` (37.5%, 31.3%, 31.3%). With five members, plain
+ * round-robin would give `abcde abcde abcde a`, so `a` would own both the last and the first partition. The
+ * last round is therefore padded to four members, and each earlier round omits one member:
+ * `abce abde acde abcd`.
  */
 export function stripe(ringSize: number, members: number): Int16Array {
   assert(Number.isInteger(ringSize) && ringSize > 0, `ring size ${ringSize}`);
@@ -92,8 +97,8 @@ export function stripe(ringSize: number, members: number): Int16Array {
   const rounds = Math.floor(ringSize / members);
   const rest = ringSize % members;
   const missing = rest > 0 && rest < targetN ? targetN - rest : 0;
-  // Fewer than four members cannot be spaced. Otherwise, a round may only give up members while four remain
-  // in it.
+  // With fewer than four members, four consecutive partitions cannot have distinct owners. With more, a round
+  // may omit members only if at least four remain in the round.
   const canFill = missing > 0 && rounds * (members - targetN) >= missing;
   return canFill ? filledStripe(ringSize, members) : plainStripe(ringSize, members);
 }
@@ -103,9 +108,10 @@ function plainStripe(ringSize: number, members: number): Int16Array {
 }
 
 /**
- * The last round becomes members 0..3. Each of those that the plain stripe would not have put there leaves
- * one earlier round. The lowest leaves the last full round, and the next ones the rounds before it. In this
- * order, no gap between a member's partitions shrinks twice, so all gaps stay at least four.
+ * Assigns positions round-robin, with the incomplete last round padded to members 0..3. To keep the counts
+ * even, each member added as padding is omitted from one earlier round. The lowest-numbered one is omitted
+ * from the last full round, and the following ones from the rounds before that. With this order, no gap
+ * between two partitions of a member shrinks twice, so all gaps stay at least four.
  */
 function filledStripe(ringSize: number, members: number): Int16Array {
   const rounds = Math.floor(ringSize / members);

@@ -27,8 +27,8 @@ const nonceBytes = 32;
 const proofBytes = 32;
 
 /**
- * Each side of a link and the join offer use a different purpose, so that a proof cannot be reused in another
- * context.
+ * A label that is hashed into each proof. The connector, the acceptor and the reply to a join request use
+ * different labels, so that a proof cannot be reused in another context.
  */
 export type ProofPurpose = 'rkv link 1, connector' | 'rkv link 1, acceptor' | 'rkv join offer 1';
 
@@ -47,7 +47,10 @@ export class ClusterSecret {
     return new ClusterSecret(this.#key, other);
   }
 
-  /** Each part is prefixed with its length, so that different lists of parts never produce the same proof. */
+  /**
+   * Computes the HMAC of the purpose and the parts. Each part is prefixed with its length, so that different
+   * lists of parts never produce the same proof.
+   */
   proof(purpose: ProofPurpose, ...parts: readonly Buffer[]): Buffer {
     const hmac = createHmac('sha256', this.#key);
     for (const part of [Buffer.from(purpose), ...parts]) {
@@ -58,7 +61,7 @@ export class ClusterSecret {
     return hmac.digest();
   }
 
-  /** Whether the proof was made with this secret or the second one. */
+  /** Whether the proof was made with this secret or with `other`. */
   isProof(proof: Buffer, purpose: ProofPurpose, ...parts: readonly Buffer[]): boolean {
     return this.provenBy(proof, purpose, ...parts) !== undefined;
   }
@@ -200,12 +203,15 @@ export function proveAsAcceptor(socket: Socket, { secret, timeoutMs, done }: Han
 }
 
 /**
- * A step returns one of these when it needs more bytes, has consumed them, or has authenticated the peer. Any
- * other string is an error message.
+ * The results of a handshake step: it needs more bytes (`more`), has consumed the bytes (`taken`), or has
+ * authenticated the peer (`proven`). Any other string is an error message.
  */
 const [more, taken, proven] = ['more', 'taken', 'proven'];
 
-/** Buffers bytes until `step` accepts or rejects them, but never more than the longest step needs. */
+/**
+ * Buffers received bytes until `step` accepts or rejects them. The buffer stays small, because each chunk is
+ * cut to one byte more than the longest handshake message.
+ */
 function exchange(
   socket: Socket,
   options: {
@@ -245,7 +251,7 @@ function isBeginning(bytes: Buffer): boolean {
 }
 
 const wrongProofText = 'it uses a different cluster secret';
-/** The connector's error when the acceptor does not know its secret. */
+/** The error that the connector reports when the acceptor does not know the connector's secret. */
 export const secretRefusedText = 'it rejected this node because the cluster secrets differ';
 const noProofText = 'it did not authenticate: it has no cluster secret, or is not an rkv node';
 const noReplyText = 'it did not authenticate in time';

@@ -1,6 +1,6 @@
 /**
  * Warns about secret files that other users can access. The server still starts, because containers commonly
- * mount secrets that way.
+ * mount secrets with such permissions.
  */
 import { stat } from 'node:fs/promises';
 import type { LogEvent } from '../environment.js';

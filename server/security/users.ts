@@ -2,8 +2,8 @@
  * Users and authentication. Users come from a JSON file, or there is a single user whose password is in an
  * environment variable.
  *
- * Passwords are stored as salted scrypt hashes (RFC 7914). Each hash includes its parameters, so they can be
- * raised for new passwords without invalidating old ones:
+ * Passwords are stored as salted scrypt hashes (RFC 7914). Each hash includes its parameters, so the cost can
+ * be raised for new passwords without invalidating old hashes:
  *
  *   scrypt:16384:8:1:<salt in base64url>:<key in base64url>        cost N, block size r, parallelism p
  */
@@ -109,7 +109,10 @@ interface PasswordHash {
   readonly key: Buffer;
 }
 
-/** Each check costs 16 MiB and about 50 ms, for an attacker as well as for a real login. */
+/**
+ * With these scrypt parameters, checking one password takes 16 MiB and about 50 ms, for an attacker as well
+ * as for the server.
+ */
 const [cost, blockSize, parallelism] = [16_384, 8, 1];
 const [saltBytes, keyBytes] = [16, 32];
 /** These bounds limit how expensive a hash in the users file can make a login. */
@@ -139,14 +142,16 @@ export function parsePasswordHash(line: string): PasswordHash | undefined {
   return { cost, blockSize, parallelism, salt, key };
 }
 
-/** Runs in the thread pool and compares in constant time. */
+/**
+ * Checks a password against a hash. scrypt runs in the thread pool, and the comparison takes constant time.
+ */
 export async function isPassword(password: Buffer, hash: PasswordHash): Promise<boolean> {
   return timingSafeEqual(await derive(password, hash, hash.key.length), hash.key);
 }
 
 /**
- * A hash that matches no password. Unknown users are checked against it, so their logins take as long as any
- * other.
+ * Returns a hash that matches no password. Logins of unknown users are checked against this hash, so that
+ * they take as long as logins of existing users.
  */
 function impossibleHash(): PasswordHash {
   return { cost, blockSize, parallelism, salt: randomBytes(saltBytes), key: randomBytes(keyBytes) };
@@ -185,7 +190,7 @@ const loginLimitsDefault: LoginLimits = {
 };
 
 interface Account {
-  /** Changes whenever the user's password changes. */
+  /** Identifies the account. A password change gives the user a new account with a new number. */
   readonly number: number;
   /** The user's entry in the most recently loaded users file. */
   user: User;
@@ -193,7 +198,7 @@ interface Account {
   digest: Buffer | undefined;
 }
 
-/** Reloads the users. It should reject with a human-readable message. */
+/** Reloads the users. On failure, the promise should reject with a human-readable message. */
 type ReadUsers = () => Promise<readonly User[]>;
 
 interface WaitingLogin {
@@ -205,10 +210,10 @@ interface WaitingLogin {
 }
 
 /**
- * Verifies client passwords. Guessing is slow because of scrypt and a delay, and it does not slow down other
- * clients because checks run in threads with bounded concurrency and a bounded queue. After a user's first
- * login, the password is checked against a cached digest, so many clients can reconnect at once even during
- * an attack.
+ * Verifies client passwords. scrypt and a delay after each failure make guessing slow. Guessing does not slow
+ * down other clients, because checks run in threads with bounded concurrency and a bounded queue. After a
+ * user's first login, the password is checked against a cached digest, so many clients can reconnect at once
+ * even during an attack.
  */
 export class PasswordCheck implements Access {
   #accounts: ReadonlyMap<string, Account> = new Map();

@@ -1,6 +1,6 @@
 /**
  * The conformance suite for built-in storage engines, covering the whole contract in storage.ts. Call
- * `storageConformance` in an engine's test. A plain Map serves as the oracle.
+ * `storageConformance` in an engine's test. The engine's results are compared with those of a plain Map.
  */
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';

@@ -1,8 +1,8 @@
 /**
- * A hybrid logical clock (Kulkarni et al., 2014) that issues versions. It follows the wall clock while that
- * advances, and increments a counter when it stalls or jumps back. Every version is therefore higher than all
- * versions that this node has issued or seen. Of two concurrent writes on different nodes, the one from the
- * faster clock wins.
+ * A hybrid logical clock (Kulkarni et al., 2014) that issues versions. It follows the wall clock, and
+ * increments a counter whenever the wall clock stalls or jumps back. Every version is therefore higher than
+ * all versions that this node has issued or seen. Of two concurrent writes on different nodes, the write from
+ * the node whose clock is further ahead wins.
  */
 import assert from 'node:assert/strict';
 import { versionMs } from './version.js';
@@ -18,13 +18,14 @@ export interface HybridClockOptions {
    */
   incarnation: number;
   /**
-   * How far another node's version may be ahead of the wall clock. A higher value tolerates worse clocks, and
-   * a lower one stops a node with a bad clock from dragging the others into the future. Defaults to 500 ms.
+   * How far another node's version may be ahead of this node's wall clock. A higher value tolerates more
+   * clock skew. A lower value limits how far a node with a wrong clock can push other nodes' clocks into the
+   * future. Defaults to 500 ms.
    */
   maxSkewMs?: number;
   /**
-   * All versions are issued above this time, which is the ceiling stored by the previous incarnation.
-   * Defaults to 0.
+   * All versions are issued above this time. It is the upper bound that the node saved before it last
+   * stopped. Defaults to 0.
    */
   floorMs?: number;
 }
@@ -35,8 +36,9 @@ const counterMax = 0xffff;
 
 export class HybridClock {
   /**
-   * The wall clock is capped at this time, because a node must reserve a time on disk before it issues
-   * versions for it. Versions from other nodes may push the clock past the ceiling by up to `maxSkewMs`.
+   * Wall clock readings are capped at this time, because a node must save an upper bound on disk before it
+   * issues versions up to that bound. Versions from other nodes may push the clock past the ceiling by up to
+   * `maxSkewMs`.
    */
   ceilingMs = Number.POSITIVE_INFINITY;
   readonly #nowMs: () => number;

@@ -10,13 +10,16 @@
 import assert from 'node:assert/strict';
 
 // A segment is [count, depth, hash, address, hash, address, ...], where depth is the number of top bits that
-// its hashes share.
+// all hashes in the segment share.
 const countAt = 0;
 const depthAt = 1;
 const firstPairAt = 2;
 
 const slotsMin = 16;
-/** An ordered scan sorts about this many slots at a time, because it often needs only a few entries. */
+/**
+ * An ordered scan sorts about this many slots at a time, not a whole segment, because a scan often needs only
+ * a few entries.
+ */
 const slotsPerPart = 256;
 /**
  * The directory has at most 2^16 entries. Beyond about 80 million keys, segments grow instead of splitting.
@@ -34,7 +37,10 @@ export class KeyTable {
   #at = firstPairAt;
   #hash = 0;
 
-  /** `segmentSlotsMax` must be a power of two. A higher value gives a smaller directory but longer pauses. */
+  /**
+   * `segmentSlotsMax` must be a power of two. A higher value gives a smaller directory, but longer pauses
+   * when a segment grows or splits.
+   */
   constructor(segmentSlotsMax = 2048) {
     assert(segmentSlotsMax >= slotsMin && Number.isInteger(Math.log2(segmentSlotsMax)));
     this.#segmentSlotsMax = segmentSlotsMax;
@@ -107,7 +113,7 @@ export class KeyTable {
     for (let slot = (gap + 1) & mask; ; slot = (slot + 1) & mask) {
       const at = firstPairAt + (slot << 1);
       if (segment[at + 1] === 0) break;
-      // An entry may move into the gap unless its home slot comes after the gap.
+      // An entry may move into the gap unless the slot that its hash maps to (`home`) comes after the gap.
       const home = segment[at]! & mask;
       if (((slot - home) & mask) < ((slot - gap) & mask)) continue;
       segment.copyWithin(firstPairAt + (gap << 1), at, at + 2);
@@ -141,7 +147,8 @@ export class KeyTable {
       const segment = this.#directory[entry]!;
       if (segment === previous) continue;
       previous = segment;
-      // Hashes are uniformly distributed, so equal parts of a segment's range hold about equally many.
+      // Split the segment's hash range into equal parts. Hashes are uniformly distributed, so each part holds
+      // about the same number of entries.
       const depth = segment[depthAt]!;
       const range = 2 ** (32 - depth);
       const first = orderFirst + Math.floor(entry / 2 ** (this.#depth - depth)) * range;
@@ -176,8 +183,8 @@ export class KeyTable {
   }
 
   /**
-   * Of the directory entries that share `depth` top bits with `hash`, points the first half to `lower` and
-   * the rest to `upper`.
+   * Updates the directory entries that share `depth` top bits with `hash`. The first half of them will point
+   * to `lower`, and the second half to `upper`.
    */
   #pointTo(hash: number, depth: number, lower: Int32Array, upper: Int32Array): void {
     const entries = 1 << (this.#depth - depth);
@@ -194,12 +201,12 @@ export function orderOf(hash: number): number {
   return hash ^ orderFirst;
 }
 
-/** The position of the lowest hash. */
+/** The scan-order position of the lowest hash. */
 export const orderFirst = -(2 ** 31);
 
 /**
- * A segment's pairs within a hash range, in sorted order. Each pair is packed into one number, so a scan that
- * stops early allocates no objects for the rest.
+ * The (hash, address) pairs of one segment within a hash range, in sorted order. Each pair's sort key and
+ * slot are packed into one number, so no objects are allocated for pairs that a scan never reaches.
  */
 export class HashOrder {
   readonly #segment: Int32Array;
@@ -256,8 +263,8 @@ function slotMask(segment: Int32Array): number {
 }
 
 /**
- * Moves a segment's entries to `lower` or `upper`, depending on the first hash bit that they do not all
- * share.
+ * Moves each of a segment's entries to `lower` or `upper`, depending on the hash bit that follows the
+ * segment's shared top bits.
  */
 function moveAll(segment: Int32Array, lower: Int32Array, upper: Int32Array): void {
   const bit = 31 - segment[depthAt]!;

@@ -1,7 +1,7 @@
 /**
- * The in-memory engine, equivalent to the tutorial's ETS table. It is the fastest engine, and is empty after
- * a restart. A hash table (key-table.ts) points into a byte heap (slab-heap.ts), so records are not
- * JavaScript objects and add no garbage collection cost.
+ * The in-memory engine, equivalent to the ETS table in the Riak Core tutorial. It is the fastest engine, and
+ * is empty after a restart. A hash table (key-table.ts) points into a byte heap (slab-heap.ts), so records
+ * are not JavaScript objects and add no garbage collection cost.
  *
  * A record is one block of 32-bit words: the heap's header; the key length; the value length * 4 + flags; the
  * version (four words); the key, padded to a whole word; the expiry (two words, if its flag is set); the
@@ -53,8 +53,8 @@ export class MemoryStorage implements Storage {
    */
   #found = 0;
   /**
-   * Where the key of #found started in the caller's buffer. A different offset probably means a different
-   * key.
+   * The offset of the last looked-up key in the caller's buffer. A put with a different offset probably has a
+   * different key, so it ignores `#found`.
    */
   #foundKeyStart = 0;
   #isVisiting = false;
@@ -109,8 +109,9 @@ export class MemoryStorage implements Storage {
     const word = wordOf(old);
     const oldFlags = slab.words[word + valueLengthWord]!;
     const capacity = blockBytes(slab.words[word]!);
-    // A record also moves if it shrinks to less than half, or a deleted large value would keep its memory. So
-    // does a record that gains an expiry, which would overwrite the old value that `record` may point to.
+    // A record moves to a new block if it outgrows the old one, or shrinks to less than half of it, so that
+    // deleting a large value frees its memory. It also moves if it gains an expiry, because writing the
+    // expiry in place would overwrite the old value, which `record` may point to.
     const isInPlace = record.expiresMs === neverExpires || (oldFlags & expiresFlag) !== 0;
     if (isInPlace && bytes <= capacity && bytes * 2 >= capacity) {
       writeRecord(slab, word, keyEnd - keyStart, record);
@@ -132,7 +133,7 @@ export class MemoryStorage implements Storage {
     this.#table.remove();
     this.#heap.free(address);
     this.#found = 0;
-    // Releases all memory of a partition that was handed off.
+    // Release all memory once the partition is empty, as it is after a handoff.
     if (this.#table.count === 0) this.dispose();
     return true;
   }

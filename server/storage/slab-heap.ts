@@ -4,16 +4,16 @@
  * immediately, free blocks are listed by size, and an empty slab is released. Memory use therefore tracks
  * changing record sizes, and every operation takes bounded time.
  *
- * Slabs grow with the heap, from 1 KiB to 256 KiB, because a node has many small vnodes. A block larger than
- * 64 KiB gets its own slab. A 32-bit address holds the slab number and an offset in 16-byte units; 0 is the
- * null address.
+ * New slabs start at 1 KiB and grow with the heap up to 256 KiB, because a node has many vnodes with little
+ * data. A block larger than 64 KiB gets its own slab. A 32-bit address holds the slab number and an offset in
+ * 16-byte units; 0 is the null address.
  *
  * Word 0 of a block holds its size and two flags, and the rest belongs to the caller. A free block stores its
  * next and previous list neighbours in words 1 and 2, and repeats its size in its last word.
  *
- * Short ranges are copied and compared word by word (`copyToWords`, `equalsWords`), and long ones by the
- * runtime. A runtime call costs 60 ns at any length, a byte loop 1.3 ns per byte, and a word loop 0.7 ns per
- * byte. Ranges are word-aligned and zero-padded.
+ * Short ranges are copied and compared word by word (`copyToWords`, `equalsWords`), and long ones with native
+ * Buffer methods. A native call costs 60 ns at any length, a byte loop 1.3 ns per byte, and a word loop 0.7
+ * ns per byte. Stored ranges are word-aligned and zero-padded.
  */
 import assert from 'node:assert/strict';
 import { StorageError } from './storage.js';
@@ -65,7 +65,7 @@ export class SlabHeap {
   /** A bitmap of the non-empty free lists. */
   readonly #filled = new Int32Array(Math.ceil(listCount / 32));
   readonly #spareSlabs: number[] = [];
-  // New blocks are carved from bytes [#fresh..end) of this slab, which are unused.
+  // New blocks are cut from the unused end of slab `#freshSlab`, which starts at byte `#fresh`.
   #freshSlab = 0;
   #fresh = 0;
 
@@ -134,7 +134,8 @@ export class SlabHeap {
   #takeListed(size: number): number {
     const own = listOf(size);
     let address = this.#heads[own]!;
-    // Lists for larger sizes cover a range of sizes. Trying only the first block keeps the time bounded.
+    // A list for large blocks holds a range of sizes, so its first block may be too small. Use a higher list
+    // in that case, because searching this one would take unbounded time.
     if (address === 0 || this.capacity(address) < size) {
       const larger = this.#nextFilled(own + 1);
       if (larger < 0) return 0;

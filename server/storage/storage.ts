@@ -1,7 +1,7 @@
 /**
- * The storage engine contract: the Riak Core tutorial's key-value behaviour (init, get, put, delete,
- * is_empty, reduce, dispose), on bytes. One `Storage` holds one partition. An engine only stores and finds
- * records. `applyNewer` resolves conflicts, and the vnode decides who may write.
+ * The storage engine contract. It follows the key-value behaviour in the Riak Core tutorial (init, get, put,
+ * delete, is_empty, reduce, dispose), with keys and values as bytes. One `Storage` holds one partition. An
+ * engine only stores and finds records. `applyNewer` resolves conflicts, and the vnode decides who may write.
  *
  * To add an engine:
  *
@@ -9,9 +9,9 @@
  * 2. If records survive a restart, also implement `NodeStore`, which all partitions of a node share.
  *    See lmdb/open-store.ts.
  * 3. Call `storageConformance` (conformance.ts) in the engine's test.
- * 4. Register it in server/process/node-storage.ts, and add a flag in server/cli/server-flags.ts.
+ * 4. Register the engine in server/process/node-storage.ts, and add a flag in server/cli/server-flags.ts.
  *
- * Calls are synchronous and on the hot path, so a slow one delays every client of the node. Keys and values
+ * Calls are synchronous and on the hot path, so a slow call delays every client of the node. Keys and values
  * are passed as ranges of larger buffers to avoid copies and allocations. An engine may only throw
  * `StorageError`.
  */
@@ -64,10 +64,10 @@ export interface Storage {
   reduce<A>(visit: (accumulator: A, key: Buffer, record: RecordView) => A, initial: A): A;
   /**
    * Visits up to `limit` records after the key `after` (or from the start), and returns whether there are
-   * more. The engine chooses the order, which must be stable and depend only on the keys. A caller that
-   * resumes after the last key it saw, even a deleted one, then visits every record that existed throughout
-   * exactly once. The key and record are only valid during the visit, and the visitor must not modify the
-   * storage.
+   * more. The engine chooses the order, which must be stable and depend only on the keys. A caller can
+   * therefore resume after the last key it saw, even if that key has been deleted. Every record that exists
+   * for the whole scan is then visited exactly once. The key and record are only valid during the visit, and
+   * the visitor must not modify the storage.
    *
    * A corrupt record is skipped and reported, and its possibly damaged key is passed to `onUnreadable`.
    */
@@ -80,8 +80,8 @@ export interface Storage {
   /** Whether a key comes after `after` in scan order. Neither key needs to exist. */
   follows(after: Buffer, key: Buffer, keyStart: number, keyEnd: number): boolean;
   /**
-   * Whether the current result of a get for this key is durable; always true in memory. If it is not, it will
-   * be once a `sync` that starts now succeeds.
+   * Whether the record that `get` now returns for this key is durable. In-memory engines always return true.
+   * A record that is not durable yet becomes durable once the next `sync` call succeeds.
    */
   isDurable(key: Buffer, keyStart: number, keyEnd: number): boolean;
   /**
@@ -103,8 +103,8 @@ export type StorageFactory = (partition: number) => Storage;
 export type StoreDone = (error?: Error) => void;
 
 /**
- * The node-wide part of a durable engine, shared by all partitions. A node without one keeps everything in
- * memory and replies immediately.
+ * The node-wide part of a durable engine, shared by all partitions. A node without a `NodeStore` keeps
+ * everything in memory and replies without waiting for a disk.
  */
 export interface NodeStore {
   /** Returns the IDs of the partitions that have records, for use after a restart. */
@@ -115,7 +115,10 @@ export interface NodeStore {
   readonly isFull?: boolean;
   /** An upper bound on the timestamps of all versions issued by earlier incarnations of the node. */
   readonly clockFloorMs: number;
-  /** Versions up to this time were reserved before the node started. It is never below `clockFloorMs`. */
+  /**
+   * The durable upper bound on version timestamps (see `reserveClock`), first set before the node starts. It
+   * is never below `clockFloorMs`.
+   */
   readonly clockCeilingMs: number;
   /**
    * Durably records that the node has joined another cluster, resets the ring epoch to 0, and calls `done`.
@@ -184,7 +187,7 @@ export function emptyRecordView(): RecordView {
   };
 }
 
-// This has the length of a version, so that an empty view can be read without a special case.
+// This buffer is as long as a version, so that an empty view's version can be read without a special case.
 const noVersion = Buffer.alloc(versionBytes);
 
 /**

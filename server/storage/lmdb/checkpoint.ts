@@ -1,4 +1,7 @@
-/** Moves the operations that have collected in memory and in the log into the table. */
+/**
+ * A checkpoint writes the operations that have accumulated in memory and in the write-ahead log to the LMDB
+ * table.
+ */
 import type { LmdbStorage } from './lmdb-storage.js';
 import { diskFull } from './log-disk.js';
 import {
@@ -13,28 +16,36 @@ import type { LogPlace } from './write-ahead-log.js';
 
 /** Maximum number of records per transaction. Passing this many to LMDB blocks the event loop for about 5 ms. */
 const transactionRecordsMax = 1000;
-/** A transaction may use this share of the available space. LMDB can only reuse freed pages two transactions later. */
+/**
+ * The fraction of the available space that one transaction may use. It is well below 1, because LMDB can only
+ * reuse freed pages two transactions later.
+ */
 const spaceShare = 1 / 4;
 
-/** On a full disk, values must leave this much space, because later deletes need a few pages before they free any. */
+/**
+ * On a full disk, values are only written while at least this much space is left, because later deletes need
+ * a few new pages before they free any.
+ */
 const keptForDeletesBytes = 256 * 1024;
 
 interface Slice {
   readonly storage: LmdbStorage;
   readonly writes: readonly TableWrite[];
-  /** Whether this slice completes its partition. */
+  /** Whether this slice holds the last writes for its partition. */
   readonly isLast: boolean;
 }
 
 /**
- * Writes the moving layers of all partitions to the table in transactions of limited size. The last transaction records
- * the log position up to which the table is complete. After a crash in between, the log is replayed from the previous
- * position, over records that may already be there. Rejects with a StorageError.
+ * Writes each partition's moving layer (the in-memory operations set aside for this checkpoint; see
+ * lmdb-storage.ts) to the table, in transactions of limited size. The last transaction records the log
+ * position up to which the table is complete. After a crash during a checkpoint, the log is replayed from the
+ * previous position, which may rewrite records that are already in the table. Rejects with a StorageError.
  *
- * The log must already be flushed with everything in the layers, whatever the durability level. Otherwise the table could
- * hold an operation that the log has lost, without the operations before it.
+ * Every operation in the layers must already be flushed to the log, whatever the durability level. Otherwise,
+ * after a crash, the table could hold an operation while earlier operations are lost.
  *
- * With `deletesFirst`, all deletes are written before any value, so that values can use the pages they free.
+ * With `deletesFirst`, all deletes are written before any value, so that values can reuse the pages that the
+ * deletes free.
  */
 export async function checkpoint(
   table: RecordTable,
@@ -77,7 +88,10 @@ function isValue({ key, record }: TableWrite): boolean {
   return statisticsOf(key.length, record, 0, record?.length ?? 0).liveCount > 0;
 }
 
-/** Splits the writes into transactions that fit the space left at the time. The last one may be empty. */
+/**
+ * Splits the writes into transactions, each sized for the space that is left when it starts. The last
+ * transaction may be empty.
+ */
 function* transactionsOf(
   table: RecordTable,
   partitions: Iterable<Slice | undefined>,
@@ -105,7 +119,10 @@ function* transactionsOf(
   yield { slices, isLast: true };
 }
 
-/** Returns a function that counts a write into a new transaction, or returns false if it is full. The first always fits. */
+/**
+ * Returns a function that tracks the size of a new transaction. The function takes the next write and returns
+ * whether that write still fits. The first write always fits.
+ */
 function transactionLimit(table: RecordTable): (write: TableWrite) => boolean {
   const { availableBytes, neededBytes } = table.space();
   let count = 0;

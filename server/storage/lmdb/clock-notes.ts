@@ -1,9 +1,11 @@
 /**
- * Persists an upper bound on the clock's versions, so that the next incarnation starts above it.
+ * Persists an upper bound on the timestamps of issued versions, so that the hybrid clock starts above the
+ * bound after a restart.
  *
- * A hanging disk blocks the clock, and with it client writes, only briefly. The other members may be enough
- * for a write, so the clock then continues without a persisted bound, as it does on a full disk. The next
- * incarnation would only issue versions that are too low if the wall clock were also set back.
+ * If the disk hangs, the clock waits only briefly for a new bound, and client writes wait with it. The clock
+ * then continues without a persisted bound, as it does on a full disk, because the other members may be
+ * enough for a write quorum. After a restart, the node would issue versions that are too low only if the wall
+ * clock had also been set back.
  */
 import { StorageError, type StoreDone } from '../storage.js';
 import type { RecordTable } from './record-table.js';
@@ -99,7 +101,10 @@ export class ClockNotes {
     this.#answer(error);
   }
 
-  /** Calls back everyone whose bound is persisted. If there is an error, the rest are called back with it. */
+  /**
+   * Calls the waiting callbacks whose bound has been persisted. If `error` is set, the remaining callbacks
+   * are called with that error.
+   */
   #answer(error: StorageError | undefined): void {
     const answered = this.#waiting.filter(
       ({ ceilingMs }) => error !== undefined || ceilingMs <= this.#ceilingMs,

@@ -28,9 +28,15 @@ const reserveBytesMin = 4 * mebibyte;
 const reserveBytesMax = 64 * mebibyte;
 /** In the worst case a record takes twice its size in the table, because pages may be half empty. */
 const tableFactor = 2;
-/** The write that crosses the limit may take this much of the reserve, so that the store ends up reported as full. */
+/**
+ * The write that crosses the limit may use this much of the reserve. Accepting that write makes the store
+ * report itself as full, instead of rejecting writes while just below the limit.
+ */
 const overdraftBytes = mebibyte;
-/** A full store accepts values again once this much is free. The gap keeps the health check from flapping. */
+/**
+ * A full store accepts values again once this much space is available for them. The threshold is above zero
+ * so that the health check does not flap.
+ */
 const resumeBytes = mebibyte / 4;
 /** The disk is measured again after this many bytes, because other programs may be filling it too. */
 const measureEveryBytes = 4 * mebibyte;
@@ -42,7 +48,7 @@ export class DiskBudget {
   #isFull = false;
   /** Estimated space left for new values. It is negative while the reserve is in use. */
   #marginBytes = 0;
-  /** Operations may use this much before the disk is measured again. */
+  /** Operations may use this many bytes before the free space is measured again. */
   #creditBytes = 0;
 
   constructor(options: DiskBudgetOptions) {
@@ -55,12 +61,18 @@ export class DiskBudget {
     return this.#isFull;
   }
 
-  /** The most that the log should collect between two checkpoints. It shrinks as the disk fills up. */
+  /**
+   * The maximum number of bytes that the log should accumulate between two checkpoints. The value shrinks as
+   * the disk fills up.
+   */
   get checkpointBytes(): number {
     return Math.max(this.#marginBytes / 4, checkpointBytesMin);
   }
 
-  /** The fast path: charges an operation and returns true if there is clearly enough space for it. */
+  /**
+   * The fast path. If there is clearly enough space for an operation, deducts its cost from the budget and
+   * returns true.
+   */
   tryCharge(bytes: number): boolean {
     const cost = costOf(bytes);
     if (cost > this.#creditBytes) return false;
@@ -68,7 +80,7 @@ export class DiskBudget {
     return true;
   }
 
-  /** Measures the disk, and returns whether it can take the operation. */
+  /** Measures the free space, and returns whether the operation fits. */
   admits(bytes: number, growth: Growth): boolean {
     this.measure();
     this.#creditBytes -= costOf(bytes);

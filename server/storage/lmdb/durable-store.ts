@@ -1,8 +1,8 @@
 /**
- * Opens a durable store: one directory that holds all of a node's partitions, its identity and incarnation,
- * and its clock ceiling. Writes become durable in a write-ahead log (write-ahead-log.ts) and move to a table
- * (record-table.ts) in the background, much like etcd's log and bbolt. All partitions share one log, and
- * therefore its flushes.
+ * Opens a durable store. A store is one directory that holds all of a node's partitions, the node's identity,
+ * its incarnation (start count), and an upper bound on its version timestamps. Writes become durable in a
+ * write-ahead log (write-ahead-log.ts) and move to a table (record-table.ts) in the background, much like
+ * etcd's log and bbolt. All partitions share one log, so one flush covers them all.
  */
 import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
@@ -56,8 +56,8 @@ async function openStore(options: DurableStoreOptions): Promise<DurableStore> {
       acceptLoss: options.acceptLoss ?? false,
       makeRoom: () => removeBallast(directory),
     });
-    // Held operations are served from memory and move to the table gradually, so the log must keep them
-    // durably.
+    // `held` lists logged operations that did not fit into the table. They are served from memory and move to
+    // the table gradually. Until then the log has the only copy on disk, so flush it.
     if (held !== undefined) await Promise.all(files.map((_, file) => flushed(disk!, file)));
     else await keepBallast(directory);
     return new OpenStore({

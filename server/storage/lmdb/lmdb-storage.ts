@@ -1,16 +1,17 @@
 /**
- * One partition of a durable store, layered like an LSM tree. A read uses the first layer that knows the key:
+ * One partition of a durable store, layered like an LSM tree. A read uses the first layer that has an entry
+ * for the key:
  *
  *   recent  operations since the last checkpoint started, which are in the log or about to be
  *   moving  operations that the checkpoint is writing to the table; afterwards this layer is a cache
  *   table   all other records
  *
- * The first two layers are memory storages. Their keys are *names* (see record-format.ts), and their values
- * are records in the on-disk format, or empty for a removed key. A checkpoint turns the recent layer into the
- * moving one.
+ * The first two layers are `MemoryStorage` instances. They are keyed by *name*, which is the key itself or,
+ * for a long key, a prefix plus a hash (see record-format.ts). Their values are records in the on-disk
+ * format, or empty for a removed key. When a checkpoint starts, the recent layer becomes the moving layer.
  *
- * Every record read from the table is verified. A corrupt one is never served: a get throws, and a scan skips
- * and reports it.
+ * Every record read from the table is verified. A corrupt record is never served: a get throws, and a scan
+ * skips and reports it.
  */
 import assert from 'node:assert/strict';
 import type { HashSeed } from '../key-table.js';
@@ -43,12 +44,16 @@ export interface StoreParts {
   readonly log: WriteAheadLog;
   /** The secret seed for hashing keys. */
   readonly hashSeed: HashSeed;
-  /** Returns true, and charges the operation, if the store clearly has space for it. Otherwise `admit` must decide. */
+  /**
+   * If the store clearly has space for the operation, deducts it from the disk budget and returns true.
+   * Otherwise `admit` must decide.
+   */
   admitsQuickly(bytes: number): boolean;
   /** Throws a StorageError if the store cannot accept the operation now. */
   admit(bytes: number, growth: Growth): void;
   /**
-   * Reserves space in the log; see `WriteAheadLog.reserve`. A delete may remove the ballast file to get it.
+   * Reserves space in the log; see `WriteAheadLog.reserve`. On a full disk, a delete may free space by
+   * removing the ballast file (see `keepBallast`).
    */
   reserve(bytes: number, isDelete: boolean): { chunk: Buffer; at: number };
   /** Called with the size of each operation that was appended to the log. */
@@ -126,8 +131,8 @@ export class LmdbStorage implements Storage {
     const isAdmitted = this.#store.admitsQuickly(bytes);
     if (!isAdmitted)
       this.#store.admit(bytes, record.tombstone ? this.#growthOf(key, keyStart, keyEnd) : 'value');
-    // Encode the record before any lookup of its value, which could overwrite the memory that `record` points
-    // to.
+    // Encode the record before looking up the key's old value, because the lookup could overwrite the memory
+    // that `record` points to.
     const { chunk, at } = this.#store.reserve(bytes, record.tombstone);
     const keyAt = at + operationHeaderBytes;
     const recordAt = writeTableKey(chunk, keyAt, this.position, key, keyStart, keyEnd);
@@ -226,15 +231,18 @@ export class LmdbStorage implements Storage {
     this.#store.log.sync(done);
   }
 
-  /** Frees the cache. The other layers are needed until the next checkpoint. */
+  /**
+   * Frees the moving layer if it is only a cache. Operations that are not in the table yet stay in memory
+   * until the next checkpoint.
+   */
   dispose(): void {
     this.#names = undefined;
     if (this.#isMoved) this.#moving = new MemoryStorage({ hashSeed: this.#store.hashSeed });
   }
 
   /**
-   * Takes over, at startup, a logged operation that does not fit into the table. The record directly follows
-   * the table key, and is empty if the key was removed.
+   * Loads a logged operation into memory at startup, when it does not fit into the table. In `bytes`, the
+   * record directly follows the table key, and is empty if the key was removed.
    */
   held(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {
     this.#accept(bytes, keyAt, recordAt, end);
@@ -290,8 +298,8 @@ export class LmdbStorage implements Storage {
   }
 
   /**
-   * Makes the operation the latest one for its key. If there is no space, it throws a StorageError and
-   * changes nothing.
+   * Stores the operation in the recent layer and updates the statistics. If there is no space, this method
+   * throws a StorageError and changes nothing.
    */
   #accept(bytes: Buffer, keyAt: number, recordAt: number, end: number): void {
     const change = statisticsOf(recordAt - keyAt, bytes, recordAt, end);
@@ -321,7 +329,7 @@ export class LmdbStorage implements Storage {
   #getFromTable(tableKey: Buffer, out: RecordView): boolean {
     const record = this.#inTable.count === 0 ? undefined : this.#readTable(tableKey);
     if (record === undefined) return false;
-    // Copy the record, because the next get reuses the buffer and the view must outlive that.
+    // Copy the record, because the table's next `get` overwrites the buffer while `out` must stay valid.
     const recordAt = tableKey.length;
     const end = recordAt + this.#store.table.lastBytes;
     const copy = Buffer.allocUnsafe(end);
@@ -368,7 +376,9 @@ export class LmdbStorage implements Storage {
     return layers.flatMap(namesIn);
   }
 
-  /** Returns the name used to find and order a key, which is its table key without the position. */
+  /**
+   * Returns the name used to find and order a key. The name is the table key without the partition prefix.
+   */
   #nameOf(key: Buffer): string {
     return this.#writeKey(key, 0, key.length).toString('latin1', positionBytes);
   }
@@ -425,9 +435,15 @@ function tableWritesOf(layer: MemoryStorage, position: number): TableWrite[] {
   return writes.sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-/** Up to this many newly added names are kept in a separate list, because merging them touches every name. */
+/**
+ * Up to this many names added during a scan are kept in a separate list, because merging them into the main
+ * list copies every name.
+ */
 const lateMax = 1000;
-/** If this many more names arrive before the scan continues, it has probably been abandoned. */
+/**
+ * If this many names beyond `lateMax` are added before the scan continues, the scan has probably been
+ * abandoned.
+ */
 const unseenMax = 10_000;
 
 /**
@@ -444,7 +460,10 @@ class NamesInMemory {
     this.#sorted = [...new Set(names)].sort();
   }
 
-  /** Adds a name. Returns false once there are so many that rebuilding the list is cheaper. */
+  /**
+   * Adds a name. Returns false once so many names were added that rebuilding the list is cheaper than
+   * maintaining it.
+   */
   add(name: string): boolean {
     this.#isLateSorted = false;
     return this.#late.push(name) <= lateMax + unseenMax;

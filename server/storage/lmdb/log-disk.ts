@@ -1,11 +1,12 @@
 /**
- * The two write-ahead log files on a real disk, and the classification of disk errors. Tests substitute their
- * own disk.
+ * Manages the two write-ahead log files on a real disk, and classifies disk errors. Tests substitute their
+ * own `LogDisk`.
  *
  * As in etcd, a file is preallocated with zeroes, one mebibyte at a time. A flush then does not wait for the
  * file system's journal, and a write to reserved space cannot hit a full disk. Preallocation runs in the
- * background, ahead of the writes. If a burst outruns it and the disk has plenty of space, the write extends
- * the file itself. The event loop therefore only waits for the disk when it is nearly full.
+ * background, ahead of the writes. If a burst of writes passes the preallocated area and the disk has plenty
+ * of space, the writes extend the file themselves. The event loop therefore only waits for preallocation when
+ * the disk is nearly full.
  */
 import {
   close,
@@ -50,8 +51,8 @@ const zeroes = Buffer.alloc(growBytes);
  */
 const aheadBytes = growBytes / 2;
 /**
- * With this much free space beyond what a burst needs, the disk is unlikely to fill up before the burst is
- * written.
+ * A write may skip preallocation if this much space would still be free afterwards. The disk is then unlikely
+ * to fill up before the write completes.
  */
 const plentyBytes = 64 * growBytes;
 
@@ -117,8 +118,8 @@ class LogFile {
   /** Whether background preallocation is in progress. */
   #isGrowing = false;
   /**
-   * True if the last growth or write failed. The next `grow` that needs space retries synchronously and gets
-   * the error.
+   * True if the last preallocation or write failed. The next `grow` that needs space then allocates
+   * synchronously, so that it can throw the error to its caller.
    */
   #hasFailed = false;
   /**
@@ -169,8 +170,8 @@ class LogFile {
   }
 
   /**
-   * If the disk has plenty of space, accepts writes up to this length plus one increment. Otherwise allocates
-   * the space now, or throws.
+   * Makes sure that the file can hold `bytes` bytes. If the disk has plenty of space, writes up to `bytes +
+   * growBytes` are accepted without preallocation. Otherwise this method allocates the space now, or throws.
    */
   #promise(bytes: number): void {
     const promised = bytes + growBytes;

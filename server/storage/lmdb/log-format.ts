@@ -25,8 +25,8 @@ export interface GroupHeader {
   generation: number;
   sequence: number;
   /**
-   * All groups up to this one were flushed before this group was written. If one is missing, the disk has
-   * lost it.
+   * All groups up to this sequence number were flushed before this group was written. If one of those groups
+   * is missing, the disk has lost it.
    */
   flushedSequence: number;
 }
@@ -65,8 +65,8 @@ export function readGroup(log: Buffer, at: number): { header: GroupHeader; end: 
 }
 
 /**
- * Yields every complete group from an offset on, skipping anything in between. This reveals what a damaged
- * log has lost.
+ * Yields the header of every complete group at or after `from`, skipping invalid bytes between groups.
+ * Recovery uses the headers to detect groups that a damaged log has lost.
  */
 export function* findGroups(log: Buffer, from: number): Generator<GroupHeader> {
   const pattern = Buffer.alloc(4);

@@ -25,7 +25,7 @@ import { type LogPlace, WriteAheadLog } from './write-ahead-log.js';
 
 /** How often free space is measured while nothing is written. */
 const spaceWatchMs = 250;
-/** A checkpoint that ran out of space is retried early once this much more is available. */
+/** A checkpoint that ran out of space is retried early once the available space has grown by this much. */
 const retryGainBytes = 512 * 1024;
 
 interface OpenStoreParts {
@@ -37,7 +37,8 @@ interface OpenStoreParts {
   identity: StoreIdentity;
   recovery: RecoveryReport;
   /**
-   * Groups that do not fit into the table. If there are any, the log still belongs to an older incarnation.
+   * Logged groups of operations that recovery could not fit into the table. If there are any, the log still
+   * carries the incarnation number of an earlier start.
    */
   held: readonly LoggedGroup[] | undefined;
   unlock: () => void;
@@ -57,18 +58,21 @@ export class OpenStore implements DurableStore {
   readonly #statistics: ReadonlyMap<number, PartitionStatistics>;
   #identity: StoreIdentity;
   readonly #clock: ClockNotes;
-  /** The size of all operations not yet in the table, and of those that no checkpoint has picked up. */
+  /**
+   * `#pendingBytes` is the size of all operations that are not in the table yet. `#recentBytes` counts only
+   * those added since the last checkpoint started.
+   */
   #pendingBytes = 0;
   #recentBytes = 0;
   /** Whether a delete is among the operations that are not in the table. */
   #hasDeletes = false;
   #timer: NodeJS.Timeout | undefined;
   #checkpointing: Promise<void> | undefined;
-  /** Set while the last checkpoint ran out of space, with the space that was available then. */
+  /** Set if the last checkpoint ran out of space. Holds the space that was available at that time. */
   #tableFull: { readonly availableBytes: number } | undefined;
   /**
-   * True while the log belongs to an older incarnation and has operations that do not fit into the table. It
-   * must not be overwritten until they are in the table.
+   * True while the log holds operations from an earlier start of the node that do not fit into the table. The
+   * log must not be overwritten until those operations are in the table.
    */
   #logIsOlder = false;
   readonly #budget: DiskBudget;
@@ -124,7 +128,8 @@ export class OpenStore implements DurableStore {
     };
     this.#budget = new DiskBudget({
       diskBytes: table.diskBytes,
-      // Whatever the file system reports, nothing more fits while a checkpoint is stuck (for example on a quota).
+      // Report no space after a checkpoint has run out of it, even if the file system shows free space (as it
+      // can when a quota is reached).
       availableBytes: () => (this.#tableFull === undefined ? table.space().availableBytes : 0),
       pendingBytes: () => this.#pendingBytes,
       onChange: (isFull) => {
@@ -232,7 +237,8 @@ export class OpenStore implements DurableStore {
   }
 
   async #setIdentity(identity: StoreIdentity): Promise<void> {
-    // Update it immediately, so that the next change builds on this one. Commits run in order.
+    // Update `#identity` before the commit finishes, so that the next change builds on this one. Commits run
+    // in order.
     this.#identity = identity;
     await this.#table.commit([identityWrite(identity, { logIsOlder: this.#logIsOlder })]);
   }
@@ -262,7 +268,8 @@ export class OpenStore implements DurableStore {
   }
 
   /**
-   * If another program has used up the reserve, a delete removes the ballast file to make space in the log.
+   * Reserves space in the log. If another program has used up the disk space kept for deletes, a delete frees
+   * some by removing the ballast file (see `keepBallast`).
    */
   #reserve(bytes: number, isDelete: boolean): { chunk: Buffer; at: number } {
     this.#hasDeletes ||= isDelete;
@@ -275,7 +282,10 @@ export class OpenStore implements DurableStore {
     }
   }
 
-  /** On a full disk, runs a checkpoint as soon as one could help: deletes only free space once they are in the table. */
+  /**
+   * Measures the free space. On a full disk, starts a checkpoint as soon as one could help, because deletes
+   * only free space once they are in the table.
+   */
   #watchSpace(): void {
     if (this.failure !== undefined) return;
     try {
@@ -289,7 +299,10 @@ export class OpenStore implements DurableStore {
     }
   }
 
-  /** Takes over held groups as if they had just been written and their checkpoint had run out of space. */
+  /**
+   * Loads the groups that recovery could not fit into the table into memory, as if they had just been written
+   * and their checkpoint had run out of space.
+   */
   #hold(groups: readonly LoggedGroup[]): void {
     visitOperations(groups, (bytes, keyAt, recordAt, end) => {
       this.storageOf(bytes.readUInt16BE(keyAt)).held(bytes, keyAt, recordAt, end);
@@ -300,7 +313,7 @@ export class OpenStore implements DurableStore {
     this.#tableFull = { availableBytes: 0 };
   }
 
-  /** Called once everything in the older log is in the table. */
+  /** Allows new writes to the log. Called once all operations logged before this start are in the table. */
   async #beginLog(): Promise<void> {
     this.#logIsOlder = false;
     await keepBallast(this.#directory);
@@ -351,7 +364,7 @@ export class OpenStore implements DurableStore {
     } catch (error) {
       if (isStorageFull(error)) {
         this.#tableFull = { availableBytes: this.#table.space().availableBytes };
-        // The space watch sees the gain and retries.
+        // `#watchSpace` notices the freed space and retries the checkpoint.
         if (this.#hasDeletes) removeBallast(this.#directory);
         this.#budget.measure();
       } else this.#log.fail(error as Error);
@@ -360,8 +373,8 @@ export class OpenStore implements DurableStore {
   }
 
   /**
-   * The moving layers get all operations up to the returned log position, plus those still waiting to be
-   * logged.
+   * Sets each partition's recent operations aside for a checkpoint (see `LmdbStorage.beginMove`). They
+   * include all operations up to the returned log position, plus those still waiting to be logged.
    */
   #beginMove(): { place: LogPlace; bytes: number } {
     const bytes = this.#pendingBytes;

@@ -2,10 +2,10 @@
  * The on-disk record format, used in both the table and the log:
  *
  *   table key  2 bytes partition ID, then the key's *name*. The name is normally the key itself. For a key
- *              longer than `keyBytesMax`, it is a prefix plus the SHA-256 of the whole key, which is one
- *              byte longer than any short key, so the two kinds never collide.
- *   record     1 byte flags, 1 byte format, 2 zero; 16 bytes version; in format 2, an 8-byte big-endian
- *              expiry; for a long key, its 4-byte length and the key; the value; 4 bytes CRC-32.
+ *              longer than `keyBytesMax`, the name is a prefix of the key plus the SHA-256 of the whole key.
+ *              Such a name is `keyBytesMax` + 1 bytes long, so it never equals the name of a short key.
+ *   record     1 byte flags, 1 byte format, 2 zero bytes; 16 bytes version; in format 2, an 8-byte
+ *              big-endian expiry; for a long key, its 4-byte length and the key; the value; 4 bytes CRC-32.
  *
  * Records without an expiry use format 1, which older versions of rkv can read and write. Those versions
  * reject format 2 instead of misreading it.
@@ -21,10 +21,10 @@ import { expiryBytes, neverExpires, readExpiry, versionBytes, writeExpiry } from
 
 /** The longest key that the table stores without hashing. */
 export const keyBytesMax = 1000;
-/** Positions from this one up are reserved for the store's metadata. */
+/** Partition prefixes from this value up are reserved for the store's metadata. */
 export const positionsMax = 0xff00;
 
-/** The size of the position prefix in a table key. */
+/** The size of the partition prefix in a table key. */
 export const positionBytes = 2;
 const hashBytes = 32;
 const longKeyBytes = keyBytesMax + 1;
@@ -127,14 +127,16 @@ function isLive(bytes: Buffer, recordAt: number): boolean {
   return (bytes[recordAt]! & tombstoneFlag) === 0;
 }
 
-/** Returns the full key of an intact record with this name. */
+/**
+ * Returns the full key of an intact record. `name` is the record's table key without the partition prefix.
+ */
 export function keyOf(name: Buffer, record: Buffer, recordAt: number): Buffer {
   if ((record[recordAt]! & longKeyFlag) === 0) return name;
   const start = bodyOf(record, recordAt) + 4;
   return record.subarray(start, start + record.readUInt32LE(start - 4));
 }
 
-/** Returns the offset after the fields that every record has. */
+/** Returns the offset after a record's flags, format, version and optional expiry. */
 function bodyOf(bytes: Buffer, recordAt: number): number {
   return recordAt + bodyAt + (bytes[recordAt + 1] === expiringFormat ? expiryBytes : 0);
 }
@@ -160,8 +162,8 @@ export function addStatistics(to: PartitionStatistics, change: PartitionStatisti
 }
 
 /**
- * This is separate from addition because multiplying by -1 turns 0 into -0. V8 cannot store that as a small
- * integer, so every put would allocate.
+ * Subtracts directly instead of adding a negated change, because multiplying 0 by -1 gives -0. V8 cannot
+ * store -0 as a small integer, so every put would allocate.
  */
 export function subtractStatistics(from: PartitionStatistics, change: PartitionStatistics): void {
   from.count -= change.count;
@@ -170,8 +172,8 @@ export function subtractStatistics(from: PartitionStatistics, change: PartitionS
 }
 
 /**
- * Returns one key's contribution to the statistics. Its record, which may be corrupt, is
- * `record[recordAt..end)`. An undefined or empty record means that the key has none.
+ * Returns one key's contribution to the statistics. The key's record, which may be corrupt, is
+ * `record[recordAt..end)`. An undefined or empty `record` means that the key has no record.
  */
 export function statisticsOf(
   tableKeyBytes: number,

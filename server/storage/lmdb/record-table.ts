@@ -1,7 +1,7 @@
 /**
  * The table is one LMDB environment that holds the records of all partitions, ordered by table key. Every
- * transaction is flushed before it completes, so a power loss never corrupts the table. It can only lag
- * behind the log.
+ * transaction is flushed before it completes, so a power loss never corrupts the table. At worst, the table
+ * lacks recent operations that are still in the write-ahead log.
  */
 
 import { mkdtempSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -138,7 +138,8 @@ export class RecordTable {
   }
 
   async #commit(writes: readonly TableWrite[]): Promise<void> {
-    // If the disk fills up, an asynchronous commit prints a stack trace, whereas a synchronous one throws.
+    // Commit synchronously if the disk is nearly full. When it runs out of space, an asynchronous commit
+    // prints a stack trace, whereas a synchronous commit only throws.
     const bytes = writes.reduce((sum, write) => sum + bytesOf(write), 0);
     if (freeBytesOf(this.#path) < roomBytesLow + this.space().neededBytes(writes.length, bytes)) {
       this.commitSync((put) => writes.forEach(put));
@@ -149,7 +150,8 @@ export class RecordTable {
     for (const { key, record } of writes)
       committed.add(record === undefined ? this.#database.remove(key) : this.#database.put(key, record));
     try {
-      // Await all of them, because an unhandled rejection would crash the process. Most are the same promise.
+      // Await every promise, because an unhandled rejection would crash the process. Most writes return the
+      // same promise.
       await Promise.all(committed);
       this.#database.resetReadTxn();
     } catch (error) {
@@ -198,7 +200,8 @@ export class RecordTable {
       (cause instanceof Error && isDiskFull(cause)) ||
       // LMDB reports a short write on a full disk as an I/O error.
       (code === ioErrorCode && freeBytesOf(this.#path) < roomBytesMin);
-    // LMDB's C code has just printed this error without a line break. End that line, or it corrupts the next log entry.
+    // LMDB's C code has just printed this error without a line break. Add one, so that the next log entry
+    // starts on its own line.
     if (text.includes('Attempting to write page')) process.stderr.write('\n');
     if (isFull) return diskFull(cause);
     return new StorageError('storage-failed', `Cannot write the table: ${text}.`, { definite: false, cause });
@@ -235,14 +238,15 @@ function pagesOf({ treeBranchPageCount, treeLeafPageCount, overflowPages }: Page
   return treeBranchPageCount + treeLeafPageCount + overflowPages;
 }
 
-/** More than LMDB needs for its reader table. */
+/** The size of the preallocated lock file. It is more than LMDB needs for its reader table. */
 const lockBytes = 2 ** 14;
 
 /**
  * Opens LMDB with its lock file on a memory-backed file system, if there is one. LMDB records every read in
- * that file through a memory map. On a hanging disk, the first such update after a writeback would block the
- * event loop. LMDB names the lock file after the table, so it is given a symlink to the table. Both paths are
- * deleted once LMDB has opened the files.
+ * the lock file through a memory map. If the file were on a hanging disk, the first update after the kernel
+ * wrote the page back would block the event loop. LMDB derives the lock file's path from the table's path, so
+ * this function passes LMDB a symlink to the table from the memory-backed directory. The symlink and the lock
+ * file are unlinked once LMDB has opened them.
  */
 function withLockInMemory<A>(path: string, open: (path: string) => A): A {
   const folder = folderInMemory(`${basename(path)}-lock`);
@@ -295,15 +299,17 @@ function readError(cause: unknown): StorageError {
 const ballastBytes = 2 ** 20;
 
 /**
- * Deletes the ballast file to free space on a full disk. A delete may need that space, and so does startup,
- * which must save the new incarnation and the clock before it can serve reads.
+ * Deletes the ballast file (see `keepBallast`) to free space on a full disk. A delete may need that space. So
+ * may startup, which must save the new incarnation number and the clock's upper bound before it can serve
+ * reads.
  */
 export function removeBallast(directory: string): void {
   rmSync(ballastPath(directory), { force: true });
 }
 
 /**
- * Creates the ballast file in a data directory, unless free space is so low that client data needs it more.
+ * Creates the ballast file, a placeholder that can be deleted later to free space on a full disk. Does
+ * nothing if free space is already low, because client data needs the space more.
  */
 export async function keepBallast(directory: string): Promise<void> {
   const path = ballastPath(directory);

@@ -1,13 +1,14 @@
 /**
- * Recovery runs when a store is opened. It replays the log into the table and starts a new incarnation in one
- * durable transaction. A crash during recovery just repeats it, and groups from an earlier incarnation are
- * never mistaken for new ones.
+ * Recovery runs when a store is opened. In one durable transaction, it replays the log into the table and
+ * increments the incarnation (the store's start count). After a crash during recovery, the next start repeats
+ * the recovery. Each group (a batch of logged operations) carries its incarnation, so old groups are never
+ * mistaken for new ones.
  *
- * If the replay does not fit on the disk, only the new incarnation is started. The log is left as it is and
+ * If the replay does not fit on the disk, only the incarnation is incremented. The log is left as it is and
  * its groups are *held*: the store serves them from memory, and rejects writes until they are in the table.
  *
  * The log ends at the first incomplete group, which is normal after a crash. But if a later group shows that
- * this one had been flushed, the disk has lost acknowledged writes.
+ * the incomplete group had been flushed, the disk has lost acknowledged writes.
  */
 import { StorageError } from '../storage.js';
 import { findGroups, forEachOperation, type GroupHeader, readGroup } from './log-format.js';
@@ -44,8 +45,9 @@ interface RecoverOptions {
 
 /**
  * Recovers from `files`, the contents of the log files. Throws `corrupt` if flushed groups are missing and
- * `acceptLoss` is off, or `storage-full` if there is no space even for a new incarnation. Returns the held
- * groups in order, or undefined for `held` if everything is in the table.
+ * `acceptLoss` is off, or `storage-full` if there is no space even to save the new incarnation. In the
+ * result, `held` lists the groups that did not fit into the table, in order. It is undefined if everything
+ * fit.
  */
 export function recover(
   table: RecordTable,
@@ -157,7 +159,10 @@ function readLog(
   }
 }
 
-/** Counts the unreadable groups that later groups prove had been flushed. */
+/**
+ * Counts the groups after `last` that cannot be replayed, although a later group's header shows that they
+ * were flushed.
+ */
 function countLost(files: readonly Buffer[], last: number, incarnation: number): number {
   let flushed = last;
   for (const log of files) {

@@ -22,8 +22,8 @@ const ownPosition = 0xffff;
 const statisticsPosition = 0xfffe;
 const storeFormat = 2;
 /**
- * This format is used while the log belongs to an older incarnation, because older versions of rkv would
- * treat such a log as empty.
+ * The store format that is recorded while the log holds operations from an earlier incarnation. Older rkv
+ * versions would treat such a log as empty, so this format number makes them refuse to open the store.
  */
 const olderLogFormat = 3;
 

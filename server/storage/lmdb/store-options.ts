@@ -13,7 +13,10 @@ import type { openLogDisk } from './log-disk.js';
  */
 export type Durability = { kind: 'sync' } | { kind: 'batch'; windowMs: number } | { kind: 'os' };
 
-/** A shorter window loses less in a power loss, but flushes more often. */
+/**
+ * The default flush interval for `batch` durability. With a shorter interval, a power loss loses fewer
+ * writes, but flushes are more frequent.
+ */
 export const batchWindowMsDefault = 100;
 
 /** Converts a durability name from the configuration or the command line. */
@@ -53,12 +56,12 @@ export interface DurableStoreLimits {
   /**
    * A checkpoint starts when this many bytes have accumulated, or sooner on a nearly full disk. A higher
    * value rewrites the same keys and pages less often, but slows down recovery and uses more memory (up to
-   * twice this for small records).
+   * twice this value for small records).
    */
   checkpointBytes: number;
   /** Maximum delay before a checkpoint starts. A higher value writes hot keys less often. */
   checkpointMs: number;
-  /** See WriteAheadLog. */
+  /** The file length at which the write-ahead log switches to its other file. */
   segmentBytes: number;
   /** The maximum size of the table file, and the address space reserved for it. */
   tableBytesMax: number;
@@ -76,8 +79,8 @@ export interface DurableStore extends NodeStore {
   /** Returns a partition's storage, which is the same object on every call. */
   storageOf(position: number): Storage;
   /**
-   * Identifies the store's owner. Each open starts a new incarnation, which is durable before the store is
-   * used.
+   * Identifies the store's owner. Each time the store is opened, the incarnation is incremented and made
+   * durable before the store is used.
    */
   readonly identity: Readonly<StoreIdentity>;
   /**
@@ -92,8 +95,9 @@ export interface DurableStore extends NodeStore {
   /** Moves everything from the log into the table now. */
   checkpoint(): Promise<void>;
   /**
-   * Makes everything durable and closes the files, or rejects. `clockMs` is the highest time of any issued
-   * version, which lets the next incarnation start there instead of at the reserved ceiling.
+   * Makes everything durable and closes the files, or rejects. `clockMs` is the highest timestamp of any
+   * issued version. After a restart, the clock then starts from `clockMs` instead of the higher bound saved
+   * by `reserveClock`.
    */
   close(clockMs?: number): Promise<void>;
 }
@@ -121,7 +125,7 @@ export interface StoreIdentity {
   clusterId?: string;
   /** The ring size when the node last started. */
   ringSize?: number;
-  /** The epoch of the last ring that the node used in that cluster. */
+  /** The epoch of the last ring that the node used in cluster `clusterId`. */
   ringEpoch?: number;
   /** How many times the store has been opened. */
   incarnation: number;

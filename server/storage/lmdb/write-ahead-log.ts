@@ -1,14 +1,14 @@
 /**
  * The write-ahead log, with group commit. Every change is written here first. Changes that arrive during a
- * write form the next group, so any number of writers share one flush. The log never reorders, and
- * acknowledges groups in order.
+ * disk write form the next group, so any number of writers share one flush. The log never reorders changes,
+ * and acknowledges groups in order.
  *
- * The log alternates between two files. It switches once everything in the other file is in the table, and
- * grows the current file until then.
+ * The log alternates between two files. It switches files only once everything in the other file is in the
+ * table, and keeps growing the current file until then.
  *
- * The log reserves space before it accepts an operation, so a full disk never makes it lose an accepted one.
- * If another program takes that space anyway, the log waits and retries. Any other error is fatal, because
- * the operating system may report a failed flush only once.
+ * The log reserves space before it accepts an operation, so a full disk never causes the loss of an accepted
+ * operation. If another program takes that space anyway, the log waits and retries. Any other error is fatal,
+ * because the operating system may report a failed flush only once, so a retry could falsely succeed.
  */
 import assert from 'node:assert/strict';
 import type { ByteRange } from '../../byte-range.js';
@@ -47,17 +47,17 @@ export interface LogPlace {
 const chunkBytes = 256 * 1024;
 
 /**
- * While the disk is idle, a group closes as soon as an event loop turn adds nothing to it, but no later than
- * the duration of the last write or this limit. A few clients that get their replies together therefore share
- * the next write too. With many clients, some go first, and the disk writes for them while the event loop
- * serves the rest.
+ * The longest time that an idle log collects operations before writing them as a group. The write starts as
+ * soon as an event loop turn adds no operation, and waits no longer than this limit or the duration of the
+ * previous write. With few clients, those that got their replies together therefore share the next write too.
+ * With many clients, the first operations are written while the event loop serves the remaining clients.
  */
 const gatherMsMax = 2;
 /** Delay before retrying a write that failed because another program filled the disk. */
 const roomRetryMs = 500;
 /**
- * If the last append is more recent than this, the event loop is busy, so the next write starts without
- * waiting.
+ * If an operation was appended less than this long before a write finishes, the event loop is busy, so the
+ * next write starts immediately instead of collecting more operations.
  */
 const atWorkMs = 0.15;
 
@@ -78,7 +78,7 @@ export class WriteAheadLog {
   /** Sequence numbers of the last group written and of the last one known to be flushed. */
   #writtenSequence = 0;
   #flushedSequence = 0;
-  /** The oldest generation that is not completely in the table. */
+  /** The oldest generation (count of file switches) whose operations are not all in the table. */
   #neededGeneration = 0;
   #chunk: Buffer = Buffer.allocUnsafeSlow(chunkBytes);
   #chunkEnd = 0;
@@ -86,9 +86,9 @@ export class WriteAheadLog {
   #spareChunk: Buffer | undefined;
   #flushTimer: NodeJS.Timeout | undefined;
   #isFlushingBatch = false;
-  /** True if another batch window expired during the current flush. */
+  /** True if another `batch` flush became due during the current flush. */
   #isBatchDue = false;
-  /** Maps each file with unflushed groups to the last of those groups. */
+  /** Maps each file with unflushed groups to the sequence number of its last unflushed group. */
   readonly #unflushed = new Map<number, number>();
   #failure: StorageError | undefined;
   #whenIdle: (() => void)[] = [];
@@ -127,7 +127,10 @@ export class WriteAheadLog {
     return { chunk: this.#chunk, at: this.#chunkEnd + header };
   }
 
-  /** Adds the operation in the reserved space to the open group. `bytes` includes its header. */
+  /**
+   * Adds the operation in the reserved space to the group that will be written next. `bytes` includes the
+   * operation's header.
+   */
   append(bytes: number): void {
     const group = this.#open;
     this.#appendedMs = performance.now();
@@ -167,7 +170,7 @@ export class WriteAheadLog {
     this.#neededGeneration = place.generation;
   }
 
-  /** Flushes whatever the durability level has left in the operating system's cache. */
+  /** Flushes any written groups that are still only in the operating system's cache. */
   flush(done: SyncDone): void {
     if (this.#failure !== undefined || this.#options.durability.kind === 'sync') {
       done(this.#failure);
@@ -183,7 +186,8 @@ export class WriteAheadLog {
       if (next !== undefined && this.#failure === undefined) {
         const [file, last] = next;
         this.#options.disk.flush(file, (error) => {
-          // Clear the entry only now, because a concurrent flush must not rely on one that may still fail.
+          // Clear the entry only after success. Otherwise a concurrent `flush` call would skip the file while
+          // this flush could still fail.
           if (error === undefined && this.#unflushed.get(file) === last) this.#unflushed.delete(file);
           flushNext(error);
         });
@@ -200,7 +204,7 @@ export class WriteAheadLog {
     this.#isEnding = true;
   }
 
-  /** Writes the open group, and calls `done` when no write is in progress. */
+  /** Writes all appended operations, and calls `done` when no write is in progress. */
   drain(done: () => void): void {
     this.#startWrite();
     if (this.#inFlight === undefined) done();
@@ -291,7 +295,8 @@ export class WriteAheadLog {
     this.#inFlight = undefined;
     const { durability } = this.#options;
     if (durability.kind === 'sync') this.#flushedSequence = this.#writtenSequence;
-    // Record the group only now, because a flush that started earlier may have missed it.
+    // Mark the group as unflushed only after its write has finished, because a flush that started earlier may
+    // not cover it.
     else this.#unflushed.set(this.#generation % logFileCount, this.#writtenSequence);
     if (durability.kind === 'batch' && this.#flushTimer === undefined)
       this.#flushTimer = setTimeout(() => {
@@ -308,7 +313,7 @@ export class WriteAheadLog {
   }
 
   /**
-   * Runs one flush at a time, because on a hanging disk each would block one of Node.js's few file I/O
+   * Runs one flush at a time, because on a hanging disk each flush would block one of Node.js's few file I/O
    * threads.
    */
   #flushBatch(): void {
@@ -321,7 +326,7 @@ export class WriteAheadLog {
     });
   }
 
-  /** Keeps one of a written group's chunks for reuse, unless the open group also uses it. */
+  /** Keeps one of a written group's buffers for reuse, unless the next group also uses that buffer. */
   #keepChunkOf({ ranges }: LogGroup): void {
     for (const { bytes } of ranges) {
       const isInUse = bytes === this.#chunk || this.#open.ranges.some((range) => range.bytes === bytes);
@@ -358,17 +363,20 @@ class LogGroup {
   readonly ranges: ByteRange[] = [];
   readonly waiting: SyncDone[] = [];
   bytes = 0;
-  /** The group's position in the log, assigned with its first operation. */
+  /** The group's position in the log, assigned when its first operation is reserved. */
   generation = 0;
   offset = 0;
   readonly #seed: HashSeed;
-  /** The distinct table keys indexed so far, and a hash table of their one-based indices. */
+  /**
+   * `#keys` lists the distinct table keys indexed so far. `#table` maps each key's hash to its index in
+   * `#keys` plus one.
+   */
   readonly #keys: ByteRange[] = [];
   readonly #table = new KeyTable();
   #rangesRead = 0;
   #readTo = 0;
 
-  /** The seed must be secret, because clients choose the keys. */
+  /** The seed must be secret, because clients could otherwise choose keys with colliding hashes. */
   constructor(seed: HashSeed) {
     this.#seed = seed;
   }
@@ -380,7 +388,10 @@ class LogGroup {
     return this.#find(tableKey, 0, tableKey.length);
   }
 
-  /** Indexes keys lazily and incrementally, because only reads need them and most groups are never read. */
+  /**
+   * Indexes the keys added since the last call. Indexing is lazy, because only reads need the index and most
+   * groups are written before any read checks them.
+   */
   #readKeys(): void {
     for (let at = this.#rangesRead; at < this.ranges.length; at++) {
       const { bytes, start, end } = this.ranges[at]!;
