@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './.ci/longest-first.ts';
 
 const folders = '{server,bench,drivers,charts,results,platform,bin,docs,.ci}';
-/** The main job, run once through the compiled CLI. */
+/** This test runs rkv's main use case once through the compiled CLI. */
 const smoke = ['bin/smoke.test.ts'];
 /** These tests need a real store or take seconds. */
 const endToEnd = [`${folders}/**/*.e2e.test.ts`];
@@ -27,8 +27,8 @@ export default defineConfig({
   test: {
     reporters: ['default', './.ci/closing-line.ts'],
     sequence: { sequencer: LongestFirst },
-    // This suits two cores, because most end-to-end tests spend half of their time waiting. The projects do not inherit
-    // it, because --maxWorkers could then not override it.
+    // Three workers suit two cores, because most end-to-end tests spend half of their time waiting. The
+    // projects do not inherit this setting, because --maxWorkers could then not override it.
     maxWorkers: 3,
     projects: [
       {

@@ -1,7 +1,7 @@
 /**
- * Votes on tombstones that another member wants to delete. A vote lists those that must stay, and includes a
- * *stamp* of this node's state. If a member returns the same stamp twice, nothing in between could have
- * brought in older records, so the quarantine was undisturbed.
+ * Votes on tombstones that another member wants to delete. A vote lists the tombstones that must stay, and
+ * includes a *stamp*: a string that changes when the ring changes or a member goes down or restarts. If a
+ * member returns the same stamp in two votes, nothing between them could have brought in older records.
  *
  * A member only votes while no records are moving to or from it: all members are up, the ring is settled, no
  * refill, repair or handoff is in progress, and it holds no hints.
@@ -10,9 +10,9 @@
  *
  *   0  1 to check, 2 to delete    1  stamp length (2)    3  stamp, then the tombstones as a record chunk
  *
- * The stamp is the one that the receiver returned, or empty for a check. transfer/record-chunk.ts defines the
- * chunk. The reply to a check is JSON with the stamp and the indices of the tombstones that must stay, or the
- * reason why all must. A delete request has no reply.
+ * A delete request carries the stamp from the receiver's vote, and a check carries an empty stamp.
+ * transfer/record-chunk.ts defines the chunk. The reply to a check is JSON with the stamp and the indices of
+ * the tombstones that must stay, or with the reason why all of them must stay. A delete request has no reply.
  */
 import * as z from 'zod';
 import type { KeyPlacement, NodeName } from '../ring/index.js';
@@ -75,7 +75,7 @@ export class ReapVotes {
     return count < 0 ? { why: 'the tombstones cannot be read' } : { stamp, kept };
   }
 
-  /** Deletes the tombstones, unless the state has changed since the stamp was returned. */
+  /** Deletes the tombstones, unless this node's state has changed since it returned `stamp`. */
   reap(records: Buffer, stamp: string): void {
     if (stamp !== this.stamp()) return;
     readChunk(records, 0, records.length, (keyStart, keyEnd, record) => {
@@ -93,8 +93,8 @@ export class ReapVotes {
   }
 
   /**
-   * Whether every local primary durably has the tombstone or a newer record, and no local vnode has an older
-   * one.
+   * Whether this node agrees to delete a tombstone. Every local primary must durably hold the tombstone or a
+   * newer record, and no local vnode may hold an older record.
    */
   #mayBeDeleted(key: Buffer, keyStart: number, keyEnd: number, tombstone: RecordView): boolean {
     const { ring, placement, self, vnodes } = this.#options;
@@ -112,8 +112,8 @@ export class ReapVotes {
       if (held === 'nothing') return !isPrimary;
       const { version, versionOffset } = found;
       const order = compareVersions(version, versionOffset, tombstone.version, tombstone.versionOffset);
-      // The same version may still be an expired value. It must become a tombstone first, or it would be left
-      // behind.
+      // A record with the tombstone's version may still be an expired value. That value must become a
+      // tombstone first, because `reap` only deletes tombstones and would leave it behind.
       const isNewEnough = order > 0 || (order === 0 && found.tombstone);
       return isNewEnough && vnode.storage.isDurable(key, keyStart, keyEnd);
     });
@@ -132,7 +132,7 @@ export class ReapVotes {
   }
 }
 
-/** Reads a key into `found`. */
+/** Reads a key's record into the shared view `found`. */
 function heldIn(vnode: Vnode, key: Buffer, start: number, end: number): 'record' | 'nothing' | 'unreadable' {
   try {
     return vnode.storage.get(key, start, end, found) ? 'record' : 'nothing';
@@ -147,7 +147,7 @@ function holdsExactly(vnode: Vnode, key: Buffer, start: number, end: number, rec
   return compareVersions(found.version, found.versionOffset, record.version, record.versionOffset) === 0;
 }
 
-// One shared view is safe, because nothing here is asynchronous.
+// All reads can share this view, because nothing in this file is asynchronous.
 const found: RecordView = emptyRecordView();
 
 export interface ReapRequest {

@@ -1,6 +1,7 @@
 /**
- * Tombstone garbage collection on one node. It votes on tombstones that other members want to delete, reaps
- * its own (TombstoneReaper), and turns expired values into tombstones.
+ * Tombstone garbage collection on one node. The node votes on tombstones that other members want to delete,
+ * coordinates the deletion of tombstones in the partitions it owns (`TombstoneReaper`), and turns expired
+ * values into tombstones.
  */
 import type { NodeName } from '../ring/index.js';
 import { neverExpires } from '../storage/index.js';
@@ -96,7 +97,8 @@ export class TombstoneGc {
   }
 
   /**
-   * Replies only once all deletes are durable, because a power loss could otherwise bring older records back.
+   * Votes on the tombstones. The vote is sent only once all local changes are durable, because a power loss
+   * could otherwise undo a delete and bring an older record back.
    */
   #check(records: Buffer, done: (reply: ReapReply) => void): void {
     const reply = this.#votes.check(records);
@@ -107,26 +109,26 @@ export class TombstoneGc {
 
 /** Records read per tick. */
 const scanRecords = 250;
-/** The pause between two scans of all vnodes. A longer one saves work when values expire constantly. */
+/** The pause between two scans of all vnodes. A longer pause saves work when values expire constantly. */
 const restMs = 5000;
 
 interface ExpiredValuesOptions {
   readonly ringSize: number;
   readonly vnodes: VnodeTable;
-  /** How long ago a value must have expired. With 0, expired values are kept forever. */
+  /** How long an expired value is kept before it becomes a tombstone. With 0, it is kept forever. */
   graceMs(): number;
   nowMs(): number;
   wallMs(): number;
 }
 
 /**
- * Frees the space of expired values. Each node turns those in its own vnodes into tombstones with the same
- * version, regardless of which members are up. Such a tombstone hides older records just as the value did,
- * and is reaped like any other.
+ * Frees the space of expired values. Each node replaces the expired values in its vnodes with tombstones of
+ * the same version, even if other members are down. The tombstone hides older records just as the value did,
+ * and is later deleted like any other tombstone.
  *
- * It first waits for the grace period. By then the value has expired on every clock, so it makes no
- * difference whether a member has the value or the tombstone. Each vnode knows its earliest expiry, so those
- * with nothing due are not scanned.
+ * A value is only replaced after the grace period. By then it has expired on every member's clock, so it
+ * makes no difference whether a member has the value or the tombstone. Each vnode tracks its earliest expiry
+ * time, so the scan skips vnodes that have nothing to replace.
  */
 export class ExpiredValues {
   /** Counts the values turned into tombstones. */
@@ -172,12 +174,12 @@ export class ExpiredValues {
       if (expiresMs <= expiredMs) expired.push(Buffer.from(key));
       else vnode.firstExpiryMs = Math.min(vnode.firstExpiryMs, expiresMs);
     });
-    // The key is a view, so copy it before anything is written.
+    // The key is a view into the storage, so copy it before a write can change it.
     this.#after = hasMore && last !== undefined ? Buffer.from(last) : undefined;
     const before = this.reclaimed;
     for (const key of expired) if (vnode.expire(key, expiredMs)) this.reclaimed++;
     if (this.reclaimed === before) return;
-    // Only durable tombstones may be deleted.
+    // Sync the new tombstones, because only durable tombstones may be garbage collected.
     vnode.storage.sync((error) => {
       if (error !== undefined) vnode.firstExpiryMs = 0;
     });

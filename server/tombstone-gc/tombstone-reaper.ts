@@ -1,14 +1,14 @@
 /**
- * Coordinates the cluster-wide deletion of tombstones whose home partition this node owns. It scans its
- * vnodes a little on each tick, and takes batches of sufficiently old tombstones through these steps:
+ * Coordinates the cluster-wide deletion of tombstones whose keys hash to a partition that this node owns. It
+ * scans a few records on each tick. Tombstones older than the grace period go through these steps in batches:
  *
- *   check       every member replies with those that must stay, and a stamp of its state
+ *   check       every member replies with the tombstones that must stay, and a fingerprint (stamp) of its state
  *   quarantine  wait until every message that was in flight has arrived or been dropped
  *   check       verify that every member's stamp is unchanged
- *   reap        each member deletes those that all agreed on, if its stamp is still the same
+ *   reap        each member deletes the tombstones that all members agreed on, if its stamp is still the same
  *
- * Any event in between aborts the batch, and its tombstones are found again later. The architecture
- * documentation explains why a deleted key cannot come back.
+ * A changed stamp or a missing reply aborts the batch, and a later scan finds its tombstones again. The
+ * architecture documentation explains why a deleted key cannot come back.
  */
 import type { KeyPlacement, NodeName } from '../ring/index.js';
 import type { RingOwnership } from '../ring/ownership.js';
@@ -25,7 +25,7 @@ const batchesMax = 256;
 const scanRecords = 250;
 /** A member that does not reply within this time counts as disagreeing. */
 const replyTimeoutMs = 5000;
-/** The pause between two scans of all vnodes, in addition to waiting for the first scan's batches. */
+/** The pause between two scans of all vnodes. It is extended to let the previous scan's batches finish. */
 const restMs = 2000;
 
 export interface TombstoneReaperOptions {
@@ -33,12 +33,12 @@ export interface TombstoneReaperOptions {
   readonly ring: RingOwnership;
   readonly vnodes: VnodeTable;
   readonly placement: KeyPlacement;
-  /** See HandoffLimits. */
+  /** `tombstoneGraceMs` and `reapQuarantineMs` of `HandoffLimits`. */
   graceMs(): number;
   quarantineMs(): number;
   nowMs(): number;
   wallMs(): number;
-  /** Whether this node itself would vote now. */
+  /** Whether this node could vote now, which requires that all members are up and no records are moving. */
   isQuiet(): boolean;
   /**
    * Sends a request to a member, which may be this node. The reply to a check reaches `onReply` with the same
@@ -131,7 +131,7 @@ export class TombstoneReaper {
     this.#scanAtMs = nowMs() + restMs + (this.#batches.size > 0 ? quarantineMs() + 2 * replyTimeoutMs : 0);
   }
 
-  /** Returns whether this vnode has more records. */
+  /** Scans the next records of a vnode. Returns whether the vnode has more. */
   #scanSome(position: number): boolean {
     const { vnodes, placement, wallMs, graceMs } = this.#options;
     const untilMs = wallMs() - graceMs();

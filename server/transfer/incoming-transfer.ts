@@ -27,23 +27,23 @@ interface IncomingOptions {
   readonly id: number;
   readonly kind: TransferKind;
   readonly position: number;
-  /** For ownership and resize transfers, the epoch at which the move was decided. */
+  /** For ownership and resize transfers, the ring epoch at which the move was decided. */
   readonly since: number;
   readonly dataId: string;
   /** Whether the destination already has records. */
   readonly hasRecords: boolean;
-  /** Whether this node has an offered record or a newer one. */
+  /** Whether this node already has a record that the sender offers, or a newer version of it. */
   readonly has: HasRecord;
   /** Applies a record unless a newer one exists. Returns false if it could not be stored. */
   apply(bytes: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
-  /** Returns one of the destination storages, for syncing. */
+  /** Returns any one of the destination storages. Syncing one storage syncs all of the node's storages. */
   storage(): Storage;
   checksum(bytes: Buffer): number;
   /** Counts the records that were newer than the stored ones. */
   changes(): number;
   send(message: TransferMessage): void;
   readonly throttle: TransferThrottle;
-  /** Called when all records have arrived and only changes will follow. */
+  /** Called when all existing records have arrived. From then on, the sender only forwards new writes. */
   onArrived(): void;
 }
 
@@ -51,7 +51,7 @@ export class IncomingTransfer {
   readonly options: IncomingOptions;
   readonly startedMs: number;
   isOver = false;
-  /** True once all records have arrived and only changes follow. */
+  /** True once all existing records have arrived and the sender only forwards new writes. */
   isFollowing = false;
   /** Why the transfer failed, or empty if it has not. */
   reason = '';
@@ -61,7 +61,9 @@ export class IncomingTransfer {
   newerRecords = 0;
   #receivedMs: number;
   #nextChunk = 0;
-  /** Acknowledgements and replies held back by the throttle, because they make the sender send more. */
+  /**
+   * Acknowledgements and replies to offers that wait for the throttle. Delaying them slows the sender down.
+   */
   #unsent: { readonly kind: number; readonly content: Buffer }[] = [];
   /** Totals over all durable chunks. */
   readonly #durable: RecordTotals = { number: 0, count: 0, digest: 0 };
@@ -73,7 +75,7 @@ export class IncomingTransfer {
     this.accept();
   }
 
-  /** Accepts the transfer. This is repeated if the begin message arrives again. */
+  /** Tells the sender that the transfer is accepted. This is repeated if the begin message arrives again. */
   accept(): void {
     const { dataId, hasRecords } = this.options;
     this.#send(transferMessageKind.accept, jsonContent({ dataId, hasRecords }));
@@ -167,8 +169,8 @@ export class IncomingTransfer {
     const { has, throttle } = this.options;
     const want = throttle.run(() => wantContent(content, has));
     if (want === undefined) this.refuse('bad-chunk', 'an offer cannot be read');
-    // An unwanted record counts as acknowledged, but may have been written just now, so wait until it is
-    // durable.
+    // The sender treats a record that this node does not ask for as acknowledged. That record may have been
+    // written only just now, so reply once it is durable.
     else this.#whenDurable(() => ({ kind: transferMessageKind.want, content: want }));
   }
 
@@ -185,7 +187,7 @@ export class IncomingTransfer {
     });
   }
 
-  /** Sends the held messages as soon as the throttle allows. */
+  /** Sends the messages in `#unsent` if the throttle allows it. */
   acknowledge(): void {
     if (this.isOver || !(this.isFollowing || this.options.throttle.isOpen())) return;
     for (const { kind, content } of this.#unsent) this.#send(kind, content);
@@ -193,7 +195,8 @@ export class IncomingTransfer {
   }
 
   #onEnd(sent: RecordTotals | undefined): void {
-    // This is a duplicate, and more chunks may have followed the original.
+    // Ignore a duplicate end message. Its totals may be out of date, because more chunks may have arrived
+    // since.
     if (this.isFollowing) return;
     const { number, count, digest } = this.#durable;
     // The sender waits for all acknowledgements before it ends the transfer.

@@ -1,8 +1,9 @@
 /**
- * The sending side of one transfer. It asks the receiver to accept, sends chunks as the window and throttle
- * allow, and completes when the receiver has durably confirmed the count and digest of everything sent.
+ * The sending side of one transfer. It asks the receiver to accept the transfer, and sends chunks as the
+ * window and throttle allow. The transfer completes when the receiver confirms that its durable records match
+ * the count and digest of everything sent.
  *
- * Any error ends the transfer. Handoff then starts another, which resumes from the state of the record
+ * Any error ends the transfer. Handoff then starts a new transfer, which resumes from the state of the record
  * source.
  */
 import type { NodeName } from '../ring/index.js';
@@ -35,12 +36,15 @@ interface OutgoingOptions {
   readonly position: number;
   readonly target: NodeName;
   readonly targetIncarnation: number;
-  /** For an ownership transfer, the epoch at which the transition was scheduled. Otherwise 0. */
+  /** For an ownership transfer, the ring epoch at which the move was scheduled. Otherwise 0. */
   readonly since: number;
   readonly source: RecordSource;
-  /** Set for a repair. */
+  /** The request that a repair transfer answers. Undefined for other kinds of transfer. */
   readonly request: RepairRequest | undefined;
-  /** The same source again, if the transfer should follow changes once all records have arrived. */
+  /**
+   * The same object as `source`, if the transfer should keep forwarding new writes after all existing records
+   * have arrived.
+   */
   readonly following: FollowingSource | undefined;
   readonly limits: HandoffLimits;
   readonly throttle: TransferThrottle;
@@ -50,7 +54,7 @@ interface OutgoingOptions {
 
 /**
  * - beginning: waiting for the receiver to accept.
- * - sending: until the source is exhausted and all chunks are acknowledged.
+ * - sending: sending chunks, until the source is exhausted and all chunks are acknowledged.
  * - ending: waiting for the receiver to confirm the count and digest.
  * - following: all records have arrived, and changes are forwarded until the receiver owns the partition.
  * - complete, failed: finished.
@@ -63,7 +67,7 @@ export class OutgoingTransfer {
   state: OutgoingState = 'beginning';
   /** Why the transfer failed. */
   reason = '';
-  /** True if it failed because the receiver was busy. */
+  /** True if the transfer failed because the receiver was busy. */
   isRefusedBusy = false;
   /** How many records the receiver has, and how many bytes had to be sent for them. */
   ackedRecords = 0;
@@ -72,7 +76,7 @@ export class OutgoingTransfer {
   #sentMs: number;
   readonly #queue = new ChunkQueue();
   readonly #sent: RecordTotals = { number: 0, count: 0, digest: 0 };
-  /** The source's mark when the transfer started following. */
+  /** The value of `FollowingSource.mark()` when the transfer entered the `following` state. */
   #mark = 0;
 
   constructor(options: OutgoingOptions, nowMs: number) {
@@ -92,12 +96,14 @@ export class OutgoingTransfer {
     return this.state === 'complete' || this.state === 'failed';
   }
 
-  /** Whether it counts towards the transfer limit. A transfer that is only following does not. */
+  /** Whether this transfer counts towards the transfer limit. One that only forwards new writes does not. */
   get isActive(): boolean {
     return !this.isOver && this.state !== 'following';
   }
 
-  /** Whether the receiver has everything except changes made since following started. */
+  /**
+   * Whether the receiver has everything that was written before the transfer entered the `following` state.
+   */
   get hasArrived(): boolean {
     return this.state === 'following' && this.options.following?.isPast(this.#mark) === true;
   }
@@ -163,8 +169,8 @@ export class OutgoingTransfer {
   }
 
   /**
-   * Whether there are records to send in this state. Changes may never stop, so they wait until after the
-   * confirmation.
+   * Whether there are records to send in the current state. New writes may never stop, so they are held back
+   * until the receiver has confirmed the scanned records.
    */
   get #hasMore(): boolean {
     const { source, following } = this.options;
@@ -179,7 +185,10 @@ export class OutgoingTransfer {
     this.fail(reason);
   }
 
-  /** Fails this transfer without notifying the receiver, which either knows or is unreachable. */
+  /**
+   * Fails this transfer without notifying the receiver. Use this if the receiver already knows or is
+   * unreachable.
+   */
   fail(reason: string): void {
     if (this.isOver) return;
     this.state = 'failed';
@@ -284,7 +293,10 @@ export class OutgoingTransfer {
     this.pump(nowMs);
   }
 
-  /** Completes a following transfer once the receiver owns the partition and nothing is left to send. */
+  /**
+   * Completes a transfer in the `following` state, once the receiver owns the partition and nothing is left
+   * to send.
+   */
   finish(nowMs: number): void {
     this.#send(transferMessageKind.cancel, jsonContent({ why: 'the partition has been handed over' }), nowMs);
     this.state = 'complete';
@@ -296,7 +308,7 @@ export class OutgoingTransfer {
     this.#send(transferMessageKind.offer, content, nowMs);
   }
 
-  /** Sends a chunk, or just its wanted records. */
+  /** Sends a chunk, or only those of its records that the receiver asked for. */
   #sendChunk(queued: QueuedChunk, wanted: Pick<QueuedChunk, 'records' | 'count'>, nowMs: number): void {
     const { records, count } = wanted;
     const number = this.#sent.number++;
@@ -324,8 +336,8 @@ interface QueuedChunk {
   readonly records: Buffer;
   readonly count: number;
   /**
-   * The totals of the records sent. It is `offered` until the receiver answers the offer, and `arrived` once
-   * it has them all.
+   * `offered` until the receiver answers the offer, then the totals of the records sent, and `arrived` once
+   * the receiver has all of the chunk's records.
    */
   state: RecordTotals | 'offered' | 'arrived';
   sentBytes: number;
@@ -339,8 +351,8 @@ interface WantedRecords {
 }
 
 /**
- * Offering stops after this many consecutive offers in which every record was wanted. New writes can cause
- * isolated ones.
+ * The sender stops making offers after this many consecutive offers in which the receiver lacked every
+ * record. A single such offer is not enough, because new writes can cause one.
  */
 const redundantOffersMax = 4;
 
@@ -348,8 +360,9 @@ const redundantOffersMax = 4;
  * The chunks that a transfer has taken from its source and that have not fully arrived. They are kept in
  * order, with sent chunks before offered ones.
  *
- * If the receiver already has records, chunks are offered first. This stops after several consecutive offers
- * saved nothing, which means that the records from an earlier transfer have been passed.
+ * If the receiver already has records, the sender first offers each chunk's keys and versions, and then sends
+ * only the missing records. It stops making offers when several in a row have saved nothing, because the scan
+ * is then past the records that an earlier transfer delivered.
  */
 class ChunkQueue {
   /** The total size of the queued chunks. */
@@ -384,7 +397,10 @@ class ChunkQueue {
     this.#spare?.push(builder);
   }
 
-  /** Stops keeping spare builders, because hundreds of transfers may be only following changes. */
+  /**
+   * Stops keeping spare builders. This saves memory, because hundreds of transfers may be in the `following`
+   * state at once.
+   */
   keepNothing(): void {
     this.#spare = undefined;
   }
@@ -434,7 +450,10 @@ class ChunkQueue {
     return 'arrived';
   }
 
-  /** Builds the message content for a chunk, or its wanted records, with this sequence number. */
+  /**
+   * Builds the message for a chunk, or for the part of it that the receiver asked for. `number` is the
+   * sequence number.
+   */
   message(
     { builder, records }: QueuedChunk,
     wanted: Pick<WantedRecords, 'records' | 'count'>,
@@ -447,7 +466,9 @@ class ChunkQueue {
     return content;
   }
 
-  /** Removes and returns the oldest chunk if it has arrived. The caller must give its builder back. */
+  /**
+   * Removes and returns the oldest chunk if it has arrived. The caller must pass its builder to `giveBack`.
+   */
   takeArrived(): QueuedChunk | undefined {
     if (this.#chunks[0]?.state !== 'arrived') return undefined;
     const chunk = this.#chunks.shift()!;

@@ -122,8 +122,8 @@ export function readChunk(
   end: number,
   visit: (keyStart: number, keyEnd: number, record: RecordView) => boolean,
 ): number {
-  // Use the standard record shape. A spread copy would get its own V8 shape, and slow down code that handles
-  // both.
+  // Create the view with `emptyRecordView`, like all other record views. A copy made with spread syntax would
+  // get a different V8 hidden class, which slows down code that handles both kinds of object.
   const record = emptyRecordView();
   record.version = bytes;
   record.value = bytes;
@@ -166,7 +166,10 @@ export function offerContent(number: number, chunk: Buffer): Buffer {
   return offer.subarray(0, at);
 }
 
-/** Whether the key in `offer[keyStart..keyEnd)` has the version at `versionOffset`, or a newer one. */
+/**
+ * Whether this node stores the key in `offer[keyStart..keyEnd)` with the version at `versionOffset` or a
+ * newer version.
+ */
 export type HasRecord = (offer: Buffer, keyStart: number, keyEnd: number, versionOffset: number) => boolean;
 
 /** Builds the reply to an offer, marking the missing records. Returns undefined if the offer is malformed. */
@@ -198,7 +201,10 @@ export function isWantOf(want: Buffer, count: number): boolean {
   return want.length === 4 + Math.ceil(count / 8);
 }
 
-/** Returns the wanted records as a chunk, or the same bytes if all are wanted. */
+/**
+ * Returns the records that the reply `want` asks for, as a chunk. If it asks for all, `chunk` itself is
+ * returned.
+ */
 export function wantedRecords(chunk: Buffer, want: Buffer): { records: Buffer; count: number } {
   const parts: Buffer[] = [];
   let count = 0;

@@ -1,19 +1,19 @@
 /**
- * A transfer's source supplies its records and decides what happens to them once the receiver has them.
- * PartitionScan reads a partition chunk by chunk while it is being modified.
+ * A `RecordSource` supplies the records of a transfer, and decides what happens to them once the receiver has
+ * them. `PartitionScan` reads a partition chunk by chunk while writes to the partition continue.
  */
 import type { Storage } from '../storage/index.js';
 import { type ChunkBuilder, chunkRecordHeaderBytes } from './record-chunk.js';
 
 export interface RecordSource {
   /**
-   * Called when the receiver accepts the transfer. `dataId` identifies its data, and changes whenever some
-   * may have been lost.
+   * Called when the receiver accepts the transfer. `dataId` identifies the receiver's data, and changes
+   * whenever the receiver may have lost records.
    */
   accepted(dataId: string): void;
   /**
    * Adds records to the chunk until it is full or none are available. Throws an UnreadableRecordError for a
-   * corrupt record, so none is skipped silently.
+   * corrupt record, so that no record is skipped silently.
    */
   fill(chunk: ChunkBuilder): void;
   /** Whether there is nothing to send right now. */
@@ -27,7 +27,8 @@ export interface RecordSource {
 }
 
 /**
- * A source that keeps supplying changes after all records have been sent, until the receiver is the owner.
+ * A source that keeps supplying new writes after all existing records have been sent, until the receiver owns
+ * the partition.
  */
 export interface FollowingSource extends RecordSource {
   /** Whether the scan is complete, so that only changes remain. */
@@ -47,7 +48,8 @@ export class UnreadableRecordError extends Error {
 }
 
 /**
- * Maximum number of records per read, because a visitor cannot stop a scan and requests wait while it runs.
+ * Maximum number of records per storage scan. The limit is needed because the scan's callback cannot stop it
+ * early, and requests wait while it runs.
  */
 const scanRecordsMax = 1024;
 
@@ -79,9 +81,9 @@ export class PartitionScan {
   }
 
   /**
-   * Adds records to the chunk until it is full, the partition ends or enough have been read. It skips records
-   * that `isWanted` rejects. A corrupt record is passed to `onDamaged`, or throws an UnreadableRecordError
-   * without it.
+   * Adds records to the chunk until the chunk is full, the partition ends or one scan's record limit is
+   * reached. Records that `isWanted` rejects are skipped. The key of a corrupt record is passed to
+   * `onDamaged`. If there is no `onDamaged`, a corrupt record causes an UnreadableRecordError.
    */
   fill(chunk: ChunkBuilder, isWanted?: (key: Buffer) => boolean, onDamaged?: (key: Buffer) => void): void {
     if (this.#isAtEnd || chunk.isFull) return;
@@ -100,14 +102,14 @@ export class PartitionScan {
       },
     );
     if (hasUnreadable && onDamaged === undefined) throw new UnreadableRecordError(this.#position);
-    // Copy the key, because the next write may change the view.
+    // Copy the key, because it is a view into the storage that the next write may change.
     if (passed !== undefined) this.#after = Buffer.from(passed);
     this.#isAtEnd = !hasMore && !chunk.isFull;
   }
 
   /**
-   * Estimates how many records fit, because scanning many large ones would read far more than the chunk
-   * holds.
+   * Estimates how many records fit into the chunk. With a fixed number, a scan of large records would read
+   * far more than the chunk holds.
    */
   #recordsFor(chunk: ChunkBuilder): number {
     const average = this.#storage.bytesUsed / Math.max(1, this.#storage.count);

@@ -1,6 +1,6 @@
 /**
  * Manages all of a node's incoming and outgoing transfers. It starts them, routes their messages, enforces
- * the limits, and ends those whose other side is gone. `handoff/` decides what to send and when, and a
+ * the limits, and ends a transfer when its peer is gone. `handoff/` decides what to send and when, and a
  * TransferReceiver decides what may be received.
  */
 import type { NodeName } from '../ring/index.js';
@@ -21,7 +21,10 @@ import {
 } from './transfer-message.js';
 import { type HandoffLimits, TransferThrottle } from './transfer-throttle.js';
 
-/** A transfer's destination: its kind, the partition, and the epoch at which the move was decided. */
+/**
+ * Identifies where a transfer's records go: the transfer kind, the partition, and the ring epoch at which the
+ * move was decided.
+ */
 export interface TransferPlace {
   readonly kind: TransferKind;
   readonly position: number;
@@ -32,7 +35,10 @@ export interface TransferPlace {
 export interface TransferReceiver {
   /** Returns why a transfer must be refused right now, or undefined if it is acceptable. */
   refusal(from: NodeName, position: number, begin: TransferBegin): Refusal | undefined;
-  /** Returns one of the destination vnodes. All of a node's storages become durable together. */
+  /**
+   * Returns any one of the destination vnodes. One is enough, because all of a node's storages are synced
+   * together.
+   */
   vnodeOf(place: TransferPlace): Vnode;
   /** Whether the destination already has records. */
   hasRecords(place: TransferPlace): boolean;
@@ -43,7 +49,10 @@ export interface TransferReceiver {
   has(place: TransferPlace, key: Buffer, keyStart: number, keyEnd: number, versionOffset: number): boolean;
   /** Merges a record. Returns false if it could not be stored. */
   store(place: TransferPlace, key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean;
-  /** Called when all of a partition's records for this node have arrived and only changes will follow. */
+  /**
+   * Called when all existing records that a partition sends to this node have arrived. From then on, the
+   * sender only forwards new writes.
+   */
   arrived(place: TransferPlace): void;
 }
 
@@ -51,16 +60,16 @@ interface TransferManagerOptions {
   readonly self: NodeName;
   clusterId(): string;
   readonly incarnation: number;
-  /** Identifies this node's data. It changes whenever some may have been lost. */
+  /** Identifies this node's data. The ID changes whenever the node may have lost records. */
   readonly dataId: string;
   limits: HandoffLimits;
   nowMs(): number;
   /** Whether the node is busy with requests. */
   isBusy(): boolean;
-  /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
+  /** Returns the CPU time that the node recently got, as a fraction (0 to 1) of the time it needed. */
   cpuShare(): number;
   checksum(bytes: Buffer): number;
-  /** Sends a message to a member. It is dropped if the member is unreachable. */
+  /** Sends a message to a member. The message is dropped if the member is unreachable. */
   send(to: NodeName, message: TransferMessage): void;
   readonly receiver: TransferReceiver;
   /** Called when an outgoing transfer has completed or failed. */
@@ -76,7 +85,7 @@ export interface TransferTask {
   readonly targetIncarnation: number;
   readonly since: number;
   readonly source: RecordSource;
-  /** Set for a repair. */
+  /** The request that a repair transfer answers. Undefined for other kinds of transfer. */
   readonly request: RepairRequest | undefined;
   readonly following: FollowingSource | undefined;
 }
@@ -114,8 +123,9 @@ export class TransferManager {
   }
 
   /**
-   * Every transfer except an ownership transfer is urgent. The others either carry records that their owner
-   * lacks, or belong to a resize, which blocks all other ring changes.
+   * Whether an urgent transfer is running. Hinted and repair transfers are urgent because they carry records
+   * that the owner lacks. Resize transfers are urgent because a resize blocks all other ring changes.
+   * Ownership transfers are not urgent.
    */
   get #isUrgent(): boolean {
     for (const { options } of this.#outgoing.values()) if (options.kind !== 'ownership') return true;
@@ -140,7 +150,7 @@ export class TransferManager {
     this.#endOver();
   }
 
-  /** Starts sending. There must be a free slot. */
+  /** Starts an outgoing transfer. `hasFreeSlot` must be true. */
   start(task: TransferTask): OutgoingTransfer {
     const { incarnation, clusterId, limits, checksum, send, nowMs } = this.#options;
     const id = this.#nextId++;
@@ -209,7 +219,7 @@ export class TransferManager {
     this.#endOver();
   }
 
-  /** Completes a following transfer. */
+  /** Completes a transfer that has sent all existing records and has only been forwarding new writes. */
   finish(transfer: OutgoingTransfer): void {
     transfer.finish(this.#options.nowMs());
     this.#endOver();
@@ -228,7 +238,7 @@ export class TransferManager {
     this.#endOver();
   }
 
-  /** Ends all transfers. Those that are only following count as complete. */
+  /** Ends all transfers. A transfer that was only forwarding new writes counts as complete. */
   close(reason: string): void {
     for (const transfer of this.#outgoing.values())
       if (transfer.state === 'following') transfer.finish(this.#options.nowMs());

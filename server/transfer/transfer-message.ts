@@ -17,12 +17,12 @@
  *   alive   no content
  *   repairRequest  JSON {positions, part}: asks for the receiver's records of these partitions, or of a
  *           part of them (LeafPart)
- *   repairReply    JSON {empty}: the partitions for which the sender has no records; the rest will follow
+ *   repairReply    JSON {empty}: the partitions for which the sender has no records; it transfers the others
  *   treeRequest, treeReply  Merkle tree digests (anti-entropy/tree-message.ts); a reply repeats the number
  *           of its request
  *   reapRequest, reapReply  tombstones to delete (tombstone-gc/reap-votes.ts), numbered the same way
  *
- * Numbers are big-endian. A transfer's digest folds those of its chunks in order (foldDigest).
+ * Numbers are big-endian. `foldDigest` combines the chunk digests, in order, into the transfer's digest.
  */
 import * as z from 'zod';
 import { type KeyPlacement, type NodeName, nodeName } from '../ring/index.js';
@@ -78,7 +78,7 @@ const beginSchema = z.strictObject({
   /** The receiver's name and incarnation (`targetLife`), as the sender knows them. */
   target: name,
   targetLife: word,
-  /** For ownership and resize transfers, the epoch at which the move was decided. */
+  /** For ownership and resize transfers, the ring epoch at which the move was decided. */
   since: z.int().min(0),
 });
 export type TransferBegin = z.output<typeof beginSchema>;
@@ -177,12 +177,17 @@ export function readTotals(content: Buffer): RecordTotals | undefined {
   };
 }
 
-/** Folds a chunk's digest into the transfer's. The result depends on the order of the chunks. */
+/**
+ * Combines a chunk's digest with the transfer's digest so far. The result depends on the order of the chunks.
+ */
 export function foldDigest(digest: number, chunkDigest: number): number {
   return (Math.imul(digest, 0x01000193) ^ chunkDigest) >>> 0;
 }
 
-/** The records of a home partition whose keys fall into certain leaves of its Merkle tree. */
+/**
+ * Selects the records whose keys hash to the partition `home` and fall into the given leaves of that
+ * partition's Merkle tree.
+ */
 export interface LeafPart {
   readonly home: number;
   readonly leaves: ReadonlySet<number>;
@@ -197,6 +202,6 @@ export interface RepairRequest {
   readonly position: number;
   readonly target: NodeName;
   readonly targetIncarnation: number;
-  /** Undefined means all records. */
+  /** The records to send, or undefined for all records. */
   readonly part: LeafPart | undefined;
 }

@@ -2,10 +2,10 @@
  * The transfer throttle decides when a transfer may send, how much, and how much of the node's time transfers
  * may use. This file also defines the handoff limits.
  *
- * An idle node sends and receives as fast as it can. A busy node gives transfers a share of its time at both
- * ends: the sender keeps a few small chunks in flight, and the receiver delays its acknowledgements. No
- * request therefore waits more than a few milliseconds behind a transfer, locally or on a link. The share
- * shrinks when nodes have to wait for a CPU.
+ * An idle node sends and receives as fast as it can. A busy node limits transfers to a share of its time: a
+ * busy sender keeps only a few small chunks in flight, and a busy receiver delays its acknowledgements. As a
+ * result, no request waits more than a few milliseconds behind a transfer, either on a node or on a
+ * connection between nodes. The share shrinks when nodes have to wait for a CPU.
  */
 
 export interface HandoffLimits {
@@ -21,13 +21,14 @@ export interface HandoffLimits {
   readonly windowBytes: number;
   /**
    * Maximum number of keys that were written during a partition's transfer and are waiting to be resent.
-   * Above it, the whole partition is resent. Each takes about 100 bytes while the receiver is unavailable.
+   * Above this limit, the whole partition is resent. The keys accumulate while the receiver is unavailable,
+   * and each takes about 100 bytes.
    */
   readonly changedKeysMax: number;
   /**
-   * The share of a busy node's time that transfers get in both directions, and its `chunkBytes` and
-   * `windowBytes`. Higher values finish transfers sooner but delay requests. The share shrinks when CPU is
-   * scarce.
+   * Limits for a busy node. `busyShare` is the fraction of its time that incoming and outgoing transfers get,
+   * and shrinks when CPU is scarce. `busyChunkBytes` and `busyWindowBytes` cap `chunkBytes` and
+   * `windowBytes`. Higher values finish transfers sooner but delay requests.
    */
   readonly busyShare: number;
   readonly busyChunkBytes: number;
@@ -36,23 +37,23 @@ export interface HandoffLimits {
   readonly bytesPerSecond: number;
   /**
    * The interval between background comparisons of one partition with its replicas, or 0 to disable them. A
-   * shorter one finds differences sooner, at a few hundred bytes per comparison.
+   * shorter interval finds differences sooner. Each comparison sends a few hundred bytes.
    */
   readonly treeExchangeMs: number;
   /**
-   * The interval between scrubs of one vnode for corrupt records, or 0 to disable them, as for in-memory
-   * storage. A shorter one finds corruption sooner but reads more.
+   * The interval between scans of one vnode for corrupt records. 0 disables the scans, and is used for
+   * in-memory storage. A shorter interval finds corruption sooner but reads more.
    */
   readonly scrubMs: number;
   /**
-   * Minimum time to keep a tombstone or expired value, or 0 to keep them forever. A longer time holds space
-   * longer, and only adds a margin for clock skew.
+   * Minimum time to keep a tombstone or expired value, or 0 to keep them forever. A longer time frees space
+   * later, and its only benefit is a larger margin for clock skew.
    */
   readonly tombstoneGraceMs: number;
   /**
-   * The time between the two checks that precede deleting a tombstone. It must outlast anything in flight at
-   * the first check that could carry an older record: a request with its own timeout (up to 60 s), a read
-   * repair (2 s), and a slow link until it is closed (10 s).
+   * The time between the two checks that precede deleting a tombstone. Messages that are in flight at the
+   * first check may carry an older record, so this time must exceed their lifetime: up to 60 s for a request
+   * with a custom timeout, 2 s for a read repair, and 10 s until a slow connection is closed.
    */
   readonly reapQuarantineMs: number;
   /** A transfer fails if the other side is silent for this long. */
@@ -89,26 +90,32 @@ export const handoffLimitsDefault: HandoffLimits = {
   checkMs: 250,
 };
 
-/** Transfers keep at least this fraction of their share, however scarce CPU is. */
+/** CPU scarcity never reduces the time for transfers below this fraction of `busyShare`. */
 const scaleMin = 0.25;
 /**
- * Non-urgent transfers start with a tenth of the share and ramp up over this time. Cold code is about ten
- * times slower at first, and the JIT compiler competes with it.
+ * Non-urgent transfers start with a tenth of `busyShare` and ramp up over this time. Code runs about ten
+ * times slower until it is optimized, and the JIT compiler competes with it for CPU.
  */
 const rampUpMs = 10_000;
-/** After a pause this long, the ramp-up starts again. */
+/** If no transfer has done any work for this long, the ramp-up starts again. */
 const restMs = 2000;
-/** Limits on how much time may be saved up or owed, each about one tick. */
+/**
+ * Limits on the time budget of transfers: how much unused time they may save up, and how far they may
+ * overdraw it. Each is about one tick.
+ */
 const savedMsMax = 5;
 const owedMsMax = 50;
-/** One chunk may be sent this often however much time is owed, so that transfers finish under any load. */
+/**
+ * One chunk may be sent at this interval even if the time budget is overdrawn, so that transfers finish under
+ * any load.
+ */
 const sendAtLeastEveryMs = 50;
 
 interface TransferThrottleOptions {
   nowMs(): number;
   /** Whether the node has recently been busy with requests. */
   isBusy(): boolean;
-  /** Returns the fraction of the CPU time it needed that the node recently got, from 0 to 1. */
+  /** Returns the CPU time that the node recently got, as a fraction (0 to 1) of the time it needed. */
   cpuShare(): number;
   /** Whether the records being transferred are missing from their owner. */
   isUrgent(): boolean;
@@ -122,7 +129,7 @@ export class TransferThrottle {
   #atMs: number;
   #openedMs: number;
   #isRunning = false;
-  /** When the current stretch of work started, and when it last ran. */
+  /** When the current period of transfer work started, and when transfer work last ran. */
   #beganMs = Number.NEGATIVE_INFINITY;
   #workedMs = Number.NEGATIVE_INFINITY;
 
@@ -153,14 +160,17 @@ export class TransferThrottle {
     return this.isBusy ? Math.min(windowBytes, busyWindowBytes) : windowBytes;
   }
 
-  /** Scales down a number of small steps while the node is busy. */
+  /**
+   * Returns how many of `count` small steps of background work to run. A busy node runs only `busyShare` of
+   * them.
+   */
   fewer(count: number): number {
     return this.isBusy ? Math.ceil(count * this.#options.limits().busyShare) : count;
   }
 
   /**
-   * Whether a transfer may send a chunk now. A following transfer must keep up with writes, so only bandwidth
-   * limits it.
+   * Whether a transfer may send a chunk now. A transfer that only forwards new writes (`isFollowing`) must
+   * keep up with them, so only the bandwidth limit applies to it.
    */
   maySend(isFollowing: boolean): boolean {
     return this.#bandwidth.isOpen(this.#options.nowMs()) && (isFollowing || this.isOpen());
@@ -180,7 +190,7 @@ export class TransferThrottle {
     return true;
   }
 
-  /** Runs a piece of transfer work and charges its time. Nested calls are charged once. */
+  /** Runs a piece of transfer work and deducts its duration from the time budget. Nested calls count once. */
   run<T>(work: () => T): T {
     if (this.#isRunning) return work();
     const beganMs = this.#options.nowMs();
@@ -198,10 +208,10 @@ export class TransferThrottle {
   }
 
   /**
-   * The fraction of their share that transfers get. When CPU is scarce, transfers delay everything else, and
-   * several nodes on one machine may transfer at once. A node that gets half or less of the CPU time it needs
-   * therefore gives transfers a quarter of their share. CockroachDB limits its "elastic work" the same way
-   * (Sharif, Rubbing control theory on the Go scheduler, 2022).
+   * The fraction of `busyShare` that transfers currently get. When CPU is scarce, transfers delay everything
+   * else, and several nodes on one machine may transfer at once. A node that gets half or less of the CPU
+   * time it needs therefore gives transfers a quarter of `busyShare`. CockroachDB limits its "elastic work"
+   * the same way (Sharif, Rubbing control theory on the Go scheduler, 2022).
    */
   get #scale(): number {
     const { isUrgent, cpuShare } = this.#options;
@@ -221,8 +231,9 @@ export class TransferThrottle {
 const holdSeconds = 0.1;
 
 /**
- * A token bucket that limits bytes per second and holds a tenth of a second's worth. One message may overdraw
- * it, and is paid back before anything else is sent, so a chunk of any size gets through.
+ * A token bucket that limits bytes per second and holds a tenth of a second's worth of tokens. One message
+ * may overdraw the bucket, so that a chunk of any size gets through. Nothing else is sent until the bucket
+ * has refilled above zero.
  */
 class TokenBucket {
   #bytesPerSecond: number;

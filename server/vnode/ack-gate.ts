@@ -1,10 +1,11 @@
 /**
- * Holds replies until their data is durable. That covers write acknowledgements, and gets whose record is not
- * durable yet. All replies held in one event loop turn share a sync, so a slow disk serves 64 writers as fast
- * as one. Replies are released in order. If the sync fails, the replies report that, and nothing is retried.
+ * Holds replies until their data is durable. This applies to write acknowledgements, and to gets whose record
+ * is not durable yet. All replies held in one event loop turn share a sync, so a slow disk serves 64 writers
+ * as fast as one. Replies are released in order. If the sync fails, the replies report the failure, and
+ * nothing is retried.
  *
  * A held reply is just a few numbers in typed arrays. Only a get copies its record, because the storage may
- * have a newer one by the time it is released. A node's replies to itself pass through the gate too.
+ * have a newer record by the time the reply is released. A node's replies to itself are held in the same way.
  */
 import assert from 'node:assert/strict';
 import { flagFailed, flagUncertain, type RequestRef } from '../protocol/index.js';
@@ -45,7 +46,7 @@ export class AckGate {
   /** Replies first..next-1 are held. Reply i is stored at i modulo the capacity. */
   #first = 0;
   #next = 0;
-  /** A sync has been started for all replies before this one. */
+  /** A sync has been started for all replies with a lower index than this. */
   #synced = 0;
   #heldBytes = 0;
   readonly #member: Int32Array;

@@ -1,12 +1,13 @@
 /**
  * A vnode's Merkle tree lets two replicas find their differing records while exchanging few bytes (Merkle,
- * 1987; used as in Dynamo, DeCandia et al., 2007, section 4.7). A vnode holds keys from up to n *home
- * partitions*, the partitions that the keys hash to. Each home partition has its own tree: 1024 leaves in 32
- * groups under one root, taking 8 KiB however many keys there are.
+ * 1987; used as in Dynamo, DeCandia et al., 2007, section 4.7). A key's *home partition* is the partition
+ * that it hashes to, and a vnode holds keys from up to n home partitions. Each home partition has a separate
+ * tree: 1024 leaves in 32 groups under one root, taking 8 KiB however many keys there are.
  *
- * A leaf is two order-independent sums, an XOR and an addition, over its records' keys and versions. A write
- * therefore updates a leaf in a few steps, and groups and roots are computed on demand. Trees with equal
- * leaves hold the same versions of the same keys, except with a probability of 2^-64.
+ * A leaf consists of two checksums over the keys and versions of its records. One uses XOR and the other
+ * addition, so neither depends on the order of the records. A write therefore updates a leaf in a few steps.
+ * Groups and roots are computed on demand. Trees with equal leaves hold the same versions of the same keys,
+ * except with a probability of 2^-64.
  *
  * `MerkleTree` holds the data, and `VnodeTree` keeps it in sync with a vnode's storage.
  */
@@ -31,7 +32,7 @@ export interface TreeDigest {
 export interface MerkleTreeOptions {
   /** The vnode's position. */
   readonly position: number;
-  /** Replicas per key, which is also the number of home partitions whose keys the vnode holds. */
+  /** Replicas per key. A vnode holds the keys that hash to this many partitions. */
   readonly n: number;
   readonly placement: KeyPlacement;
 }
@@ -41,8 +42,8 @@ export class MerkleTree {
   readonly #leafShift: number;
   readonly #homeShift: number;
   /**
-   * One tree per distance from the home partition, with two words per leaf. Each is allocated for its first
-   * key.
+   * The trees, indexed by the distance from the partition that the keys hash to, to this vnode. Each leaf
+   * takes two 32-bit words. A tree is allocated when its first key is added.
    */
   readonly #trees: (Int32Array | undefined)[];
   readonly #counts: Int32Array;
@@ -89,7 +90,7 @@ export class MerkleTree {
     }
   }
 
-  /** Returns a home partition's record count, including tombstones. */
+  /** Returns the number of records, including tombstones, whose keys hash to the partition `home`. */
   count(home: number): number {
     return this.#counts[this.#step(home)] ?? 0;
   }
@@ -117,7 +118,7 @@ export class MerkleTree {
     return Array.from({ length: leavesOfGroup }, (_, at) => digestOf(tree, group * leavesOfGroup + at, 1));
   }
 
-  /** Whether the leaves and counts of all home partitions are equal. */
+  /** Whether all leaves and record counts equal those of `other`. */
   equals(other: MerkleTree): boolean {
     return this.#trees.every((tree, step) => {
       const theirs = other.#trees[step];
@@ -140,8 +141,8 @@ export class MerkleTree {
 }
 
 /**
- * Computes a record's contribution to its leaf's two sums, from its key hash and version. The result is
- * stored in `mixed` to avoid an allocation per write.
+ * Computes a record's contribution to the two checksums of its leaf, from its key hash and version. The
+ * result is stored in `mixed` to avoid an allocation per write.
  */
 function mix(top: number, low: number, version: Buffer, at: number): void {
   let a = top;
@@ -159,13 +160,16 @@ function mix(top: number, low: number, version: Buffer, at: number): void {
 
 const mixed = new Int32Array(2);
 
-/** Returns a key's leaf in its home partition's tree. */
+/** Returns the index of a key's leaf, in the tree of the partition that the key hashes to. */
 export function leafOf(placement: KeyPlacement, key: Buffer): number {
   const top = placement.topWord(key, 0, key.length);
   return (top >>> (32 - leafBits - Math.log2(placement.ringSize))) & (leavesOfTree - 1);
 }
 
-/** A single leaf is its own digest. The digest of several leaves also depends on their positions. */
+/**
+ * Returns the digest of a range of leaves. For a single leaf, that is the leaf's value. For several leaves,
+ * it also depends on their positions.
+ */
 function digestOf(tree: Int32Array | undefined, first: number, leaves: number): TreeDigest {
   if (tree === undefined) return emptyDigest;
   if (leaves === 1) return { xor: tree[first * 2]!, sum: tree[first * 2 + 1]! };
@@ -206,8 +210,8 @@ interface Build {
 
 /**
  * Keeps a Merkle tree in sync with a storage. The vnode reports every change before making it. If the storage
- * has records from an earlier incarnation, the tree is built incrementally while writes continue. It can be
- * rebuilt at any time, alongside the current tree, to verify that the storage is readable and still matches.
+ * has records from before a restart, the tree is built incrementally while writes continue. A second tree can
+ * be built at any time, to verify that the storage is readable and still matches the current tree.
  */
 export class VnodeTree {
   /** The number of corrupt records found by the last build. */
@@ -279,7 +283,7 @@ export class VnodeTree {
         build.unreadable++;
       },
     );
-    // Copy the key, because the next write may change the view.
+    // Copy the key, because it is a view into the storage that the next write may change.
     if (last !== undefined) build.after = Buffer.from(last);
     if (!hasMore) this.#finish(build);
     return added;

@@ -1,12 +1,12 @@
 /**
  * Creates the missing replicas when a cluster grows to n members. A cluster with fewer than n members keeps
  * one replica per member, so after a join, old records have fewer replicas than new ones. Each node copies
- * its records into its own vnodes for the following positions, and handoff then moves them to their owners.
- * Handoff waits until this is done, so that it sends all replicas.
+ * its records into local vnodes at the next ring positions, and handoff then moves the copies to the owners
+ * of those positions. Handoff waits until the copying is done, so that it sends all replicas.
  *
  * For example, when going from 1 to 3 replicas, a key at position 5 is copied from vnode 5 to vnodes 6 and 7.
- * A record further from its key's position than the old replica count is such a copy, or a leftover from a
- * larger cluster.
+ * A record is not copied if its distance from the key's position is at least the old replica count. Such a
+ * record is itself a copy, or a leftover from a larger cluster.
  */
 import type { KeyPlacement } from '../ring/index.js';
 import { copyOfRecord, type RecordView } from '../storage/index.js';
@@ -91,7 +91,8 @@ export class ReplicaBackfill {
     let count = 1;
     const hasMore = vnodes.at(position).storage.scan(this.#after, limit, (key, record) => {
       count++;
-      // Collect copies, because the visitor must not write and its views expire after the visit.
+      // Copy the records and write them after the scan. The scan callback must not write, and its arguments
+      // are only valid during the call.
       last = Buffer.from(key);
       if (this.#distance(last, position) < this.#copies)
         found.push({ key: last, record: copyOfRecord(record) });

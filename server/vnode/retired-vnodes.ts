@@ -1,8 +1,11 @@
 /**
- * This node's vnodes for a ring that is no longer in use. They remain after a resize, after an aborted one,
- * or when a member that had not heard of either wrote here. Their records are moved to this node's vnodes in
- * the current ring, unless the other members already have them, and handoff sends them on to their owners.
- * Once every member uses the current ring, no request can reach the retired vnodes, and they are deleted.
+ * This node's vnodes for a ring that is no longer in use. Such vnodes remain after a resize has finished or
+ * been aborted. They also appear when a member that does not know about the change yet writes to the unused
+ * ring.
+ *
+ * Unless the other members already have the records, they are moved to this node's vnodes in the current
+ * ring, and handoff sends them on to their owners. Once every member uses the current ring, no request can
+ * reach the retired vnodes, and they are deleted.
  */
 import { type KeyPlacement, partitionId } from '../ring/index.js';
 import { copyOfRecord, emptyRecordView, type RecordView, StorageError } from '../storage/index.js';
@@ -17,8 +20,8 @@ export interface RetiredVnodesOptions {
   /** The cluster's replication factor, n. */
   readonly copies: number;
   /**
-   * Returns the Latin-1 keys at a position whose records other members may lack, or undefined if they may
-   * lack any.
+   * Returns the keys (as Latin-1 strings) at a position whose records other members may lack. Returns
+   * undefined if that applies to every record at the position.
    */
   unsent(position: number): readonly string[] | undefined;
   /** Sends a newly written record to a partition's owner in the current ring. The message may be lost. */
@@ -34,16 +37,16 @@ export interface RetiredVnodesOptions {
 /**
  * The progress of one vnode.
  *
- * - copying: until all records that others may lack have been copied to the current ring.
- * - following: new writes are copied immediately. The records are deleted once the ring has converged.
+ * - copying: records that other members may lack are being copied to the current ring.
+ * - following: new writes are copied immediately. The records are deleted once all members use that ring.
  */
 interface Migration {
   state: 'copying' | 'following';
   /** The last key that was copied. */
   after: Buffer | undefined;
   /**
-   * The last key deleted. Without it, each scan on disk would step over all deleted records until the next
-   * checkpoint.
+   * The last key deleted. The next scan starts here, because a scan from the start of an on-disk storage
+   * would have to step over every record deleted since the last checkpoint.
    */
   deletedAfter: Buffer | undefined;
 }
@@ -82,7 +85,7 @@ export class RetiredVnodes {
     }
   }
 
-  /** Copies all remaining records again, because a member may have lost those it had. */
+  /** Copies all remaining records again, because a member may have lost its copies of them. */
   restart(): void {
     for (const migration of this.#migrations.values()) {
       migration.state = 'copying';
@@ -113,7 +116,8 @@ export class RetiredVnodes {
     const hasMore = vnode.storage.scan(
       migration.after,
       recordsMax,
-      // Collect copies, because the visitor must not write and its views expire after the visit.
+      // Copy the records and write them after the scan. The scan callback must not write, and its arguments
+      // are only valid during the call.
       (key, record) => found.push({ key: Buffer.from(key), record: copyOfRecord(record) }),
       (key) => this.#options.repairKey(Buffer.from(key)),
     );
@@ -134,7 +138,8 @@ export class RetiredVnodes {
       return;
     }
     const record = copyOfRecord(this.#found);
-    // Handoff would deliver it later, but a client may read it immediately.
+    // Send the record to its owner now. Handoff would deliver it eventually, but a client may read it
+    // immediately.
     const { to, sendToOwner } = this.#options;
     const position = this.#mapping.positionOf(vnode.position, key, 0, key.length);
     sendToOwner(partitionId(position, to.placement.ringSize), key, record);
@@ -165,7 +170,7 @@ export class RetiredVnodes {
       if (!(error instanceof StorageError)) throw error;
       return recordsMax;
     }
-    // Keys written in the meantime may sort earlier, so start again from the first one.
+    // After the last key, scan from the start again, because new keys may have been written behind the scan.
     migration.deletedAfter = hasMore ? keys.at(-1) : undefined;
     if (vnode.storage.isEmpty()) {
       this.#migrations.delete(vnode);
@@ -200,7 +205,8 @@ export class ResizeMapping {
     const [from, to] = [this.#from, this.#to];
     const top = from.topWord(key, start, end);
     const distance = (position - from.positionOfTop(top)) & (from.ringSize - 1);
-    // A record further away than any replica is a leftover from a larger n.
+    // A record whose distance is n or more is a leftover from a larger n. It moves to the key's first
+    // partition.
     return (to.positionOfTop(top) + (distance < this.#copies ? distance : 0)) & (to.ringSize - 1);
   }
 

@@ -127,7 +127,7 @@ function encodeReply(reply: VnodeReply): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Clients cannot parse an integer reply of more than 64 bits. */
+/** Whether a value can be sent as an integer reply. Clients cannot parse integers of more than 64 bits. */
 function isRedisInteger(one: string | number | bigint | boolean): boolean {
   if (typeof one === 'bigint') return BigInt.asIntN(64, one) === one;
   return typeof one === 'boolean' || Number.isSafeInteger(one);

@@ -82,7 +82,7 @@ export class VnodeTable {
 }
 
 export interface NodeVnodesOptions extends VnodeTableOptions {
-  /** The IDs of the partitions that have records from an earlier incarnation. */
+  /** The IDs of the partitions that have records from before this node started. */
   readonly partitions?: readonly number[];
 }
 

@@ -30,12 +30,11 @@ export const refused = 2;
 export const readMissing = 0;
 /** Read outcome: there is a record, which may be a tombstone. */
 export const readFound = 1;
-/**
- * Read outcome: the record or its disk is damaged. Unlike with `readMissing`, there may have been a record.
- */
+/** Read outcome: the record or its disk is damaged, so it is unknown whether the key has a record. */
 export const readFailed = 2;
 /**
- * Added to `readMissing` or `readFound` if the result is not durable yet, so the reply must wait in the gate.
+ * Added to `readMissing` or `readFound` if the result is not durable yet. The reply must then wait in
+ * `AckGate`.
  */
 export const readNotDurable = 4;
 
@@ -48,7 +47,7 @@ export function readReplyFlags(outcome: number, record: RecordView): number {
 
 /** Options for a storage that needs a sync to become durable. */
 export interface VnodeOptions {
-  /** Whether the gate is full, in which case requests that would have to wait for a sync are rejected. */
+  /** Whether `AckGate` is full, in which case requests that would have to wait for a sync are rejected. */
   isGateFull(): boolean;
   /** Called when a read hits a corrupt record or a failing disk. The key is only valid during the call. */
   onReadFailed(position: number, key: Buffer, error: StorageError): void;
@@ -60,14 +59,15 @@ export class Vnode {
   /** Called with each changed key while the partition is moving to another owner. */
   onChange: ((key: Buffer, keyStart: number, keyEnd: number) => void) | undefined;
   /**
-   * Whether requests have written here, or may have in an earlier incarnation. If another member owns the
-   * partition, these records are hints that the owner may lack. Atomic writes to the current ring do not
+   * Whether requests have written to this vnode, or may have before a restart. If another member owns the
+   * partition, these records are hints, which the owner may lack. Atomic writes to the current ring do not
    * count, because a majority of the owners already has them.
    */
   hasHints: boolean;
   /**
-   * The wall clock time at which a refill of this partition started, or 0 if it is complete. During a refill,
-   * reads only return records written since then, and otherwise fail.
+   * The wall clock time at which this node started to restore (refill) this partition from other replicas, or
+   * 0 if the partition is complete. During a refill, a read fails unless it finds a record written since that
+   * time.
    */
   refillingSinceMs = 0;
   /** No value in this vnode expires before this wall clock time. */
@@ -80,7 +80,10 @@ export class Vnode {
   changes = 0;
   /** The Merkle tree for comparing replicas, or undefined if there is only one replica. */
   tree: VnodeTree | undefined;
-  /** Counts keys that appear, disappear, or gain or lose their value. Overwriting a value does not count. */
+  /**
+   * Counts the changes to the set of keys: a key appears, disappears, or gains or loses its value.
+   * Overwriting a value does not count.
+   */
   keyChanges = 0;
   /** Whether the last rejected write failed because the storage was full. */
   wasFull = false;
@@ -95,7 +98,7 @@ export class Vnode {
     this.#wallMs = wallMs;
     this.#options = options;
     this.hasHints = !storage.isEmpty();
-    // The expiry times of records from an earlier incarnation are unknown.
+    // The expiry times of records from before a restart are unknown.
     this.firstExpiryMs = storage.isEmpty() ? Number.POSITIVE_INFINITY : 0;
   }
 
@@ -108,8 +111,8 @@ export class Vnode {
   }
 
   /**
-   * Whether the record was written since the refill started, so that a complete vnode would have the same
-   * one.
+   * Whether the record was written since the refill started. If so, a vnode with all of the partition's
+   * records would return the same record.
    */
   #isRecent(outcome: number, record: RecordView): boolean {
     if ((outcome & readFound) === 0) return false;
@@ -175,7 +178,7 @@ export class Vnode {
 
   /**
    * Like `remove`, but only if the stored record still has the version of `record`. Throws a StorageError if
-   * it is corrupt.
+   * the stored record is corrupt.
    */
   removeUnchanged(key: Buffer, keyStart: number, keyEnd: number, record: RecordView): boolean {
     if (!this.storage.get(key, keyStart, keyEnd, existing)) return false;
@@ -237,7 +240,10 @@ export class Vnode {
     for (const watcher of this.#watchers ?? []) watcher(key);
   }
 
-  /** Returns false for a corrupt record, whose content is unknown and which the tombstone replaces. */
+  /**
+   * Whether the key has a live value. Returns false for a corrupt record, because its content is unknown. The
+   * caller's tombstone then replaces that record.
+   */
   #hasValue(key: Buffer, keyStart: number, keyEnd: number): boolean {
     return getIntact(this.storage, key, keyStart, keyEnd, existing) && isAlive(existing, this.#wallMs());
   }
@@ -250,5 +256,5 @@ export class Vnode {
   }
 }
 
-// One shared view is safe, because nothing here is asynchronous.
+// All reads can share this view, because nothing in this file is asynchronous.
 const existing: RecordView = emptyRecordView();
