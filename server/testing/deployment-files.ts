@@ -1,11 +1,13 @@
 /**
- * Parses the Compose and Kubernetes deployment files for their tests, including the servers that they start.
+ * Parses the Compose and Kubernetes deployment files for tests, and lists the servers that each file starts.
  */
 import { readFileSync } from 'node:fs';
 import { parse, parseAllDocuments } from 'yaml';
 import * as z from 'zod';
 
-/** One server in a deployment file: the host name that others use for it, and the arguments to `rkv`. */
+/**
+ * One server in a deployment file: the host name by which other servers reach it, and the arguments to `rkv`.
+ */
 export interface DeployedServer {
   readonly host: string;
   readonly args: readonly string[];

@@ -12,7 +12,10 @@ import type { HandoffLimits } from '../transfer/transfer-throttle.js';
 import { VnodeTable } from '../vnode/index.js';
 import { SimulatedDisk } from './simulated-disk.js';
 
-/** The offset that keeps a future ring's storages apart from the current ring's on a disk. */
+/**
+ * Added to the positions of a resize's new ring, so that its storages do not collide with those of the
+ * current ring on the same disk.
+ */
 const futureNumbers = 10_000;
 
 interface Parcel {
@@ -54,7 +57,7 @@ export class HandoffNet {
   members: NodeName[];
   everybody: NodeName[];
   transitions = new Map<number, { nextOwner: NodeName; since: number }>();
-  /** The ring that will replace this one. */
+  /** The resize in progress, which describes the ring that will replace the current one. */
   resize: RingResize | undefined;
   /** Whether all members know the current ring. */
   isSettled = true;
@@ -149,12 +152,14 @@ export class HandoffNet {
     this.#flush();
   }
 
-  /** Schedules a transition. As with any ring change, nodes only see it after `teach`. */
+  /**
+   * Schedules a partition's move to a new owner. As with any ring change, nodes only see it after `teach`.
+   */
   schedule(position: number, nextOwner: string, since: number): void {
     this.transitions.set(position, { nextOwner: nodeName(nextOwner), since });
   }
 
-  /** Finalizes a transition. */
+  /** Completes a scheduled move by making the next owner the partition's owner. */
   commit(position: number): void {
     this.owners[position] = this.transitions.get(position)!.nextOwner;
     this.transitions.delete(position);
@@ -180,7 +185,7 @@ export class HandoffNode {
   readonly logs: { event: string; details: Record<string, string | number> }[] = [];
   handoff!: Handoff;
   vnodes!: VnodeTable;
-  /** The vnodes of the ring that will replace this one. */
+  /** During a resize, the vnodes of the ring that will replace the current one. */
   future: VnodeTable | undefined;
   isRunning = false;
   isFlushDue = false;
@@ -323,7 +328,7 @@ export class HandoffNode {
     this.#apply(position, key, record(version, value, tombstone));
   }
 
-  /** Like `write`, for a value that expires at this time. */
+  /** Like `write`, for a value that expires at `expiresMs`. */
   writeEnding(position: number, key: string, version: number, expiresMs: number): void {
     this.#apply(position, key, { ...record(version, `v${version}`, false), expiresMs });
   }

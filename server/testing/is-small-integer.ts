@@ -1,7 +1,7 @@
 /**
- * Checks whether V8 stores a number as a small integer (Smi) and not as a whole-valued double. Once a field
- * has held a double, every value read from it is one, and those spread to all buffer offsets. A single double
- * on a rare path can therefore slow down the whole server permanently.
+ * Checks whether V8 stores a number as a small integer (Smi) and not as a whole-valued double. Once an object
+ * field has held a double, V8 returns every value of that field as a double, and so is every buffer offset
+ * computed from it. A single double on a rare path can therefore slow down the whole server permanently.
  */
 import { setFlagsFromString } from 'node:v8';
 

@@ -12,23 +12,28 @@ const outputCharactersMax = 4000;
 export interface LaunchOptions {
   /** The client port. */
   readonly port: number;
-  /** The program to run. Defaults to this build's. */
+  /** The script to run. Defaults to `bin/main.js` of this build. */
   readonly main?: string;
   /** Additional flags for `rkv server`. */
   readonly flags: readonly string[];
-  /** A file descriptor for its output. Without one, the tail of the output is kept in `output`. */
+  /** A file descriptor for the server's output. Without one, the tail of the output is kept in `output`. */
   readonly log?: number | undefined;
-  /** The group ID to run as, which lets a firewall identify its packets. Defaults to this process's. */
+  /**
+   * The Unix group ID to run as, which lets a firewall identify the server's packets. Defaults to the group
+   * of this process.
+   */
   readonly group?: number | undefined;
-  /** Shields it from the terminal's Ctrl-C. It is still killed when this process exits. */
+  /**
+   * Keeps the terminal's Ctrl-C from reaching the server. The server is still killed when this process exits.
+   */
   readonly isDetached?: boolean;
-  /** Called when it exits for any reason. */
+  /** Called when the server exits for any reason. */
   onExit?(how: string): void;
 }
 
 export class LaunchedServer {
   readonly port: number;
-  /** The tail of its output. */
+  /** The tail of the server's output. */
   output = '';
   readonly #process: ChildProcess;
 
@@ -50,7 +55,7 @@ export class LaunchedServer {
     return this.#process.exitCode === null && this.#process.signalCode === null;
   }
 
-  /** Resolves when it is serving clients or has exited. */
+  /** Resolves when the server is serving clients or has exited. */
   async untilServing(timeoutMs: number): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
     while (this.isRunning) {
@@ -101,8 +106,8 @@ function killAtExit(child: ChildProcess): void {
 }
 
 /**
- * Returns an unused loopback port below the ephemeral range, so that no connection can take it while its
- * server is down.
+ * Returns an unused loopback port below the ephemeral range, so that no outgoing connection can take the port
+ * while the server is down.
  */
 export async function freePort(): Promise<number> {
   // Each port is handed out only once, even to concurrent callers.
@@ -113,7 +118,7 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Each test worker has its own range. Processes that share a range start at different offsets. */
+/** Each test worker has a separate port range. Processes that share a range start at different offsets. */
 const portsPerRange = 1500;
 let portsTried = (process.pid % 100) * 10;
 

@@ -50,7 +50,7 @@ type NamesByUnit = Readonly<Record<string, readonly string[]>>;
 interface SuiteTests {
   /** Tests that must pass. */
   readonly passing: NamesByUnit;
-  /** Tests that only set up keys for later ones. Their result is ignored. */
+  /** Tests that only set up keys for later tests. Their result is ignored. */
   readonly before: NamesByUnit;
 }
 

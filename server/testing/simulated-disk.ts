@@ -90,7 +90,10 @@ export class SimulatedDisk implements NodeStore {
     return storage;
   };
 
-  /** Prepares the disk for a starting node by reserving clock time, as opening a real store does. */
+  /**
+   * Prepares the disk for a starting node, as opening a real store does. It stores a new upper bound for the
+   * node's version timestamps, and the previous upper bound becomes the lower bound.
+   */
   begin(wallMs: number): void {
     this.clockFloorMs = this.clockCeilingMs;
     this.clockCeilingMs = clockReservation(wallMs, this.clockFloorMs);

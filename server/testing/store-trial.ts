@@ -61,7 +61,10 @@ export const synced = (store: DurableStore) =>
 export const reserved = (store: DurableStore, ceilingMs: number) =>
   new Promise((resolve) => store.reserveClock(ceilingMs, resolve));
 
-/** Copies a directory as it would be after a crash right now, since synced writes are already in the log. */
+/**
+ * Copies a store's directory to simulate a crash at this moment. Synced writes are already in the log, so the
+ * copy contains them.
+ */
 export function crashCopy(directory: string): string {
   const copy = folder();
   cpSync(directory, copy, { recursive: true });

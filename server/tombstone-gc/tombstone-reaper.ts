@@ -2,7 +2,7 @@
  * Coordinates the cluster-wide deletion of tombstones whose keys hash to a partition that this node owns. It
  * scans a few records on each tick. Tombstones older than the grace period go through these steps in batches:
  *
- *   check       every member replies with the tombstones that must stay, and a fingerprint (stamp) of its state
+ *   check       every member returns the tombstones that must stay, and a fingerprint (stamp) of its state
  *   quarantine  wait until every message that was in flight has arrived or been dropped
  *   check       verify that every member's stamp is unchanged
  *   reap        each member deletes the tombstones that all members agreed on, if its stamp is still the same

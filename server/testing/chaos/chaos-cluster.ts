@@ -15,15 +15,15 @@ interface ChaosClusterOptions {
   readonly ringSize: number;
   readonly durability: string;
   readonly consistency: Promised;
-  /** Loop disks can simulate power loss and a full disk. */
+  /** Whether nodes use loop devices as disks, which can simulate power loss and a full disk. */
   readonly hasLoopDisks: boolean;
-  /** Links between nodes can be cut or throttled. */
+  /** Whether the network links between nodes can be cut or throttled. */
   readonly hasLinks: boolean;
   readonly logFolder: string;
   readonly onUnwantedEnd: (node: ChaosNode, how: string) => void;
 }
 
-/** Group ids start here, above the range that systems assign automatically. */
+/** The nodes' Unix group IDs start here, above the range that systems assign automatically. */
 const groupBase = 60_000;
 const requestTimeoutMs = 20_000;
 const changeTimeoutMs = 180_000;
@@ -37,7 +37,8 @@ export class ChaosCluster {
   /** While faults are active, time does not count towards the timeout of a membership change. */
   isUnderFaults = false;
   /**
-   * Determines which guarantees clients can rely on. It returns to `calm` only once the cluster has settled.
+   * The state of the cluster, which determines the guarantees that clients can rely on. It returns to `calm`
+   * only once membership is stable and all replicas are equal.
    */
   circumstance: Circumstance = 'faults';
   readonly options: ChaosClusterOptions;
@@ -58,7 +59,7 @@ export class ChaosCluster {
   async begin(): Promise<void> {
     if (this.options.hasLinks) this.links.open();
     for (let i = 0; i < this.options.nodes; i++) await this.#make();
-    // Start them concurrently, because each one first waits to see whether an existing cluster knows it.
+    // Start the nodes concurrently, because each one first waits to see whether an existing cluster knows it.
     await Promise.all(this.nodes.map((node) => node.start()));
     const [first, ...others] = this.nodes;
     for (const node of others) await this.#request(node, 'join', `127.0.0.1:${first!.options.clientPort}`);
@@ -68,7 +69,7 @@ export class ChaosCluster {
     for (const node of this.nodes) this.offered.add(node);
   }
 
-  /** Adds a member with its own disk. */
+  /** Adds a member with a new disk. */
   async join(): Promise<void> {
     this.circumstance = 'changes';
     const node = await this.#make();
@@ -102,7 +103,8 @@ export class ChaosCluster {
   async resize(partitions: number, givenUpAfterMs?: number): Promise<void> {
     this.circumstance = 'changes';
     await this.#until('a resize was staged', async () => {
-      // Clears what was staged at a node that was killed before its reply.
+      // Clear any change left by an earlier attempt, in which a node staged it and was killed before
+      // replying.
       await this.#request(this.#other(), 'clear');
       await this.#request(this.#other(), 'resize', `${partitions}`);
       return true;
@@ -162,7 +164,10 @@ export class ChaosCluster {
     }
   }
 
-  /** Plans and commits, with retries: the claimant may be down or the plan may be stale. */
+  /**
+   * Plans and commits the staged changes. It retries, because the claimant (the member that decides on
+   * cluster changes) may be down or the plan may be stale.
+   */
   async #change(at: ChaosNode, isDone?: () => Promise<boolean>): Promise<void> {
     await this.#until('a plan was committed', async () => {
       if ((await isDone?.()) === true) return true;
@@ -181,8 +186,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Like `#request`, but succeeds if the change is already staged, since a killed node may have lost the
-   * first reply.
+   * Like `#request`, but also succeeds if the change is already staged. That happens when a node staged it in
+   * an earlier attempt and was killed before replying.
    */
   async #stage(at: ChaosNode, verb: 'join' | 'leave', word: string): Promise<void> {
     try {
@@ -192,7 +197,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Whether all other nodes have dropped it from their member lists. */
+  /** Whether all other nodes have dropped the given node from their member lists. */
   async #isGone({ name }: ChaosNode): Promise<boolean> {
     return this.#everyone(
       'member-status',
@@ -229,7 +234,7 @@ export class ChaosCluster {
     return others.find((node) => node.isRunning && !node.isPaused) ?? others[0]!;
   }
 
-  /** Creates a node with its own disk and ports, without starting it. */
+  /** Creates a node with a new disk and free ports, without starting it. */
   async #make(): Promise<ChaosNode> {
     const { durability, consistency, hasLoopDisks, hasLinks, logFolder, onUnwantedEnd } = this.options;
     const number = ++this.#lastNumber;
@@ -303,7 +308,7 @@ class ChaosLinks {
     nft(`add table ${table}\nadd chain ${table} out { type filter hook output priority 0; }`);
   }
 
-  /** Installs a named set of rules, in addition to the sets with other names. */
+  /** Installs a named set of rules. Sets with other names stay in effect. */
   set(name: string, rules: readonly LinkRule[]): void {
     this.#rules.set(name, rules);
     this.#apply();

@@ -1,7 +1,8 @@
 /**
- * The clients of a chaos run. They put, delete and get many keys with plain requests, using a skewed key
- * distribution so that requests conflict. They also put and get a few keys with atomic requests. Every
- * request and reply is recorded in the history, which `judge-history.ts` checks afterwards.
+ * The clients of a chaos run. They put, delete and get many keys with plain requests, which use the cluster's
+ * default quorum and consistency level. The key distribution is skewed so that requests conflict. The clients
+ * also put and get a few keys with atomic requests. Every request and reply is recorded in the history, which
+ * `judge-history.ts` checks afterwards.
  *
  * A client switches to another node after a failed request, and occasionally at random.
  */
@@ -73,7 +74,7 @@ function hasAnswered({ result }: QuorumVnodeAnswer): boolean {
 
 interface LoadOptions {
   readonly clients: number;
-  /** The consistency level of plain requests. */
+  /** The cluster's default consistency level, which applies to requests that do not specify one. */
   readonly consistency: Promised;
   /** Returns the nodes that currently serve clients, as service discovery would. */
   readonly nodes: () => readonly ChaosNode[];
@@ -133,7 +134,7 @@ export class ChaosLoad {
 
   /** Performs the final read of a key after the cluster has settled, and records it in the history. */
   async readAtLast(connection: RkvClient, key: string): Promise<boolean> {
-    // Use a new client id, because the sessions of the writers have ended.
+    // Use a new client ID, because the clients that generated the load have finished.
     const client = this.#options.clients;
     return this.atomicKeys.includes(key)
       ? this.#readAtomically(connection, client, key)
@@ -222,7 +223,7 @@ export class ChaosLoad {
     });
   }
 
-  /** Sends a request and records its outcome in the history; false if it failed. */
+  /** Sends a request and records its outcome in the history. Returns false if the request failed. */
   async #record(
     sent: { client: number; kind: Kind; key: string; consistency?: Promised } & ValueAndVersion,
     request: () => Promise<ValueAndVersion>,
@@ -241,7 +242,8 @@ export class ChaosLoad {
     const isUnanswered = error?.code === 'timeout';
     history.add({
       consistency,
-      // The only possible transition during a request is from `faults` to `changes`.
+      // Record the worse of the cluster's states before and after the request. During a request, the state
+      // can only change from `faults` to `changes`.
       during: before === 'changes' ? before : circumstance(),
       ...sent,
       callUs,
@@ -275,8 +277,8 @@ function writtenValue(client: number, step: number): Buffer {
 }
 
 /**
- * Returns the name of a value in the history. It depends on every byte, so a corrupted value gets a name that
- * was never written.
+ * Returns the short name that stands for a value in the history. The name depends on every byte, so a
+ * corrupted value gets a name that matches no write.
  */
 function nameOfValue(value: Buffer): string {
   if (value.length <= shortMax) return value.toString('latin1');

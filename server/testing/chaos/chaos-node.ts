@@ -57,7 +57,7 @@ export class ChaosNode {
         flags,
         log,
         group,
-        // Detach it from Ctrl-C, because an interrupted run still audits every key.
+        // Keep Ctrl-C from reaching the server, because an interrupted run still reads and checks every key.
         isDetached: true,
         onExit: (how) => {
           if (this.#server === server && this.isWanted) this.#onUnwantedEnd(this, how);

@@ -20,7 +20,7 @@ interface ChaosOptions {
   readonly paceMs: number;
   readonly ringSize: number;
   readonly durability: 'sync' | 'batch' | 'os';
-  /** The consistency level of plain requests. */
+  /** The cluster's default consistency level, which applies to requests that do not specify one. */
   readonly consistency: Promised;
   /** The file for the history of requests and replies. By default it is written next to the logs. */
   readonly history: string | undefined;

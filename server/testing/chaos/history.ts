@@ -8,7 +8,10 @@ import { createInterface } from 'node:readline';
 import { finished } from 'node:stream/promises';
 import * as z from 'zod';
 
-/** The number of file bytes kept per pass: about 700,000 operations, which take five times as much memory. */
+/**
+ * How many bytes of the file the reader loads in one pass. This is about 700,000 operations, which take five
+ * times as many bytes in memory.
+ */
 const passBytesMax = 100_000_000;
 const keyAtStart = /^\{"key":"((?:[^"\\]|\\.)*)"/;
 const lastLine = /^\{"operations":(\d+)\}$/;
@@ -95,11 +98,11 @@ const circumstances = ['calm', 'faults', 'changes'] as const;
 
 const common = {
   key: z.string(),
-  /** A client makes one request at a time. */
+  /** The client's ID. A client makes one request at a time. */
   client: z.int(),
   consistency: z.enum(promises),
   during: z.enum(circumstances),
-  /** All clients use the same clock. */
+  /** When the request was sent. All clients use the same clock. */
   callUs: z.int(),
   /** When the reply arrived or the connection closed. Null if the client timed out first. */
   returnUs: z.int().nullable(),

@@ -1,6 +1,7 @@
 /**
- * Uses `unshare` to give a chaos run its own network, mount and PID namespaces. Packets are dropped only
- * inside them. However the run ends, even by `kill -9`, its servers, mounts and firewall rules go with it.
+ * Uses `unshare` to run a chaos test in new network, mount and PID namespaces, so that its firewall rules
+ * affect nothing else. The test's servers, mounts and rules disappear with the namespaces when it ends, even
+ * after `kill -9`.
  */
 import { spawn, spawnSync } from 'node:child_process';
 
@@ -29,7 +30,7 @@ export async function runInside(): Promise<number> {
       env: { ...process.env, [insideVariable]: '1' },
     },
   );
-  // Ctrl-C also reaches the child process. It cleans up while this process waits.
+  // Ctrl-C also reaches the child process, so ignore it here and wait while the child cleans up.
   const ignore = () => {};
   process.on('SIGINT', ignore);
   const pass = () => child.kill('SIGTERM');

@@ -81,7 +81,10 @@ class KnownWrites {
   /** Versions from replies to writes, and from gets that returned a put. */
   readonly #byVersion = new Map<string, HistoryWrite>();
   readonly #versions = new Map<HistoryWrite, string>();
-  /** The call times of deletes with unknown outcome, in order, and the versions that must belong to them. */
+  /**
+   * The sorted call times of deletes whose outcome is unknown, and the delete versions that gets returned but
+   * no acknowledged delete reported. Those versions must belong to these deletes.
+   */
   readonly #unknownDeletes: number[] = [];
   readonly #unknownVersions = new Set<string>();
 
@@ -122,13 +125,14 @@ class KnownWrites {
         ? ['early', `${when} ${describe(write)}, which started later`]
         : undefined;
     this.#unknownVersions.add(version);
-    // Each such delete has at most one version, however often the cluster retried it internally.
+    // The version must come from a delete with unknown outcome. Each of those deletes has at most one
+    // version, however often the cluster retried it internally.
     const possible = this.#unknownDeletes.filter((callUs) => !isBefore(read, callUs)).length;
     if (possible > 0 && this.#unknownVersions.size <= this.#unknownDeletes.length) return undefined;
     return ['phantom', `${when} a delete with version ${version}, which nobody made, or which was refused`];
   }
 
-  /** Checks that writes and versions map one to one. */
+  /** Records a write's version, and checks that writes and versions map one to one. */
   #note(write: HistoryWrite, version: string): Mistake | undefined {
     const before = this.#versions.get(write) ?? version;
     const owner = this.#byVersion.get(version) ?? write;
@@ -154,7 +158,10 @@ const freshDuring: Record<Promised, readonly Circumstance[]> = {
   strict: ['calm', 'faults'],
   atomic: ['calm', 'faults', 'changes'],
 };
-/** The maximum clock skew between members. A write may be ordered before one that is this much older. */
+/**
+ * The maximum clock skew between members. A write may get a lower version than one made up to this much
+ * earlier.
+ */
 const clockErrorUs = 500_000;
 
 interface Acknowledged {
@@ -165,10 +172,10 @@ interface Acknowledged {
 }
 
 /**
- * Checks that the highest version wins, for writes that report a version. Where freshness is guaranteed, a
- * get must return the newest write acknowledged before it, or a higher version. A write must have a higher
- * version than any write acknowledged well before it, or it would be lost immediately. Returns the first
- * hidden write and the first stale get.
+ * Checks that the highest version wins, for writes that report a version. In the cluster states listed in
+ * `freshDuring`, a get must return the newest write acknowledged before it, or a higher version. A write must
+ * have a higher version than any write acknowledged more than `clockErrorUs` before it, or it would be lost
+ * immediately. Returns the first violation of each of these two rules.
  */
 function newestWriteViolations(operations: readonly HistoryOperation[], consistency: Promised): string[] {
   const acknowledged: Acknowledged[] = [];
@@ -197,7 +204,9 @@ function hiddenWrite(acknowledged: readonly Acknowledged[]): string | undefined 
   return undefined;
 }
 
-/** Finds the first stale read among `reads`, all of which must return the newest write. */
+/**
+ * Finds the first stale read. `reads` must only contain reads that are guaranteed to return the newest write.
+ */
 function staleRead(
   reads: readonly HistoryRead[],
   acknowledged: readonly Acknowledged[],
@@ -216,13 +225,14 @@ function staleRead(
 }
 
 /**
- * Whether an empty result is valid because a newer delete may exist and its tombstone may have been reaped.
+ * Whether a get may validly find no record, because a newer delete may have happened and its tombstone may
+ * have been garbage collected.
  */
 function mayBeGone(newest: Acknowledged, read: HistoryRead, deletes: readonly HistoryWrite[]): boolean {
   return deletes.some(({ callUs, returnUs, version }) => {
     if (callUs > (read.returnUs ?? Infinity)) return false;
     if (version !== undefined) return orderOf(version) >= newest.order;
-    // The outcome is unknown, but its version was issued before the reply.
+    // The delete's version is unknown, but it cannot have been issued later than the reply.
     return returnUs === null || returnUs + clockErrorUs >= newest.write.callUs;
   });
 }
@@ -266,7 +276,8 @@ function registerHistory(operations: readonly HistoryOperation[]): RegisterOpera
   }
   for (const read of operations) {
     if (read.kind !== 'get' || read.outcome !== 'done' || read.value === undefined) continue;
-    // The read found neither a value nor a tombstone, so any delete may have been reaped.
+    // Skip a read that found neither a value nor a tombstone. It could follow any of the deletes, because
+    // their tombstones may have been garbage collected.
     if (read.value === null && typeof read.version !== 'string' && hasDeletes) continue;
     let value: string | undefined;
     if (read.value !== null) value = written(read.value);

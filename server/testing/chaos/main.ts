@@ -95,7 +95,7 @@ if (given.report !== undefined) writeFileSync(given.report, `${text}\n`);
 const isAsPromised = given.control ? report.violations.length > 0 : report.violations.length === 0;
 process.exit(interruption.isRequested ? 130 : isAsPromised ? 0 : 1);
 
-/** Resolves with the exit code. */
+/** Checks a history file and prints the result. Resolves with the exit code. */
 async function judge(path: string): Promise<number> {
   try {
     const verdict = await judgeHistory(path);
@@ -108,7 +108,10 @@ async function judge(path: string): Promise<number> {
   }
 }
 
-/** The requested kinds, or all that are possible here. Exits with 2 if a requested one is not possible. */
+/**
+ * Returns the requested kinds of fault, or by default all that this machine supports. Exits with code 2 if a
+ * requested kind is not supported.
+ */
 function possibleKinds(): readonly ChaosKind[] {
   const needs: Partial<Record<ChaosKind, string | undefined>> = {
     power: noDisks,

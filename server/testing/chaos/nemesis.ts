@@ -17,7 +17,7 @@ export interface NemesisCounts {
   powerLosses: number;
   /** Nodes that did not exit on SIGTERM and had to be killed. */
   forcedEnds: number;
-  /** Faults that were skipped because every node was busy with another one for too long. */
+  /** Faults that were skipped because every node already had an active fault for too long. */
   skipped: number;
   /** The number of resizes that grew the ring, shrank it, or were aborted. */
   readonly resizes: { up: number; down: number; givenUp: number };
@@ -28,7 +28,8 @@ const slowBytesPerSecond = 20_000;
 const extraNodesMax = 2;
 const givenUpShare = 0.4;
 /**
- * How long a fault waits for a node with no active fault, so that a slow machine does not get fewer faults.
+ * How long a fault waits for a node that has no active fault. Without this wait, more faults would be skipped
+ * on a slow machine.
  */
 const patienceMs = 2000;
 /** The maximum number of membership changes queued behind the running one. */
@@ -213,7 +214,10 @@ export class Nemesis {
     note(isJoin ? 'it has joined' : `${leaving.name} has left`);
   }
 
-  /** Doubles the partitions, or halves them again. Some resizes are cancelled halfway. */
+  /**
+   * Doubles the number of partitions, or halves it if the ring has already grown. Some resizes are aborted
+   * midway.
+   */
   async #resize({ lastsMs, extent }: ChaosFault): Promise<void> {
     const { cluster, note } = this.#options;
     const before = cluster.ringSize;

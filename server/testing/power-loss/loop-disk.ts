@@ -3,8 +3,9 @@
  * cached data is not, so a copy of the image is what a machine would find after a power loss. Killing the
  * process alone would not reveal a missing flush, because its writes stay in the page cache.
  *
- * The file system only commits on its own every five minutes. So only the server's flushes reach the image,
- * and it does not change while it is copied after the server is killed.
+ * The file system is mounted so that it commits its journal automatically only every five minutes. As a
+ * result, only the server's flushes reach the image, and once the server is killed, the image does not change
+ * while it is copied.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -70,7 +71,8 @@ export class LoopDisk {
   }
 
   remove(): void {
-    // Unmount lazily in case a process is still using it, because an error here would hide the original one.
+    // Unmount lazily in case a process still uses the disk. An unmount error would hide the error that ended
+    // the run.
     if (this.#isMounted) spawnSync('umount', ['-l', this.path]);
     rmSync(this.#folder, { recursive: true, force: true });
   }

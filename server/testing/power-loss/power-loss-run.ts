@@ -130,7 +130,10 @@ class RegisterLoad {
     );
   }
 
-  /** Compares expectations with the server's data after a power loss, and continues from that data. */
+  /**
+   * Counts the keys that lost an acknowledged or previously read value. The values found become the baseline
+   * for the next round.
+   */
   async verify(port: number): Promise<Loss> {
     const client = await RkvClient.connect({ host: '127.0.0.1', port });
     const loss = { lostWrites: 0, lostReads: 0 };
