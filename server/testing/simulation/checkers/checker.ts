@@ -1,6 +1,7 @@
 /**
- * The checker interface. A checker receives the events of a run and reports invariant violations. Invariant
- * ids refer to riak_core's invariants and to the standard properties of histories.
+ * The checker interface. A checker receives the events of a run and reports invariant violations. Each
+ * invariant has an ID, such as `I36`, under which ../INVARIANTS.md lists it. The invariants come from
+ * riak_core and from the standard consistency properties of histories.
  */
 import type { Consistency, Quorum } from '../../../coordinator/index.js';
 import type { LastDisturbed } from '../cluster/disturbances.js';
@@ -18,7 +19,10 @@ import type { Operation } from '../workload/operation.js';
 export interface Circumstances {
   /** A fault of any kind has begun. */
   hadFault: boolean;
-  /** A node has lost acknowledged data through a crash without a disk, a wipe or bit rot. */
+  /**
+   * A node has lost acknowledged data, because it crashed without a disk, was wiped, or had a record
+   * corrupted.
+   */
   hadLoss: boolean;
   /** A record on a disk was damaged. */
   hadRot: boolean;
@@ -36,14 +40,18 @@ export interface CheckContext {
   readonly cluster: SimulatedCluster;
   readonly observation: Observation;
   readonly circumstances: Readonly<Circumstances>;
-  /** When each condition that suspends a guarantee last held. */
+  /**
+   * For each condition that suspends a guarantee, such as an unreachable member, the last time it was true.
+   */
   readonly disturbances: LastDisturbed;
   readonly quorum: Quorum;
   readonly consistency: Consistency;
   /** Maximum number of client requests that wait at one node. */
   readonly requestsMax: number;
   readonly requestTimeoutMs: number;
-  /** The allowed extra reply delay, which covers timer ticks and the longest round trip. */
+  /**
+   * How long after its deadline a reply may still arrive. This covers timer ticks and the longest round trip.
+   */
   readonly slackMs: number;
   /** Whether network and sync delays have no long tail, apart from injected faults. */
   readonly isSteady: boolean;
@@ -56,7 +64,7 @@ export interface CheckContext {
   report(message: string, excuse?: string): void;
 }
 
-/** The state at the end of a round, when all faults have ended and no request waits. */
+/** The state at the end of a round of faults, when all faults have ended and no request is pending. */
 interface EndOfRound {
   /** Maps each key to the value that a get now returns, or to an error reply. */
   readonly finalReads: ReadonlyMap<string, string | undefined>;
@@ -80,7 +88,7 @@ export interface Checker {
 }
 
 export interface CheckerSpec {
-  /** The invariant id, such as `I36`. */
+  /** The invariant's ID in INVARIANTS.md, such as `I36`. */
   readonly id: string;
   /** What must hold, as a sentence. */
   readonly demand: string;
@@ -114,7 +122,10 @@ export function versionOf(
   return lowest;
 }
 
-/** Returns the version's timestamp, which is the coordinator's wall clock or slightly later. */
+/**
+ * Returns the version's timestamp. It is the coordinator's wall clock time, or later if the coordinator had
+ * already seen a later timestamp.
+ */
 export function versionMs(version: VersionText): number {
   return Number.parseInt(version.slice(0, 12), 16);
 }

@@ -1,7 +1,8 @@
 /**
- * Determines what a sloppy get must return while members are unreachable. A fallback's reply counts only
- * after every reachable primary has replied. A get therefore hears from r primaries, or from all reachable
- * ones if there are fewer, and may miss a write only if that many lack it.
+ * Determines what a get with a sloppy quorum must return while some members are unreachable. A fallback's
+ * reply counts only after every reachable primary has replied. A get therefore hears from r primaries, or
+ * from all reachable primaries if there are fewer than r. It may miss a write only if all the primaries that
+ * it hears from can lack that write.
  */
 import { type Quorum, requestLimitsDefault } from '../../../coordinator/index.js';
 import type { LastDisturbed } from '../cluster/disturbances.js';
@@ -22,10 +23,16 @@ export class LivingPrimaries {
     this.#options = options;
   }
 
-  /** Whether a get that begins now must return this version or a newer one, if `stayed` is true at its reply. */
+  /**
+   * Whether enough reachable primaries have `version` that a get starting now must return it or a newer one.
+   * This only applies if `stayed` returns true when the get completes.
+   */
   haveKept({ node: coordinator, key }: Operation, version: VersionText): boolean {
     const { cluster, quorum } = this.#options;
-    /** Records for each member whether any of its copies may be older, since only one copy is read. */
+    /**
+     * Records for each member whether any of its copies is older than `version`. One older copy is enough,
+     * because the get reads only one copy per member.
+     */
     const isBehind = new Map<number, boolean>();
     for (const { node, partition } of cluster.survey.primaries(key, quorum.n)) {
       if (!this.#hears(coordinator, node)) continue;
@@ -37,8 +44,8 @@ export class LivingPrimaries {
   }
 
   /**
-   * Whether, during the get, no member went down or came back, no reply was late enough for a fallback to
-   * count in place of a primary, and all members could read their data.
+   * Whether the cluster stayed stable during the get: no member went down or came back, no reply was late
+   * enough for a fallback to count in place of a primary, and all members could read their data.
    */
   stayed({ calledAt, callMs, returnMs }: Operation): boolean {
     const { cluster, disturbances } = this.#options;
@@ -58,7 +65,10 @@ export class LivingPrimaries {
   }
 }
 
-/** A member that is being refilled refuses to read what it may lack. */
+/**
+ * Whether a member is restoring partitions from other replicas. It refuses reads of records that it may still
+ * lack.
+ */
 function isRefilling(counters: readonly (readonly [name: string, value: string | number])[]): boolean {
   return counters.some(([name, count]) => name === 'partitions_repairing' && count !== 0);
 }

@@ -1,6 +1,7 @@
 /**
- * Checkers of membership: decisions of the claimant, statuses of members, plans and commits, and resizes.
- * The numbers are those of INVARIANTS.md.
+ * Checkers for cluster membership: member statuses, plans and commits, resizes, and decisions. A decision is
+ * a version of the ring, issued by the claimant, which is the member that decides on cluster changes.
+ * INVARIANTS.md lists the invariants by ID.
  */
 import {
   type ClusterState,
@@ -16,7 +17,10 @@ import { versionText } from '../cluster/observation.js';
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 import { type CheckerSpec, readableVersion, versionMs } from './checker.js';
 
-/** A plan older than this can no longer reach the operator. */
+/**
+ * The longest time between a plan request and its commit for which the checker assumes that a plan with a
+ * lost reply may be the one committed.
+ */
 const planMs = 20_000;
 
 interface Moves {
@@ -30,11 +34,11 @@ interface Committed {
   readonly atMs: number;
   readonly epoch: string;
   readonly reassigned: string;
-  /** Also includes the future number of partitions. */
+  /** The partitions to hand off, and the number of partitions that the ring will have. */
   readonly transfers: string;
 }
 
-/** I25: a commit makes exactly the changes of a printed plan, or none. */
+/** Checks that a commit makes exactly the changes of a plan that was shown to the operator, or no changes. */
 export const commitIsThePlan: CheckerSpec = {
   id: 'I25',
   demand: 'A commit makes exactly the changes of a printed plan, or none.',
@@ -42,12 +46,15 @@ export const commitIsThePlan: CheckerSpec = {
   create: ({ cluster, report }) => {
     /** The last decision that each node knew. */
     const last = cluster.machines.map(({ number }) => cluster.truth.stateOf(number).decision);
-    /** Decisions that some node knew before: a node that receives one of them has not made it. */
+    /**
+     * The decisions that any node has had so far. If a node adopts one of these, it received it and did not
+     * make it.
+     */
     const known = new Set<string>();
     const commits: Committed[] = [];
     /**
-     * Intervals in which a claimant made more decisions than it published, because its disk refused the
-     * earlier ones.
+     * Time intervals in which a claimant made decisions that it never published, because it could not save
+     * them to disk.
      */
     const skipped: { fromMs: number; toMs: number }[] = [];
     const lastMs = cluster.machines.map(() => 0);
@@ -62,7 +69,8 @@ export const commitIsThePlan: CheckerSpec = {
       const isReceived = known.has(name);
       known.add(name);
       if (isReceived || clusterId !== cluster.truth.state.clusterId || before.seed === decision.seed) return;
-      // Only a commit changes the seed, and only the claimant commits; others receive it.
+      // Only a commit changes `decision.seed`. Only the claimant commits, and the other nodes receive the
+      // result.
       if (decision.claimant !== cluster.names[node] || before.claimant !== decision.claimant) return;
       if (decision.term !== before.term) return;
       if (decision.epoch !== before.epoch + 1) {
@@ -121,8 +129,8 @@ function unplannedMoves(commit: Committed, all: readonly OperatorRequest[]): str
 }
 
 /**
- * Whether the reply was lost, either to the operator or from the claimant, which may still have made the
- * plan.
+ * Whether the reply was lost on its way from the claimant or to the operator. The claimant may still have
+ * made the plan.
  */
 function isLost(reply: OperatorRequest['reply']): boolean {
   return reply === undefined || reply.code === 'claimant_down';
@@ -138,7 +146,10 @@ function planned({ reply }: OperatorRequest): { reassigned: string; transfers: s
   return { reassigned: movesText(reassigned), transfers: `${movesText(transfers)} of ${partitions}` };
 }
 
-/** In a resize every member sends data to every other, so the plan lists no individual moves. */
+/**
+ * Formats a decision's partition moves. In a resize every member sends data to every other, so no moves are
+ * listed.
+ */
 function transfersOf(decision: Decision): string {
   const future = futureOwners(decision);
   const moves = decision.resize === undefined ? tally(decision.owners, future) : '';
@@ -164,7 +175,7 @@ function movesText(moves: readonly Moves[]): string {
     .join(', ');
 }
 
-/** I34: a node's ring epoch never decreases, even after a restart. */
+/** Checks that a node's ring epoch never decreases, even after a restart. */
 export const epochsRise: CheckerSpec = {
   id: 'I34',
   demand: 'A node never goes back to an older ring of its cluster, not even after a restart.',
@@ -193,8 +204,9 @@ export const epochsRise: CheckerSpec = {
 };
 
 /**
- * I24, I31: a node's view of a member only moves forward. A removed member returns only by joining again, and
- * two nodes with the same version of an entry have the same content.
+ * Checks that a node never goes back to an older version of a member's entry, and that a removed member
+ * returns only by joining again. Two nodes with the same version of an entry must also agree on its status.
+ * This covers invariants I24 and I31 in INVARIANTS.md.
  */
 export const legalStatuses: CheckerSpec = {
   id: 'I24',
@@ -237,7 +249,10 @@ export const legalStatuses: CheckerSpec = {
   },
 };
 
-/** I21: a claimant makes one decision per term and epoch, and all nodes that have it have the same one. */
+/**
+ * Checks that there is only one decision per term and epoch, so that all nodes that have it agree on its
+ * content.
+ */
 export const oneDecision: CheckerSpec = {
   id: 'I21',
   demand: 'Each term and epoch has one decision, the same at all nodes.',
@@ -272,7 +287,10 @@ interface OwnDecision {
   readonly state: ClusterState;
 }
 
-/** Finds the decisions that a node made itself as the claimant, as opposed to those that it received or took over. */
+/**
+ * Finds the decisions that a node made itself as the claimant, as opposed to decisions that it received or
+ * inherited from a previous claimant.
+ */
 export class OwnDecisions {
   readonly #cluster: SimulatedCluster;
   /** The last decision of each node. */
@@ -284,8 +302,9 @@ export class OwnDecisions {
   }
 
   /**
-   * Returns the decision that a node has made since the last call, provided it was already the claimant then.
-   * Returns undefined if it made none, or made one for another cluster. Call this on every change.
+   * Returns the decision that a node has made since the previous call, provided it was already the claimant
+   * at that call. Returns undefined if it made no decision, or made one for another cluster. Call this
+   * whenever a node's cluster state changes.
    */
   of(node: number): OwnDecision | undefined {
     const { truth, names } = this.#cluster;
@@ -302,7 +321,7 @@ export class OwnDecisions {
 /** Allows for the longest round trip, timer ticks, and the time that a paused node needs to catch up. */
 const slackMs = 3000;
 
-/** I36 for admin commands: each gets exactly one reply in time, or its connection closes. */
+/** Checks that each admin command gets exactly one reply in time, or that its connection closes. */
 export const operatorsGetOneReply: CheckerSpec = {
   id: 'R24',
   demand: 'Each command of an operator has exactly one reply in time, whichever nodes are down.',
@@ -331,7 +350,10 @@ export const operatorsGetOneReply: CheckerSpec = {
   },
 };
 
-/** I28, I29: a removed member has no part in the ring, and the ring lists its members in order. */
+/**
+ * Checks that a removed member has no partitions in the ring, and that the ring's member list is sorted. This
+ * covers invariants I28 and I29 in INVARIANTS.md.
+ */
 export const removedOwnNothing: CheckerSpec = {
   id: 'I28',
   demand: 'A removed member owns nothing and gets nothing; members are listed in order.',
@@ -359,7 +381,10 @@ export const removedOwnNothing: CheckerSpec = {
   },
 };
 
-/** I22: a transfer goes from the owner of a partition to another member. */
+/**
+ * Checks that each scheduled partition move goes from the partition's owner to another member, and is
+ * scheduled only once.
+ */
 export const soundTransitions: CheckerSpec = {
   id: 'I22',
   demand: 'Each partition is transferred once, from its owner to another member.',
@@ -382,7 +407,7 @@ export const soundTransitions: CheckerSpec = {
   }),
 };
 
-/** I23: a transfer involves no member that is down or removed. */
+/** Checks that no scheduled partition move involves a member that is down or removed. */
 export const noTransitionsOfTheGone: CheckerSpec = {
   id: 'I23',
   demand: 'No transfer comes from or goes to a member that is down or removed.',
@@ -415,12 +440,12 @@ export const noTransitionsOfTheGone: CheckerSpec = {
   },
 };
 
-/** The maximum time, excluding network delay, for a write to be forwarded to the future ring. */
+/** The maximum time, excluding network delay, for a write to be forwarded to the new ring during a resize. */
 const followMs = 500;
 
 /**
- * I51: a resized ring serves only when it holds every copy from the previous ring, with each record at the
- * same position in its key's preference list. The most recent writes may arrive later.
+ * Checks that a resized ring only takes effect once it holds every replica from the previous ring, each at
+ * the same position in its key's preference list. Only the most recent writes may still be missing.
  */
 export const filledBeforeItServes: CheckerSpec = {
   id: 'I51',
@@ -430,8 +455,8 @@ export const filledBeforeItServes: CheckerSpec = {
   create: ({ cluster, observation, quorum, slackMs, report }) => {
     const decisions = new OwnDecisions(cluster);
     /**
-     * Returns the on-disk copy of a key that is `distance` partitions after its home partition in the given
-     * ring.
+     * Returns the on-disk copy of a key in the given ring, `distance` partitions after the partition `home`
+     * that the key hashes to.
      */
     const copyOf = (owners: Decision['owners'], home: number, distance: number, key: string) => {
       const position = (home + distance) % owners.length;
@@ -467,7 +492,7 @@ export const filledBeforeItServes: CheckerSpec = {
   },
 };
 
-/** I26: a member leaves only when it owns nothing and has handed off all of its data. */
+/** Checks that a member leaves only when it owns nothing and has handed off all of its data. */
 export const leavesWithNothing: CheckerSpec = {
   id: 'I26',
   demand: 'A member leaves only when it owns nothing and has handed everything over.',
@@ -476,7 +501,8 @@ export const leavesWithNothing: CheckerSpec = {
     clusterChanged: (node) => {
       const { node: running } = cluster.machines[node]!;
       if (running === undefined || cluster.truth.statusOf(node) !== 'exiting') return;
-      // A node that lost its ring may learn that it is leaving just before it receives the newest ring.
+      // Use the cluster's newest decision, not the node's. A node that lost its ring may learn that it is
+      // leaving just before it receives the newest ring.
       const { decision } = cluster.truth.state;
       const name = cluster.names[node]!;
       if (decision.owners.includes(name)) report(`node${node + 1} left while it still owned partitions`);
@@ -484,8 +510,8 @@ export const leavesWithNothing: CheckerSpec = {
         report(`node${node + 1} left while partitions were being transferred to it`);
       const { survey } = cluster;
       for (const { partition } of survey.strays().filter((stray) => stray.node === node)) {
-        // A deleted record that reappeared after a crash is already at its owner, or it would not have been
-        // deleted.
+        // A crash can bring back a record that the node had deleted. That is harmless, because the node only
+        // deleted it once the owner had it. So count only records that the owner lacks.
         const lacking = survey
           .storagesOf(node)
           .get(partition)!

@@ -1,6 +1,6 @@
 /**
- * Checks that reads are fresh, linearizable and complete, and that no write is lost. Ids refer to
- * INVARIANTS.md.
+ * Checks that reads are fresh, linearizable and complete, and that no write is lost. INVARIANTS.md lists the
+ * invariants by ID.
  */
 import type { Consistency } from '../../../coordinator/index.js';
 import { maxSkewMsDefault } from '../../../storage/index.js';
@@ -13,26 +13,34 @@ import { describeOperation, type Operation, registerOperation } from '../workloa
 import { type CheckerSpec, readableVersion, versionOf } from './checker.js';
 import { LivingPrimaries } from './living-primaries.js';
 
-/** Samples between two checks whether excused writes have reached all their primaries. */
+/**
+ * How often, in calls to `sampled`, to check whether writes that a get may still miss have reached all their
+ * primaries.
+ */
 const everySamples = 5;
 
 interface Known {
   readonly version: VersionText;
   readonly from: Operation;
-  /** A get that misses this version is excused only by a condition that held after this time. */
+  /** A get may only miss this version if a condition that suspends the guarantee was true after this time. */
   readonly since: number;
 }
 
 interface Bound extends Known {
-  /** Enough reachable members have this version, so unreachable members do not excuse missing it. */
+  /**
+   * Whether enough reachable members have this version that a get must see it even while other members are
+   * unreachable.
+   */
   readonly isKept: boolean;
 }
 
 /**
- * I53: with r + w > n, a get returns the last write acknowledged before it began, or a higher version. With
- * atomic requests, this also covers values that earlier gets returned. Without them, one get may return an
- * in-flight write that the next get misses. It follows that no member reports a key as missing while its
- * partition moves (I30). While members are unreachable, a sloppy get sees what the reachable primaries have.
+ * Checks that with r + w > n, a get returns the last write acknowledged before it began, or a higher version.
+ * This also ensures that no member reports a key as missing while its partition moves.
+ *
+ * With atomic requests, a get must also be at least as new as any earlier get. At other consistency levels,
+ * one get may return an in-flight write that the next get misses. While members are unreachable, a sloppy get
+ * must see what the reachable primaries have.
  */
 export const readsAreFresh: CheckerSpec = {
   id: 'I53',
@@ -43,7 +51,10 @@ export const readsAreFresh: CheckerSpec = {
   create: ({ cluster, observation, disturbances, quorum, consistency, report }) => {
     if (quorum.r + quorum.w <= quorum.n) return {};
     const newest = new Map<string, Known>();
-    /** What was known when each get was called. Later writes do not constrain it. */
+    /**
+     * The minimum version that each pending get must return. It is fixed when the get is called, so later
+     * writes do not raise it.
+     */
     const atCall = new Map<Operation, Bound>();
     const living = new LivingPrimaries({ cluster, quorum, disturbances });
     let samples = 0;
@@ -147,8 +158,8 @@ function excusesOf({ loss, removal, move, absence }: LastDisturbed, consistency:
 }
 
 /**
- * C3: with atomic requests each key is a linearizable register. Some order of its operations, each between its call and
- * its return, explains all replies.
+ * Checks that with atomic requests, each key is a linearizable register. There must be an order of the key's
+ * operations, each placed between its call and its return, that explains all replies.
  */
 export const linearizable: CheckerSpec = {
   id: 'C3',
@@ -159,7 +170,8 @@ export const linearizable: CheckerSpec = {
     if (consistency !== 'atomic') return {};
     const histories = new Map<string, RegisterOperation[]>();
     /**
-     * Data lost in earlier rounds has been repaired, so each round's histories start from the current values.
+     * When the current round began. Data lost in earlier rounds has been repaired, so each round's histories
+     * start from the current values.
      */
     let beganAt = 0;
     const excuse = () => {
@@ -206,7 +218,7 @@ function heritage(
   return [{ kind: 'write', value, call: now, return: now }, ...open.filter((write) => write.value !== value)];
 }
 
-/** C2, C12: no get returns a value that was never written to the key, or whose write definitely failed. */
+/** Checks that no get returns a value that was never written to the key, or whose write definitely failed. */
 export const noPhantom: CheckerSpec = {
   id: 'C2',
   demand: 'Every value read was written to that key before, and its write did not definitely fail.',
@@ -246,8 +258,8 @@ export const noPhantom: CheckerSpec = {
 };
 
 /**
- * I41: an acknowledged write, or a newer one, is found at the end, as long as one replica that held it survives.
- * Data that a fault destroyed at their last replica are excused.
+ * Checks that the final read of each key finds the last acknowledged write, or a newer one. A write is exempt
+ * if a fault destroyed its last replica.
  */
 export const nothingLost: CheckerSpec = {
   id: 'I41',
@@ -258,17 +270,20 @@ export const nothingLost: CheckerSpec = {
     const required = new Map<string, { version: VersionText; from: Operation }>();
     /** The newest version of each key at the time of the last data loss. */
     const destroyed = new Map<string, VersionText>();
-    /** Keys of tombstones that were reaped. */
+    /** The keys whose tombstones were garbage collected. */
     const reaped = new Set<string>();
     /**
-     * A force-removed member that rejoins with its old data resurrects keys that were deleted and reaped
-     * meanwhile.
+     * Whether a deleted key may validly reappear. That happens if a force-removed member rejoins with its old
+     * data after the key's tombstone was garbage collected.
      */
     const mayBeBack = (key: string) =>
       reaped.has(key) &&
       circumstances.hadRemovalByForce &&
       cluster.machines.some(({ number }) => cluster.truth.stayOf(number) > 1);
-    /** Returns the surviving version if a write was destroyed before its reply. */
+    /**
+     * Returns the version to require for a write. If a fault destroyed the write before its reply arrived,
+     * this is the newest surviving version.
+     */
     const left = (key: string, version: VersionText | undefined) => {
       if (version === undefined || version > (destroyed.get(key) ?? '')) return version;
       const survivor = cluster.survey.newestDurable(key);
@@ -320,20 +335,24 @@ export const nothingLost: CheckerSpec = {
 };
 
 /**
- * Returns the last time at which KEYS could validly miss an acknowledged key: the key was lost, the fallback
- * that held it was down, or its old owner was down before the new owner had it.
+ * Returns the last time at which KEYS could validly miss an acknowledged key. That is allowed if the key was
+ * lost, if the fallback that held the key was down, or if the old owner was down before the new owner had the
+ * key.
  */
 function lastHidden({ loss, removal, move, absence }: LastDisturbed, consistency: Consistency): number {
   return Math.max(loss, removal, consistency === 'sloppy' ? absence : Math.min(absence, move));
 }
 
-/** Samples between two KEYS requests. On a large ring, one costs as much as hundreds of other requests. */
+/**
+ * The interval between KEYS requests, in calls to `sampled`. On a large ring, one KEYS request costs as much
+ * as hundreds of other requests.
+ */
 const everyCoverageSamples = 50;
 
 /** Error replies start with this prefix, and keys never do. */
 const errorStart = '-';
 
-/** I64: KEYS returns all keys of the ring, each once, or an error. */
+/** Checks that KEYS returns every key exactly once, or fails with an error. */
 export const coverageOnce: CheckerSpec = {
   id: 'I64',
   demand: 'KEYS returns every existing key once and no other, or an error.',
@@ -348,10 +367,16 @@ export const coverageOnce: CheckerSpec = {
      */
     const put = new Map<string, number>();
     const deleted = new Set<string>();
-    /** A key that could be missed is required again once all of its primaries have it. */
+    /**
+     * After a disturbance that lets KEYS miss a key, the key is required again once all of its primaries have
+     * it.
+     */
     const isAtAllPrimaries = (key: string) =>
       cluster.survey.primaries(key, quorum.n).every(({ value }) => value !== undefined);
-    /** Keys that KEYS must list if nothing hides them after the time given with each. */
+    /**
+     * Returns the keys that KEYS must list. A key is exempt if a disturbance (see `lastHidden`) occurs after
+     * its `since` time.
+     */
     const expectedNow = () => {
       const hidden = lastHidden(disturbances, consistency);
       const now = observation.tick();
@@ -427,13 +452,14 @@ interface Acknowledged {
 interface Writes {
   /** Recent writes, in order of acknowledgement. */
   readonly recent: Acknowledged[];
-  /** The highest version among older writes. */
+  /** The highest version among the writes that are no longer in `recent`. */
   highest: VersionText;
 }
 
 /**
- * C1: of two acknowledged writes the later one wins. A put must not get a lower version than a write that was
- * acknowledged well before the put began: no get would ever return it.
+ * Checks that the later of two acknowledged writes wins. A put must get a higher version than any write that
+ * was acknowledged more than the maximum clock skew before the put began. Otherwise no get would ever return
+ * the put's value.
  */
 export const laterWins: CheckerSpec = {
   id: 'C1',
@@ -468,7 +494,8 @@ export const laterWins: CheckerSpec = {
         const version = versionOf(operation, observation, cluster);
         if (version !== undefined) writesOf(operation.key).recent.push({ atMs: operation.returnMs, version });
         if (operation.kind !== 'put' || floor === '') return;
-        // If no node stored the put, they all had a higher version, possibly from a concurrent write.
+        // If no node stored the put, every node already had a higher version, possibly from a concurrent
+        // write.
         const reached = version ?? [...observation.seen(operation.key).writes.keys()].reduce(later);
         if (version === undefined ? reached > floor : version > floor) return;
         report(

@@ -1,6 +1,6 @@
 /**
  * Checks that replicas converge, that hash trees match their records, and that no stale, duplicate or
- * misplaced record is stored. Ids refer to INVARIANTS.md.
+ * misplaced record is stored. INVARIANTS.md lists the invariants by ID.
  */
 import { TreeComparison } from '../../../anti-entropy/tree-exchange.js';
 import {
@@ -14,10 +14,10 @@ import { leafOf, MerkleTree, type Vnode } from '../../../vnode/index.js';
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 import { type CheckerSpec, readableVersion } from './checker.js';
 
-/** One vnode is checked per this many samples. */
+/** One vnode is checked for every this many calls to `sampled`. */
 const everySamples = 3;
 
-/** I63: the hash tree that writes update equals one that is built from the records. */
+/** Checks that a vnode's incrementally updated hash tree equals a tree built from its records. */
 export const trueTrees: CheckerSpec = {
   id: 'I63',
   demand: 'The hash tree of a vnode always equals a tree built from its records.',
@@ -53,7 +53,7 @@ export const trueTrees: CheckerSpec = {
   },
 };
 
-/** I56, C9: after all faults have ended, the primaries of each key hold the same version of it. */
+/** Checks that after all faults have ended, all primaries of a key hold the same version of it. */
 export const replicasEqual: CheckerSpec = {
   id: 'I56',
   demand: 'After everything healed, all primaries of a key hold its newest version.',
@@ -77,10 +77,16 @@ export const replicasEqual: CheckerSpec = {
   }),
 };
 
-/** Replicas differ while a write is in flight. One in this many stored records is checked at that moment. */
+/**
+ * Trees are compared on one in this many stored records. That is a good moment, because replicas differ while
+ * a write is in flight.
+ */
 const everyStored = 64;
 
-/** I62: if two replicas hold different versions of a key, one exchange of their trees finds its leaf. */
+/**
+ * Checks that if two replicas hold different versions of a key, one exchange of their hash trees finds the
+ * key's leaf.
+ */
 export const differencesFound: CheckerSpec = {
   id: 'I62',
   demand: 'One exchange of trees finds any key in which two replicas differ.',
@@ -112,7 +118,10 @@ export const differencesFound: CheckerSpec = {
   },
 };
 
-/** I61: once the cluster has settled, all replicas have equal trees, so the next exchange repairs nothing. */
+/**
+ * Checks that once the cluster has settled, all replicas have equal hash trees, so the next exchange repairs
+ * nothing.
+ */
 export const equalTreesAtRest: CheckerSpec = {
   id: 'I61',
   demand: 'After everything healed the trees of all replicas are equal, and nothing is left to repair.',
@@ -134,8 +143,9 @@ export const equalTreesAtRest: CheckerSpec = {
 };
 
 /**
- * Exchanges the trees of a partition's replicas at one moment, with the product's own code. Returns undefined if the
- * owner of the home partition is down, or its tree is not built yet.
+ * Compares the trees of the keys that hash to the partition `home` across all replicas, instantly and with
+ * the server's own comparison code. Returns undefined if that partition's owner is down or has not built its
+ * tree yet.
  */
 function exchangeTrees(cluster: SimulatedCluster, home: number, copies: number): TreeComparison | undefined {
   const { ringSize } = cluster.ring;
@@ -166,18 +176,21 @@ function replyOf(vnode: Vnode | undefined, request: TreeRequest): TreeReply {
   return { isKnown: true, count: 0, unreadable: 0, digests: digestsOf(vnode?.tree?.tree, request) };
 }
 
-/** A vnode that does not run holds nothing, so its tree is known to be empty. */
+/**
+ * Whether a vnode's tree is known. A vnode that does not exist holds nothing, so its tree is known to be
+ * empty.
+ */
 function isBuilt(vnode: Vnode | undefined): boolean {
   return vnode === undefined || vnode.tree?.tree !== undefined;
 }
 
-/** I50: nothing, repair included, stores a key in a partition where it does not belong. */
+/** Checks that no code path, including repair, stores a key in a partition where it does not belong. */
 export const noForeignKey: CheckerSpec = {
   id: 'I50',
   demand: 'A partition holds only the keys of its own position and the n - 1 positions before it.',
   notPromised: () => undefined,
   create: ({ quorum, report }) => {
-    /** Caches the home position of each key, per ring size. */
+    /** Caches the ring position that each key hashes to, per ring size. */
     const homes = new Map<number, { placement: KeyPlacement; positions: Map<string, number> }>();
     const homeOf = (key: string, ringSize: number): number => {
       const known = homes.get(ringSize) ?? { placement: new KeyPlacement(ringSize), positions: new Map() };
@@ -202,7 +215,7 @@ export const noForeignKey: CheckerSpec = {
   },
 };
 
-/** I49, I60: within a storage no older version replaces a newer one, on any path. */
+/** Checks that no code path replaces a stored record with an older version. */
 export const noStaleOverwrite: CheckerSpec = {
   id: 'I49',
   demand: 'No older version replaces a newer one; a deleted key stays deleted.',
@@ -218,7 +231,7 @@ export const noStaleOverwrite: CheckerSpec = {
   }),
 };
 
-/** I46: a record that a node already has changes nothing when it arrives again, on any path. */
+/** Checks that a node does not store a record again if it already has it, however the duplicate arrives. */
 export const repeatedChangesNothing: CheckerSpec = {
   id: 'I46',
   demand: 'A duplicate record is not stored again.',

@@ -1,4 +1,7 @@
-/** Checkers of requests: quorums, versions, deadlines, queues and fallbacks. The numbers are those of INVARIANTS.md. */
+/**
+ * Checkers for requests: quorums, versions, deadlines, queues and fallbacks. INVARIANTS.md lists the
+ * invariants by ID.
+ */
 import type { ClusterState } from '../../../membership/index.js';
 import { partitionText, positionOf, type Ring, ringSizeOf } from '../../../ring/index.js';
 import { type LastDisturbed, still } from '../cluster/disturbances.js';
@@ -14,8 +17,9 @@ interface Known {
 }
 
 /**
- * The rings that nodes may have used since some time, and the smallest number of members that they knew. Nodes learn of
- * a new ring one after another, and a request uses the ring that its node knew when it began.
+ * Tracks the rings that nodes may have used since a given time, and how many members the nodes knew of.
+ * Several rings can be in use at once, because nodes learn of a new ring at different times, and a request
+ * keeps the ring that its node knew when it began.
  */
 class RingsInForce {
   readonly #cluster: SimulatedCluster;
@@ -67,7 +71,8 @@ function membersOf({ members }: ClusterState): number {
 }
 
 /**
- * I52, I54: a write is acknowledged only when w distinct members have stored it. No error and no repeated reply counts.
+ * Checks that a write is acknowledged only when w distinct members have stored it. Error replies and
+ * duplicate replies must not count towards w.
  */
 export const acknowledgedByW: CheckerSpec = {
   id: 'I52',
@@ -78,8 +83,8 @@ export const acknowledgedByW: CheckerSpec = {
     /** Deletes that may still take effect, by coordinator and key. */
     const deletes = new Map<string, Set<Operation>>();
     /**
-     * Deletes that overlap another with the same key and coordinator, so their tombstones cannot be told
-     * apart.
+     * Deletes that overlap in time with another delete of the same key at the same coordinator. They are not
+     * checked, because their tombstones cannot be told apart.
      */
     const ambiguous = new WeakSet<Operation>();
     const likeIt = ({ node, key }: Operation) => {
@@ -106,8 +111,8 @@ export const acknowledgedByW: CheckerSpec = {
           (highest) => highest !== undefined && highest >= (version ?? ''),
         );
         const inForce = rings.since(operation.calledAt);
-        // A node requires no more members than it knows of. Also, where the ring wraps around, a key's
-        // primaries may span fewer members than in another ring.
+        // The quorum can be smaller than w. A node never waits for more members than it knows of. Also, at
+        // the wrap-around point of a ring, several primaries of a key may be on the same member.
         const needed = Math.min(
           quorum.w,
           cluster.machines[operation.node]?.node?.ring.members.length ?? 1,
@@ -121,7 +126,7 @@ export const acknowledgedByW: CheckerSpec = {
   },
 };
 
-/** R20: a write gets its version once, however often it is sent or forwarded. */
+/** Checks that a write gets only one version, however often it is sent or forwarded. */
 export const coordinatedOnce: CheckerSpec = {
   id: 'R20',
   demand: 'A write is coordinated once: its value has one version everywhere.',
@@ -139,7 +144,7 @@ export const coordinatedOnce: CheckerSpec = {
   }),
 };
 
-/** I36: each request gets exactly one reply within its deadline, or its connection closes. */
+/** Checks that each request gets exactly one reply within its deadline, or that its connection closes. */
 export const oneReply: CheckerSpec = {
   id: 'I36',
   demand: 'Each request has exactly one reply within its deadline.',
@@ -167,7 +172,7 @@ export const oneReply: CheckerSpec = {
   },
 };
 
-/** I38: every queue stays within its limit at all times. */
+/** Checks that the number of waiting requests stays within its limit, and is zero at the end of a round. */
 export const boundedQueues: CheckerSpec = {
   id: 'I38',
   demand: 'Waiting requests stay within the limit, and none is left when clients have all replies.',
@@ -193,20 +198,22 @@ export const boundedQueues: CheckerSpec = {
   },
 };
 
-/** I9: no fallback is used while all members are reachable and responsive. */
+/** Checks that no fallback is used while all members are reachable and responsive. */
 export const noNeedlessFallback: CheckerSpec = {
   id: 'I9',
   demand: 'While no member is down or slow, none stores a record of a partition that it does not own.',
   notPromised: () => undefined,
   create: ({ cluster, disturbances, isSteady, requestTimeoutMs, slackMs, report }) => {
     /**
-     * The last time a member was unreachable or the ring differed. Requests from then may still be in flight.
+     * The last time a member was unreachable or members used different rings. Requests from that time may
+     * still be in flight, so fallbacks are allowed until `calmFromMs`.
      */
     let lastAt = 0;
     let calmFromMs = 0;
     let lastEpoch: number | undefined;
     const look = () => {
-      // A node that hears of a larger cluster makes further copies at once, before it has saved the change.
+      // Treat a new epoch as a disturbance. A node that learns that the cluster has grown creates the
+      // additional replicas immediately, before it has saved the change.
       const { epoch } = cluster.truth.state.decision;
       if (epoch !== lastEpoch) lastAt = still;
       lastEpoch = epoch;
@@ -241,7 +248,10 @@ export const noNeedlessFallback: CheckerSpec = {
   },
 };
 
-/** I58: a version is issued once: all records of a key that carry it are the same write. */
+/**
+ * Checks that no version is issued twice: all records of a key that have the same version must be the same
+ * write.
+ */
 export const uniqueVersions: CheckerSpec = {
   id: 'I58',
   demand: 'No version is issued twice, not even after a loss of data.',

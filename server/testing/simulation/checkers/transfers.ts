@@ -1,4 +1,7 @@
-/** Checkers of transfers between nodes: handoff, hints and tombstones. The numbers are those of INVARIANTS.md. */
+/**
+ * Checkers for transfers between nodes: handoff, hints and tombstones. INVARIANTS.md lists the invariants by
+ * ID.
+ */
 import type { TransferStatus } from '../../../handoff/index.js';
 import { isComplete, type Transition } from '../../../membership/index.js';
 import { KeyPlacement, partitionId, partitionText, positionOf, ringSizeOf } from '../../../ring/index.js';
@@ -10,8 +13,8 @@ import { type CheckerSpec, readableVersion, versionOf } from './checker.js';
 import { OwnDecisions } from './membership.js';
 
 /**
- * I43: a node deletes a handed-off record only when the new owner has taken over and has the record on disk.
- * It may reap tombstones in its own partitions.
+ * Checks that a node deletes a handed-off record only when the new owner has taken over and has the record on
+ * disk. From partitions that it owns, a node may only delete tombstones.
  */
 export const deletedWhenAcknowledged: CheckerSpec = {
   id: 'I43',
@@ -35,8 +38,8 @@ export const deletedWhenAcknowledged: CheckerSpec = {
       },
       removed: ({ node, partition: removed, key, version, isTombstone }) => {
         if (!cluster.truth.counts(node)) return;
-        // Use the node's own ring, which may be stale. A record from before a resize maps to a different
-        // partition.
+        // Use the ring as this node knows it, which may be stale. A record from before a resize maps to a
+        // different partition.
         const { ring } = cluster.node(node);
         const partition = belongsTo(removed, key, ring.ringSize, quorum.n);
         const owner = cluster.names.indexOf(ring.members[ring.owners[positionOf(partition)]!]!);
@@ -58,9 +61,9 @@ export const deletedWhenAcknowledged: CheckerSpec = {
           cluster.survey.copies(key).some((copy) => isHere(copy) && copy.version! >= version)
         )
           return;
-        // The same applies to a record copied for an aborted resize, while its owner has not heard of the
-        // abort or is still writing it to disk. No reply depends on that copy if a quorum of other copies is
-        // durable.
+        // A record that was copied for an aborted resize may also be deleted while its owner has not heard of
+        // the abort or is still writing it to disk. This is safe if the write was never acknowledged, or if a
+        // quorum of other copies is durable.
         const held = cluster.survey
           .copies(key)
           .filter((copy) => ringSizeOf(copy.partition) === ring.ringSize && copy.version! >= version);
@@ -98,8 +101,9 @@ interface Handoff {
 }
 
 /**
- * I42: the new owner of a partition holds everything that the old owner held when the handoff was decided, or
- * newer versions. Later writes are forwarded, and the old owner deletes them only afterwards (I43).
+ * Checks that the new owner of a partition holds everything that the old owner held when the handoff was
+ * decided, or newer versions. Later writes are forwarded to the new owner, and `deletedWhenAcknowledged`
+ * checks that the old owner does not delete them too early.
  */
 export const arrivesWhole: CheckerSpec = {
   id: 'I42',
@@ -150,8 +154,8 @@ export const arrivesWhole: CheckerSpec = {
         const { transitions } = state.decision;
         const names = new Set(transitions.map(nameOf));
         for (const name of handoffs.keys()) if (!names.has(name)) handoffs.delete(name);
-        // Records that arrived before either node lost its data are not sent again. Repair restores them
-        // instead.
+        // Do not start tracking a handoff that is already complete. If either node loses its data, records
+        // that had already arrived are not sent again, and repair restores them instead.
         for (const transition of transitions)
           if (!handoffs.has(nameOf(transition)) && !isComplete(state, transition))
             handoffs.set(nameOf(transition), begin(state.ringSize, transition));
@@ -163,7 +167,7 @@ export const arrivesWhole: CheckerSpec = {
   },
 };
 
-/** I47: after all faults have ended, no node keeps a record of a partition that it does not own. */
+/** Checks that after all faults have ended, no node keeps a record of a partition that it does not own. */
 export const fallbacksDrained: CheckerSpec = {
   id: 'I47',
   demand: 'Fallbacks hand over all that they hold, once their primaries are back.',
@@ -181,7 +185,10 @@ export const fallbacksDrained: CheckerSpec = {
   }),
 };
 
-/** I44, I48: no node sends or receives more partitions at once than its limits, and none sends one to itself. */
+/**
+ * Checks that no node sends or receives more partitions at once than its limits allow, and that no node sends
+ * a partition to itself.
+ */
 export const transferLimits: CheckerSpec = {
   id: 'I44',
   demand: 'No node sends, or receives, more transfers at once than its limits say.',
@@ -208,8 +215,8 @@ export const transferLimits: CheckerSpec = {
 };
 
 /**
- * I59: a primary removes a tombstone only when no node holds an older record of the key, in memory or on disk, running
- * or not. After all faults have ended, no tombstone stays.
+ * Checks that a primary removes a tombstone only when no node holds an older record of the key. This includes
+ * records in memory, on disk, and on stopped nodes. After all faults have ended, no tombstone may remain.
  */
 export const tombstonesReapedInTime: CheckerSpec = {
   id: 'I59',
@@ -217,7 +224,8 @@ export const tombstonesReapedInTime: CheckerSpec = {
   notPromised: () => undefined,
   create: ({ cluster, report }) => ({
     removed: ({ node, partition, key, version, isTombstone }) => {
-      // A fallback removes a tombstone after handing it off, which is not reaping.
+      // A fallback removes a tombstone after handing it off. That is not garbage collection, so it is not
+      // checked here.
       if (!isTombstone || version === undefined || cluster.survey.owner(partition) !== node) return;
       const older = cluster.survey
         .held(key)

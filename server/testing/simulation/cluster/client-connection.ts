@@ -70,7 +70,8 @@ export class ClientConnection {
     machine.later(this.#sendMs - scheduler.nowMs, eventTag.client, () => {
       if (!this.#isClosed && machine.incarnation === this.#incarnation)
         machine.node?.clientBytes(this.#session, bytes, 0, bytes.length);
-      // As on links, the buffer is valid only during the call. Overwrite it to expose code that retains it.
+      // As on connections between nodes, the buffer is valid only during the call. Overwrite it to expose
+      // code that retains it.
       bytes.fill(0xdb);
     });
   }
@@ -106,7 +107,7 @@ export class ClientConnection {
   }
 
   #closedByNode(): void {
-    // Data already in flight is delivered first.
+    // Delay the close, so that data already in flight is delivered first.
     this.#cluster.scheduler.after(5, eventTag.session + this.node, () => {
       if (this.#isClosed) return;
       this.#isClosed = true;
@@ -137,7 +138,7 @@ interface OperatorReply {
   readonly data: Readonly<Record<string, unknown>>;
 }
 
-/** An admin command, sent to a node over its own connection, and its reply. */
+/** An admin command and its reply. Each command uses a new connection to the node. */
 export class OperatorRequest {
   readonly node: number;
   /** The command name in lower case, without the `RKV.` prefix. */

@@ -1,11 +1,11 @@
 /**
- * Tracks when each condition that suspends a guarantee last held. Checkers excuse operations that began
- * before that time and check those that began afterwards. Times are Observation.tick values, and 0 means
- * never.
+ * Tracks disturbances: conditions that suspend a guarantee, such as an unreachable member. For each one, it
+ * records the last time at which the condition was true. Checkers do not apply the guarantee to operations
+ * that began before that time. Times are `Observation.tick` values, and 0 means never.
  */
 import type { SimulatedCluster } from './simulated-cluster.js';
 
-/** Marks a condition that still holds. */
+/** The time value of a condition that is still true. */
 export const still = Number.POSITIVE_INFINITY;
 
 export interface LastDisturbed {
@@ -48,15 +48,16 @@ export class Disturbances implements LastDisturbed {
   }
 
   /**
-   * Records that a member is reachable again. It gets requests before it has received the writes that it
-   * missed.
+   * Records that a member is reachable again. This is also a disturbance, because the member serves requests
+   * before it has received the writes that it missed.
    */
   returned(): void {
     this.lastAbsence = this.#tick();
   }
 
   /**
-   * Updates the times. Call this after anything that may start a condition, and often enough to see it end.
+   * Updates the recorded times. Call this after any event that may start a disturbance, and also
+   * periodically, to notice when one ends.
    */
   look(cluster: SimulatedCluster): void {
     const { owners } = cluster.truth.state.decision;

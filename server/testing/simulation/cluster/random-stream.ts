@@ -1,7 +1,7 @@
 /**
- * Independent random streams derived from one seed (sfc32 by Chris Doty-Humphrey, as in PractRand). Each use
- * has its own named stream, so removing a fault or a client does not change the numbers in other streams.
- * Logarithms and powers are avoided because their results differ between V8 versions.
+ * Independent random streams derived from one seed (sfc32 by Chris Doty-Humphrey, as in PractRand). Each
+ * consumer has a separate named stream, so removing a fault or a client does not change the numbers in other
+ * streams. Logarithms and powers are avoided because their results differ between V8 versions.
  */
 
 export class RandomStream {
@@ -21,7 +21,10 @@ export class RandomStream {
     for (let i = 0; i < 15; i++) this.word();
   }
 
-  /** Returns a stream with the same seed that is independent of how much this one has been used. */
+  /**
+   * Returns a new stream derived from the same seed. Its numbers do not depend on how many were drawn from
+   * this stream.
+   */
   fork(name: string): RandomStream {
     return new RandomStream(this.#seed, `${this.#name}/${name}`);
   }

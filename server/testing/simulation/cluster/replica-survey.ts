@@ -1,5 +1,6 @@
 /**
- * Reads the storages of all nodes at once, to find all copies of a key, for checkers and for the output of scenarios.
+ * Finds all copies of a key by reading the storages of all nodes directly. Checkers and the output of
+ * scenarios use it.
  */
 import { KeyPlacement, partitionId, positionOf, type Ring, ringSizeOf } from '../../../ring/index.js';
 import { emptyRecordView, type RecordView, type Storage } from '../../../storage/index.js';
@@ -30,7 +31,7 @@ export class ReplicaSurvey {
   readonly #options: ReplicaSurveyOptions;
   /** The live storages of each node, keyed by partition. */
   readonly #storages: Map<number, Storage>[];
-  /** Caches each key's home position for the current ring size. */
+  /** Caches the position that each key hashes to in the current ring size. */
   #homes = new Map<string, number>();
   #placement: KeyPlacement | undefined;
 
@@ -154,7 +155,7 @@ export class ReplicaSurvey {
     return home;
   }
 
-  /** Returns -1 if the partition belongs to a ring of another size. */
+  /** Returns the node that owns a partition, or -1 if the partition belongs to a ring of another size. */
   #ownerOf(ring: Ring, partition: number): number {
     if (ringSizeOf(partition) !== ring.ringSize) return -1;
     return this.#options.nodeOf(ring, ring.owners[positionOf(partition)]!);

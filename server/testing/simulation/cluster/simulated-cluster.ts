@@ -37,7 +37,7 @@ export interface SimulatedClusterOptions {
   readonly handoffLimits?: Partial<HandoffLimits>;
   readonly network?: Partial<NetworkTimes>;
   readonly membershipTimes?: Partial<MembershipTimes>;
-  /** Starts each node as its own cluster. By default all nodes form one cluster. */
+  /** Starts each node as a separate single-node cluster. By default all nodes form one cluster. */
   readonly areAlone?: boolean;
   /** The number of nodes in the initial cluster; the rest start alone. Defaults to all. */
   readonly members?: number;
@@ -55,7 +55,7 @@ export interface SimulatedClusterOptions {
   readonly wrapStorage?: (storage: Storage, node: number, partition: number) => Storage;
   /** Called when a node loses data. */
   readonly onDataLost?: (node: number) => void;
-  /** Called when a node has saved its cluster state and may send it to others. Requires disks. */
+  /** Called when a node has saved its cluster state and may send it to other nodes. Requires disks. */
   readonly onClusterSaved?: (node: number) => void;
   /** Receives log events. By default they are collected in `logs`. */
   readonly onLog?: (node: number, event: LogEvent) => void;
@@ -76,7 +76,7 @@ export class SimulatedCluster {
   /** One disk per node. Empty without `syncMs`. */
   readonly disks: readonly SimulatedDisk[];
   readonly survey: ReplicaSurvey;
-  /** The actual membership and the latest decision. */
+  /** The actual membership and the newest ring, regardless of what individual nodes know. */
   readonly truth: TrueCluster;
   readonly #options: SimulatedClusterOptions;
   readonly #nodeRandom: RandomStream;
@@ -127,7 +127,7 @@ export class SimulatedCluster {
     return this.scheduler.nowMs;
   }
 
-  /** The ring of the latest decision. */
+  /** The newest ring that any member knows. */
   get ring(): Ring {
     return this.truth.ring;
   }
@@ -325,7 +325,7 @@ export class SimulatedCluster {
     this.network.heal();
   }
 
-  /** Returns a node's initial state: the shared cluster, or a cluster of its own. */
+  /** Returns a node's initial state: either the shared cluster or a single-node cluster. */
   #firstState(number: number): ClusterState {
     const { areAlone, clusterIds, members = this.names.length } = this.#options;
     const name = this.names[number]!;
@@ -337,7 +337,9 @@ export class SimulatedCluster {
     return this.#formedState(clusterIds?.[number] ?? 'sim', this.names.slice(0, members));
   }
 
-  /** Ring files are written atomically. */
+  /**
+   * Returns the function that saves a node's ring file. A save either succeeds completely or changes nothing.
+   */
   #saver(number: number, disk: SimulatedDisk): (cluster: SavedCluster) => void {
     return (cluster) => {
       if (disk.isFull || disk.hasFailed) {

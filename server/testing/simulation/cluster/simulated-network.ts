@@ -1,7 +1,7 @@
 /**
  * The simulated network. Connections deliver bytes in order, but may delay, split or drop them. As with TCP,
  * loss eventually closes the connection, and a connection does not reorder or duplicate data. There is no
- * ordering between connections. Cuts are directional.
+ * ordering between connections. A link can be cut in just one direction.
  */
 
 import { crc32 } from 'node:zlib';
@@ -142,8 +142,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * Opens a connection, then calls `linkOpened` or `linkClosed` on the source node with `member`, its index
-   * for the target.
+   * Opens a connection, then calls `linkOpened` or `linkClosed` on the source node. `member` is the number by
+   * which the source node knows the target.
    */
   connect(from: number, to: number, member: number): void {
     const source = this.#machines[from]!;
@@ -236,8 +236,9 @@ export class SimulatedNetwork {
   }
 
   /**
-   * Hellos are never duplicated, because only one is sent per connection. Neither are admin requests between
-   * members: a duplicated plan request would produce a different plan from the one that the operator saw.
+   * Decides whether to deliver a chunk twice. Hello messages are never duplicated, because only one is sent
+   * per connection. Admin requests between members are not duplicated either, because a second plan request
+   * would produce a different plan from the one that the operator saw.
    */
   #isDuplicated(bytes: Buffer): boolean {
     const { duplicateShare } = this.#times;

@@ -1,7 +1,7 @@
 /**
- * The actual membership of a cluster, which no single node may know: the newest decision that any member has,
- * the members, and each node's saved state. Nodes that have not joined or were removed have other cluster ids
- * and are ignored.
+ * The actual membership of a cluster, which no single node may know. It consists of the newest decision
+ * (version of the ring) that any member has, the members, and each node's saved state. Nodes that have not
+ * joined or were removed have other cluster IDs and are ignored.
  */
 
 import type { SavedCluster } from '../../../environment.js';
@@ -62,7 +62,7 @@ export class TrueCluster {
     this.#isRefused[number] = true;
   }
 
-  /** Whether the node has a newer state than it could save, and so does not send it to others. */
+  /** Whether the node failed to save its newest state. It does not send an unsaved state to other nodes. */
   isBehind(number: number): boolean {
     return this.#isRefused[number] === true && this.#options.machines[number]!.node !== undefined;
   }
@@ -77,13 +77,16 @@ export class TrueCluster {
     return saved && { ...saved, state: decodeState(encodeState(saved.state)) };
   }
 
-  /** Returns a node's view of the cluster, or the view that it will have when it starts. */
+  /**
+   * Returns a node's view of the cluster. For a stopped node, this is the view that it will have when it
+   * starts.
+   */
   stateOf(number: number): ClusterState {
     const { machines, firstState } = this.#options;
     return machines[number]!.node?.clusterState ?? this.#saved[number]?.state ?? firstState(number);
   }
 
-  /** Returns a node's status in its own view, or undefined if it is in another cluster. */
+  /** Returns the status that a node believes it has, or undefined if it is in another cluster. */
   statusOf(number: number): MemberStatus | undefined {
     const { clusterId, members } = this.stateOf(number);
     if (clusterId !== this.#options.formed.clusterId) return undefined;
@@ -104,20 +107,22 @@ export class TrueCluster {
   }
 
   /**
-   * Whether clients may use the node: the newest decision makes it a member, even if it does not know yet.
+   * Whether clients may use the node. They may once the newest decision makes it a member, even if the node
+   * does not know that yet.
    */
   isOffered(number: number): boolean {
     const status = this.#state.members.get(this.#options.names[number]!)?.status;
     return status !== undefined && status !== 'joining' && status !== 'invalid' && !this.servesAlone(number);
   }
 
-  /** Whether the node serves clients as a cluster of its own. */
+  /** Whether the node serves clients as a separate single-node cluster. */
   servesAlone(number: number): boolean {
     return !this.isIn(number) && mayServe(this.stateOf(number), this.#options.names[number]!);
   }
 
   /**
-   * Whether the node is a member both in its own view and in the newest decision, so that its data counts.
+   * Whether the node's data counts as part of the cluster. The node must be a member both in its own view and
+   * in the newest decision.
    */
   counts(number: number): boolean {
     const status = this.#state.members.get(this.#options.names[number]!)?.status;
@@ -139,8 +144,8 @@ export class TrueCluster {
   }
 
   /**
-   * Call this when a node's membership state changes, or when a node starts or exits, since what only it knew
-   * may be lost.
+   * Recomputes the newest decision. Call this when a node's membership state changes, and when a node starts
+   * or exits, because a decision that only this node knew may be lost.
    */
   update(): void {
     let newest: ClusterState | undefined;
