@@ -19,9 +19,12 @@ export interface RegisterRunOptions {
   readonly keys?: number;
   readonly sessions?: number;
   readonly durationMs?: number;
-  /** With deletes, the check is a bounded search, so keep such runs short. */
+  /**
+   * The fraction of operations that are deletes. With deletes, the linearizability check has to search for an
+   * order and may hit its search limit, so keep these runs short.
+   */
   readonly deleteShare?: number;
-  /** Uses six nodes, three of which are initial members. During the load, others join and one leaves. */
+  /** Uses six nodes, three of which are initial members. During the load, members join and leave. */
   readonly changesMembers?: boolean;
   /** The kinds of faults to inject. Defaults to all that preserve disks. */
   readonly kinds?: ReadonlySet<string>;
@@ -34,13 +37,22 @@ interface RegisterRunResult {
   readonly cluster: SimulatedCluster;
 }
 
-/** A wiped disk loses acknowledged writes, which majority quorums cannot protect against. */
+/**
+ * All faults except `wipe`. A wiped disk loses acknowledged writes, which majority quorums cannot protect
+ * against.
+ */
 const kindsDefault = new Set(faultKinds.map(({ name }) => name).filter((name) => name !== 'wipe'));
-/** These nodes do not persist their cluster state, so they must not be restarted. */
+/**
+ * The faults for runs with membership changes. The nodes in these runs do not persist their cluster state, so
+ * they must not be restarted.
+ */
 const kindsOfChange = new Set(
   [...kindsDefault].filter((name) => !/^(crash|kill|sync-error|bit-rot)/.test(name)),
 );
-/** Clients use only the permanent members, because a node outside the cluster is a cluster of its own. */
+/**
+ * The nodes that never leave. Clients use only these, because a node outside the cluster would serve them as
+ * a separate single-node cluster.
+ */
 const stayingNodes = [0, 1];
 
 export function runRegisters(options: RegisterRunOptions): RegisterRunResult {

@@ -1,7 +1,7 @@
 /**
- * A scenario is a script for a simulated cluster: its settings, then actions and requests with their times. Each line is
- * followed by its indented output. A test compares the output, and UPDATE=1 records it again. Text after an arrow must be in
- * the output of its line; an update does not change it.
+ * A scenario is a script for a simulated cluster: the settings, then timed actions and requests. Each line is
+ * followed by its recorded output, indented. A test compares the actual output with the recorded one, and
+ * UPDATE=1 records it again. Text after `=>` must appear in the line's output, and UPDATE=1 never changes it.
  *
  *   cluster nodes=3 more=1 ring=16 n=3 r=2 w=2 storage=memory consistency=sloppy seed=1
  *                                      (also chunk=100: bytes per transfer chunk, to slow transfers down)
@@ -13,12 +13,12 @@
  *   at 3s heal                         ends all faults and starts all nodes
  *   at 3s copies k                     all copies of a key at running nodes
  *   at 3s members                      members, and how many partitions each owns
- *   at 3s stores => 0                  how many records were stored since the last such line
+ *   at 3s stores => 0                  how many records were stored since the previous `stores` step
  *   at 9s end => every invariant holds
  *
- * `end` lets the cluster settle, reads every key again, and runs the final checks. `more` nodes
- * start outside the cluster. A scenario may also begin with a line `run {...}`: it then replays the load of
- * a seed, as in a shrunk run (see runs/replay.ts), and only actions follow.
+ * `end` lets the cluster settle, reads every key again, and runs the final checks. `more` is the number of
+ * extra nodes that start outside the cluster. A scenario may also begin with a `run {...}` line, as a
+ * minimized failing run does (see runs/replay.ts). It then replays a seed's load and may only list actions.
  */
 import { adminVerbs } from '../../admin/admin-verbs.js';
 import { positionOf } from '../../ring/index.js';
@@ -69,7 +69,10 @@ export function runScenario(text: string): ScenarioResult {
   return lines.some((line) => line.startsWith('run ')) ? runShrunk(lines) : new ScenarioRun(lines).run();
 }
 
-/** Runs the scenario of a shrunk run, and appends the result after its last line. */
+/**
+ * Runs a scenario that starts with a `run` line (a minimized failing run), and appends the result after its
+ * last line.
+ */
 function runShrunk(lines: readonly string[]): ScenarioResult {
   const candidate = parseReplay(lines.join('\n'));
   if (typeof candidate === 'string') throw new Error(candidate);

@@ -1,7 +1,7 @@
 /**
  * The checker interface. A checker receives the events of a run and reports invariant violations. Each
- * invariant has an ID, such as `I36`, under which ../INVARIANTS.md lists it. The invariants come from
- * riak_core and from the standard consistency properties of histories.
+ * invariant has an ID that appears in failure messages. IDs such as `I36` are riak_core's invariants, which
+ * ../INVARIANTS.md lists. The checkers also cover the standard consistency properties of histories.
  */
 import type { Consistency, Quorum } from '../../../coordinator/index.js';
 import type { LastDisturbed } from '../cluster/disturbances.js';
@@ -88,7 +88,7 @@ export interface Checker {
 }
 
 export interface CheckerSpec {
-  /** The invariant's ID in INVARIANTS.md, such as `I36`. */
+  /** The invariant's ID, such as `I36` (see INVARIANTS.md). */
   readonly id: string;
   /** What must hold, as a sentence. */
   readonly demand: string;

@@ -321,7 +321,10 @@ export class OwnDecisions {
 /** Allows for the longest round trip, timer ticks, and the time that a paused node needs to catch up. */
 const slackMs = 3000;
 
-/** Checks that each admin command gets exactly one reply in time, or that its connection closes. */
+/**
+ * Checks that each admin command gets exactly one reply in time, or that its connection closes. This applies
+ * invariant I36 in INVARIANTS.md to admin commands.
+ */
 export const operatorsGetOneReply: CheckerSpec = {
   id: 'R24',
   demand: 'Each command of an operator has exactly one reply in time, whichever nodes are down.',

@@ -36,7 +36,8 @@ interface Bound extends Known {
 
 /**
  * Checks that with r + w > n, a get returns the last write acknowledged before it began, or a higher version.
- * This also ensures that no member reports a key as missing while its partition moves.
+ * This also ensures that no member reports a key as missing while its partition moves (invariant I30 in
+ * INVARIANTS.md).
  *
  * With atomic requests, a get must also be at least as new as any earlier get. At other consistency levels,
  * one get may return an in-flight write that the next get misses. While members are unreachable, a sloppy get

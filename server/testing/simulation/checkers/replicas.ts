@@ -215,7 +215,10 @@ export const noForeignKey: CheckerSpec = {
   },
 };
 
-/** Checks that no code path replaces a stored record with an older version. */
+/**
+ * Checks that no code path replaces a stored record with an older version. This covers invariants I49 and I60
+ * in INVARIANTS.md.
+ */
 export const noStaleOverwrite: CheckerSpec = {
   id: 'I49',
   demand: 'No older version replaces a newer one; a deleted key stays deleted.',

@@ -72,7 +72,7 @@ function membersOf({ members }: ClusterState): number {
 
 /**
  * Checks that a write is acknowledged only when w distinct members have stored it. Error replies and
- * duplicate replies must not count towards w.
+ * duplicate replies must not count towards w. This covers invariants I52 and I54 in INVARIANTS.md.
  */
 export const acknowledgedByW: CheckerSpec = {
   id: 'I52',

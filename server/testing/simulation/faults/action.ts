@@ -1,14 +1,14 @@
 /**
- * Actions on a cluster, written as lines in a scenario or a shrunk run: a verb, its nodes and an optional
- * amount. An action that does not apply, such as starting a running node, does nothing. Any subset of a list
- * of actions is therefore valid.
+ * Actions on a cluster. In a scenario or a minimized failing run, each action is one line: a verb, its nodes
+ * and an optional amount. An action that does not apply, such as starting a running node, does nothing. Any
+ * subset of a list of actions is therefore valid.
  */
 import type { SimulatedCluster } from '../cluster/simulated-cluster.js';
 
 /**
- * Admin commands as actions. The first node receives the command; for a join, it is the joining node. Invalid
- * commands are sent too, and the server refuses them. Nodes outside the cluster get no commands, because they
- * would reply for their own cluster.
+ * Admin commands as actions. The action's first node receives the command; for a join, that is the joining
+ * node. Invalid commands are sent too, and the server refuses them. Except for joins, nodes outside the
+ * cluster get no commands, because they would apply them to their separate single-node cluster.
  */
 export const operatorVerbs: Readonly<Record<string, VerbSpec>> = {
   join: {

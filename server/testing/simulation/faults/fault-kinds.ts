@@ -77,7 +77,8 @@ const operatorKinds: readonly SimulatedFaultKind[] = [
       nodes: [random.below(nodes)],
       amount: random.pick([8, 16, 32, 64]),
     }),
-    // By then, most resizes have finished or were never committed.
+    // Try to abort the resize. This often has no effect, because most resizes have finished by then or were
+    // never committed.
     end: ({ nodes }) => action('abort-resize', nodes),
   },
   {
@@ -283,7 +284,8 @@ export function drawKinds(random: RandomStream): ReadonlySet<string> {
   const hasOperators = random.fork('operators').chance(0.5);
   const operatorNames = faultKinds.filter(({ isOperator }) => isOperator === true).map(({ name }) => name);
   const names = [...faultKinds.map(({ name }) => name), ...ambientKinds];
-  // Each name has its own random stream, so adding a kind does not affect the others.
+  // Each kind has a separate random stream, so adding a kind does not change which other kinds a seed
+  // enables.
   return new Set(
     names.filter((name) => {
       const isOn = random.fork(name).chance(0.5);
@@ -306,7 +308,7 @@ interface NemesisOptions {
 
 /**
  * Generates the faults of a run in time order. The list is fixed before the run starts, so a failing run can
- * be shrunk by replaying a subset. Every fault has an end, which may fall after the round.
+ * be minimized by replaying a subset. If a fault would end after `endMs`, the action that ends it is omitted.
  */
 export function drawActions(options: NemesisOptions): (TimedAction & { fault: string })[] {
   const { random, nodes, kinds, startMs, endMs, paceMs } = options;

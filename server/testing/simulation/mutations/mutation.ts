@@ -1,7 +1,7 @@
 /**
  * A mutation is a deliberate bug that a test injects to prove that the checkers find it. It replaces a method
- * or an exported function for one run, so the product needs no switch for it. This file also holds the bugs
- * that both seeds and scenarios use.
+ * or an exported function for one run, so the server code needs no switch for it. This file also holds the
+ * mutations that are used by both randomized runs and scripted scenarios.
  */
 import { PendingRequests } from '../../../coordinator/pending-requests.js';
 import { replicasMax } from '../../../coordinator/quorum.js';
@@ -15,7 +15,10 @@ interface Mutation {
   readonly name: string;
   /** A sentence that describes the injected bug. */
   readonly bug: string;
-  /** The first violated invariant must be one of these, and is usually the first in the list. */
+  /**
+   * Invariant IDs. The first invariant that the run violates must be one of these, and is usually the first
+   * in the list.
+   */
   readonly breaks: readonly string[];
   /** Injects the bug and returns a function that removes it. */
   apply(): () => void;
@@ -25,7 +28,9 @@ interface Mutation {
 export interface SeedMutation extends Mutation {
   /** The bug must be detected with a seed from 1 to this number. */
   readonly seeds: number;
-  /** Overrides the settings that the bug needs, and keeps the other generated ones. */
+  /**
+   * Overrides the settings that are needed to trigger the bug, and keeps the rest of the generated settings.
+   */
   readonly settings: (drawn: RunSettings) => RunSettings;
 }
 
@@ -38,7 +43,9 @@ export interface ScenarioMutation extends Mutation {
   readonly scenario: string;
 }
 
-/** Replaces a class method with a wrapper around the original. Returns a function that restores it. */
+/**
+ * Replaces a class method with a wrapper around the original. Returns a function that restores the original.
+ */
 export function replaceMethod<T, K extends keyof T>(
   prototype: T,
   name: K,
@@ -89,7 +96,7 @@ export function restoreAll(...restores: readonly (() => void)[]): () => void {
   };
 }
 
-/** Requests go to a fallback even though the primary is up. */
+/** Injects a bug: requests go to a fallback even though the primary is up. */
 export const skipAvailablePrimary = () =>
   replaceMethod(
     PreferenceLists.prototype,
@@ -108,7 +115,7 @@ export const skipAvailablePrimary = () =>
       },
   );
 
-/** A replica that refused a write counts towards w. */
+/** Injects a bug: a replica that refused a write counts towards w. */
 export const countRefusals = () =>
   replaceMethod(
     PendingRequests.prototype,
@@ -119,7 +126,7 @@ export const countRefusals = () =>
       },
   );
 
-/** A disk acknowledges a sync before it has completed. */
+/** Injects a bug: a disk acknowledges a sync before it has completed. */
 export const acknowledgeBeforeSync = () =>
   replaceMethod(
     SimulatedDisk.prototype,
@@ -131,7 +138,7 @@ export const acknowledgeBeforeSync = () =>
       },
   );
 
-/** A get returns the first record that arrives, even if a later reply has a newer one. */
+/** Injects a bug: a get returns the first record that arrives, even if a later reply has a newer one. */
 export const returnFirstReply = () =>
   replaceMethod(
     RequestTable.prototype,

@@ -1,4 +1,7 @@
-/** Mutations of the claimant, membership and operators' commands that scenarios find. */
+/**
+ * Deliberate bugs in cluster membership and admin commands, each with a scripted scenario that must detect
+ * it.
+ */
 import { PeerRequests } from '../../../admin/peer-requests.js';
 import { Handoff } from '../../../handoff/index.js';
 import * as claimant from '../../../membership/claimant.js';
@@ -16,7 +19,7 @@ import {
   type ScenarioMutation,
 } from './mutation.js';
 
-/** A fourth node joins. */
+/** A scenario in which a fourth node joins. */
 const joining = `
       cluster nodes=3 more=1 storage=disk
       at 0s put 50 via node1 => 50 of 50

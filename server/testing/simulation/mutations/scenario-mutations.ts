@@ -1,6 +1,6 @@
 /**
- * Mutations that scenarios find. Each needs a sequence of events that is rare in random runs. Membership
- * mutations are in a separate file.
+ * Deliberate bugs, each with a scripted scenario that must detect it. Each bug needs a sequence of events
+ * that is rare in random runs. Membership bugs are in a separate file.
  */
 import { ReplicaSync } from '../../../anti-entropy/replica-sync.js';
 import * as atomicRequests from '../../../coordinator/atomic-requests.js';
@@ -30,8 +30,8 @@ import {
 import { scenarioMembershipMutations } from './scenario-membership-mutations.js';
 
 /**
- * A member misses writes. Only anti-entropy can detect this, because strict requests leave no hints on
- * fallbacks.
+ * A scenario in which a member misses writes. Only anti-entropy can detect this, because strict requests
+ * leave no hints on fallbacks.
  */
 const missed = `
       cluster nodes=3 ring=8 storage=disk consistency=strict
@@ -127,8 +127,8 @@ const joined = (members: number, settings: string) => `
       at 1.5s node1: RKV.COMMIT => committed`;
 
 /**
- * Bugs that seeds also find, injected after a join. Guarantees that are suspended during a membership change
- * must apply again as soon as it completes.
+ * Bugs that randomized runs also find, here triggered after a join. They verify that guarantees that are
+ * suspended during a membership change are checked again as soon as the change completes.
  */
 const scenarioAfterJoinMutations: readonly ScenarioMutation[] = [
   {
@@ -160,7 +160,8 @@ const scenarioAfterJoinMutations: readonly ScenarioMutation[] = [
       at 16s end => every invariant holds`,
     apply: () => replaceGetter(RangeRead.prototype, 'failure', undefined),
   },
-  // Node 3 receives the writes so late that its own reply, which arrives first, has the old value.
+  // Node 3 receives the writes late, so its local replica still has the old value when it serves the gets.
+  // The local replica is the first to reply.
   {
     name: 'first-reply-wins-after-a-join',
     bug: 'A get returns the first record that arrives, not the newest.',

@@ -1,6 +1,6 @@
 /**
- * Mutations of atomic requests that randomized runs detect. A request's state is private, so they alter the
- * messages that it sends and receives.
+ * Deliberate bugs in atomic requests that randomized runs must detect. A request's state is private, so the
+ * bugs are injected by altering the messages that the request sends and receives.
  */
 import * as atomicRead from '../../../coordinator/atomic-read.js';
 import type { AtomicParts, AtomicStart } from '../../../coordinator/atomic-request.js';
@@ -25,7 +25,9 @@ const contended = (drawn: RunSettings): RunSettings => ({
   kinds: new Set(['isolate', 'one-way', 'halves', 'break', 'pause', 'clock-jump', 'drift']),
 });
 
-/** Returns a request's parts with some of its messages replaced. */
+/**
+ * Returns a request's dependencies (`AtomicParts`) with some of the functions that send messages replaced.
+ */
 const messagesOf = (parts: AtomicParts, replaced: Partial<ReplicaMessages>): AtomicParts => ({
   ...parts,
   messages: {

@@ -1,4 +1,4 @@
-/** Mutations of preference lists, membership and ownership handoff that randomized runs detect. */
+/** Deliberate bugs in preference lists, membership and ownership handoff that randomized runs must detect. */
 import { OwnershipSource } from '../../../handoff/ownership-handoff.js';
 import { TransferManager } from '../../../transfer/transfer-manager.js';
 import { TrueCluster } from '../cluster/true-cluster.js';
@@ -56,7 +56,7 @@ export const seedMembershipMutations: readonly SeedMutation[] = [
   },
 ];
 
-/** Members join and leave while many keys are written. */
+/** Returns settings in which members join and leave while many keys are written. */
 function moving(settings: RunSettings): RunSettings {
   return {
     ...settings,

@@ -1,6 +1,6 @@
 /**
- * Mutations of quorums, storage, hinted handoff and hash trees that random runs find. Mutations of atomic
- * requests and membership are in separate files.
+ * Deliberate bugs in quorums, storage, hinted handoff and hash trees that randomized runs must detect. Bugs
+ * in atomic requests and membership are in separate files.
  */
 import { PendingRequests } from '../../../coordinator/pending-requests.js';
 import { entryOk, RequestTable } from '../../../coordinator/request-table.js';
@@ -26,7 +26,7 @@ import { seedMembershipMutations } from './seed-membership-mutations.js';
 
 const ofNodes = (nodes: number) => ({ nodes, members: nodes });
 const kinds = (...names: string[]) => new Set(names);
-/** Five clients write to the given number of keys, with steady delays. */
+/** Returns settings in which five clients write to the given number of keys, with no tail latency. */
 const load = (settings: RunSettings, keys: number): RunSettings => ({
   ...settings,
   nodes: settings.members,

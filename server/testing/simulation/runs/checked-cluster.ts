@@ -27,9 +27,9 @@ import type { ClusterSettings } from './settings.js';
 /** The interval at which checkers sample the cluster state. */
 const sampleMs = 100;
 const violationsMax = 200;
-/** Keeps the same ratio between the late and suspect timeouts as the production defaults. */
+/** The ratio of `lateMs` to `suspectMs` in the production defaults. The simulation keeps this ratio. */
 const lateSuspicions = linkTimesDefault.lateMs / linkTimesDefault.suspectMs;
-/** This is short enough that tombstones are reaped during a run. */
+/** The grace period is short enough that tombstones are garbage collected during a run. */
 const tombstoneGraceMs = 1000;
 
 interface CheckedClusterOptions {
@@ -86,7 +86,7 @@ export class CheckedCluster {
   constructor(options: CheckedClusterOptions) {
     this.#options = options;
     const { settings } = options;
-    // Fallbacks also replace slow members.
+    // Tail latency counts as an absence, because fallbacks also stand in for slow members.
     this.circumstances.hadAbsence = settings.network.tailShare > 0 || settings.syncTailShare > 0;
     this.#diskRandom = new RandomStream(settings.seed, 'disk');
     this.observation = new Observation({
@@ -254,7 +254,8 @@ export class CheckedCluster {
         return !this.isBroken;
       },
     });
-    // After responding, a get keeps waiting for late replies to detect divergent replicas.
+    // After responding, a get keeps waiting for late replies to detect divergent replicas. Let those gets
+    // finish.
     const restMs = cluster.nowMs + this.#options.settings.requestTimeoutMs + sampleMs;
     while (this.#isAnyoneWaiting() && cluster.nowMs < restMs && !this.isBroken) this.#run(10);
     if (finalReads.size < keys.length)
@@ -264,8 +265,8 @@ export class CheckedCluster {
   }
 
   /**
-   * Reports a violation. `excuse` explains why the invariant is not guaranteed here, if no checker knows
-   * that.
+   * Reports a violation. `excuse` explains why the invariant is not guaranteed here. Without it, the
+   * checker's `notPromised` decides.
    */
   report(id: string, message: string, excuse?: string): void {
     const spec = checkerSpecs.find((checker) => checker.id === id);
@@ -277,14 +278,17 @@ export class CheckedCluster {
     const isFirst = notPromised === undefined && !this.isBroken;
     if (isFirst) {
       this.isBroken = true;
-      // A broken cluster might generate events forever.
+      // Stop the scheduler, because a broken cluster might generate events forever.
       this.cluster.scheduler.stop();
     }
     if (isFirst || this.violations.length < violationsMax)
       this.violations.push({ id, message, atMs, notPromised });
   }
 
-  /** An uncaught exception in a node is a violation, because it would crash a real process. */
+  /**
+   * Advances simulated time. An uncaught exception in a node is a violation, because it would crash a real
+   * process.
+   */
   #run(ms: number): void {
     try {
       this.cluster.run(ms);
@@ -311,7 +315,8 @@ export class CheckedCluster {
         this.#givenUp.set(name, new Set(cluster.names.keys()));
       }
     }
-    // A member that has not heard of the removal keeps handing off its hints to the removed node.
+    // A member that has not heard of the removal keeps handing off its hints to the removed node, where they
+    // are lost. So report a data loss again as each member learns of the removal.
     for (const [name, unheard] of this.#givenUp)
       if (cluster.truth.stateOf(node).members.get(name)?.status === 'invalid' && unheard.delete(node))
         this.#dataLost(cluster.names.indexOf(name));
@@ -321,7 +326,10 @@ export class CheckedCluster {
     if (this.#options.settings.storage === 'memory') this.#clusterSaved(node);
   }
 
-  /** Called once a node has saved a change. It sends the change to other nodes only after that. */
+  /**
+   * Called once a node has saved a change to its cluster state. The node sends the change to other nodes only
+   * after saving it.
+   */
   #clusterSaved(node: number): void {
     for (const checker of this.#checkers) checker.clusterChanged?.(node);
   }

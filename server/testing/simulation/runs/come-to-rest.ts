@@ -12,17 +12,17 @@ import type { RunSettings } from './settings.js';
 /** The simulated time limit for fallbacks to hand off their hints. */
 const drainLimitMs = 120_000;
 /**
- * The drain limit grows by this multiple of the fullest fallback's transfer time, since repairs share the
- * rate limit.
+ * Under a rate limit, `drainLimitMs` is extended by this multiple of the transfer time of the fallback with
+ * the most data. The margin is needed because repairs share the rate limit.
  */
 const rateShares = 2;
 /** The simulated time limit for replicas to converge and delete all tombstones. */
 const quietLimitMs = 240_000;
-/** The quiet limit grows by this much per partition, because a node compares one partition every 5 s. */
+/** `quietLimitMs` is extended by this much per partition, because a node compares one partition every 5 s. */
 const healLimitMs = 6000;
 /**
- * How long the load continues. This exceeds how far a restarted node's clock may be ahead, during which other
- * nodes refuse its versions.
+ * How long the load continues after the faults have ended. A restarted node's clock may be ahead, and other
+ * nodes refuse its versions until their clocks catch up. This time is longer than that takes.
  */
 const afterwardsMs = 3000;
 /** The interval between comparisons of all replicas, which are expensive. */
@@ -35,7 +35,8 @@ export function comeToRest(
   sessions: readonly Session[],
 ): boolean {
   const { cluster } = checked;
-  // A transfer that is slower than the incoming writes would never finish.
+  // Under a rate limit, pause the load, because a transfer that is slower than the incoming writes would
+  // never finish.
   if ((handoff.bytesPerSecond ?? 0) > 0) for (const session of sessions) session.stop();
   if (!settleMembership(checked, seed % 2 === 0)) return false;
   for (const session of sessions) session.resume();
@@ -63,7 +64,10 @@ export function comeToRest(
   return !checked.isBroken;
 }
 
-/** Returns how long the fullest fallback needs for its handoff under the rate limit, if there is one. */
+/**
+ * Returns how long the fallback with the most data needs for its handoff under the rate limit, or 0 without a
+ * limit.
+ */
 function handingOverMs({ survey, machines }: SimulatedCluster, bytesPerSecond = 0): number {
   if (bytesPerSecond === 0) return 0;
   const bytes = machines.map(() => 0);
@@ -81,11 +85,11 @@ function refilling({ truth, machines }: SimulatedCluster): number[] {
 }
 
 /**
- * The cluster must settle or make a new decision within this simulated time. Transfers may have a low rate
- * limit.
+ * The cluster must settle or make a new decision within this simulated time. The limit is generous because
+ * transfers may have a low rate limit.
  */
 const settleLimitMs = 120_000;
-/** The overall limit, regardless of new decisions. */
+/** The overall limit for settling, even if the cluster keeps making new decisions. */
 const settleMostMs = 5 * settleLimitMs;
 /** The interval at which the simulated operator checks the cluster. */
 const membershipLookMs = 2000;
@@ -93,7 +97,8 @@ const membershipLookMs = 2000;
 /**
  * Acts as an operator after all faults have ended: rejoins members that have forgotten the cluster, and
  * commits or clears staged changes. The rings must then be equal, with no pending transfer and every member
- * valid (I27, and therefore I45). Returns false if the cluster does not settle, so no further checks apply.
+ * valid. This also shows that failed transfers are retried (invariants I27 and I45 in INVARIANTS.md). Returns
+ * false if the cluster does not settle, in which case no further checks apply.
  */
 export function settleMembership(checked: CheckedCluster, commits: boolean): boolean {
   const { cluster } = checked;
@@ -129,8 +134,8 @@ export function isDissolved(cluster: SimulatedCluster): boolean {
 function excuseOf(cluster: SimulatedCluster): string | undefined {
   const { truth, hasLostRecord } = cluster;
   if (hasLostRecord) return 'a record that no member can read cannot be handed off';
-  // `rkv server --join` adopts the cluster's ring size, but simulated operators send the join to a running
-  // node, which keeps its own.
+  // `rkv server --join` adopts the cluster's ring size. Simulated operators instead send the join to a
+  // running node, which keeps its ring size and so cannot join a resized cluster.
   const isOfAnotherSize = (number: number) =>
     !truth.isIn(number) && truth.stateOf(number).ringSize !== truth.state.ringSize;
   if (truth.members().some(isOfAnotherSize))

@@ -1,4 +1,7 @@
-/** Detects which situations a run has covered, and reads all keys at the end of the run. */
+/**
+ * Probes count the situations of interest that a run has reached, such as a crash during a handoff. This file
+ * also reads all keys at the end of the run.
+ */
 import { type NodeName, partitionName } from '../../../ring/index.js';
 import { ClientConnection } from '../cluster/client-connection.js';
 import type { Observation } from '../cluster/observation.js';
@@ -323,7 +326,8 @@ export function readFinally(options: FinalReadsOptions): FinalReads {
   return result();
 }
 
-// These are functions because the compiler does not see that `run` may change the variable.
+// The checks on `reply` are separate functions to avoid wrong type narrowing: TypeScript does not see that
+// `run` may change `reply`.
 function isAnswer(reply: { text: string | undefined } | undefined): reply is { text: string | undefined } {
   return reply !== undefined;
 }

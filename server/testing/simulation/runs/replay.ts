@@ -1,6 +1,7 @@
 /**
- * Converts runs to and from text: the command that reproduces a run, and the `--replay` file of a shrunk run.
- * The file holds the seed, the settings that differ from the generated ones, and one action per line.
+ * Converts runs to and from text: the command that reproduces a run, and the `--replay` file of a shrunk
+ * (minimized) failing run. The file holds the seed, the settings that differ from the generated ones, and one
+ * action per line.
  */
 import { type Fault, formatAction, parseAction } from '../faults/action.js';
 import { failuresOf, type RunResult } from './run-result.js';
@@ -28,8 +29,8 @@ export function replayText({ settings, actions, violations }: RunResult): string
 }
 
 /**
- * Removes the indentation that a failing run adds when it prints a scenario. Output lines stay indented,
- * because they never start with one of these keywords.
+ * Removes the indentation that a failing run adds when it prints a scenario. Only comments and lines that
+ * start with a scenario keyword are changed, so the output lines of steps stay indented.
  */
 export function withoutMargin(text: string): string {
   return text.replaceAll(/^[ \t]+(?=#|(?:run|cluster|watch|at) )/gm, '');
@@ -93,9 +94,9 @@ interface ShrinkOptions {
 }
 
 /**
- * Returns the smallest run that still violates the same first invariant. It removes fault kinds one by one,
- * then parts of the action list (delta debugging, Zeller 1999), then clients and keys. The list is fixed, so
- * removing an action removes only its own effects.
+ * Returns the smallest run that still violates the invariant that `failed` violated first. It removes fault
+ * kinds one by one, then parts of the action list (delta debugging, Zeller 1999), then clients and keys. The
+ * actions are generated before the run, so removing one does not change the remaining actions.
  */
 export function shrink(failed: RunResult, options: ShrinkOptions): RunResult {
   const id = failuresOf(failed)[0]!.id;
@@ -169,8 +170,8 @@ export interface FailureExplanation {
 }
 
 /**
- * Explains a failed seed: the broken invariants, the command that repeats the run, and the shrunk run as a scenario. With
- * `triesMax` 0 the run is not shrunk.
+ * Explains a failed seed: the violated invariants, the command that repeats the run, and the minimized run as
+ * a scenario. If `triesMax` is 0, the run is not minimized.
  */
 export function explainFailure(result: RunResult, { nodes, ...options }: ExplainOptions): FailureExplanation {
   const { settings, actions } = result;

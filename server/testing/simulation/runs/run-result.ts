@@ -4,7 +4,7 @@ import type { ProbeCounts } from './probing.js';
 import type { RunSettings } from './settings.js';
 
 export interface Violation {
-  /** The invariant id, such as `I41`. */
+  /** The invariant's ID in ../INVARIANTS.md, such as `I41`. */
   readonly id: string;
   readonly message: string;
   readonly atMs: number;
@@ -19,7 +19,7 @@ export interface RunResult {
   /** All scheduled actions, including those that never ran because the run ended early. */
   readonly actions: readonly Fault[];
   readonly violations: readonly Violation[];
-  /** The trace hash as 16 hexadecimal digits. Two runs of one seed have the same hash. */
+  /** A hash of all events of the run, as 16 hexadecimal digits. Two runs of one seed have the same hash. */
   readonly hash: string;
   readonly events: number;
   readonly simulatedMs: number;

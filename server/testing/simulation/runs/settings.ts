@@ -1,6 +1,7 @@
 /**
- * The settings of a run. Everything except the node count and the duration is generated from the seed, so
- * those three values reproduce a run. A shrunk run also records the settings that differ.
+ * The settings of a run. Everything except the node count and the duration is generated from the seed, so the
+ * seed, node count and duration reproduce a run. A minimized run also records the settings that differ from
+ * the generated ones.
  */
 
 import { type Consistency, majority, type Quorum } from '../../../coordinator/index.js';

@@ -14,7 +14,7 @@ import type { RunSettings } from './settings.js';
 
 interface SimulatedRunOptions {
   readonly settings: RunSettings;
-  /** Replaces the generated actions while a run is being shrunk. */
+  /** Replaces the generated actions. This is used to minimize or replay a failing run. */
   readonly actions?: readonly Fault[];
   /**
    * Ends the run at this simulated time. A fault-free phase that has already begun always runs to completion.

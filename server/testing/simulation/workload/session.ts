@@ -1,7 +1,7 @@
 /**
  * A simulated load client. It sends a few puts, gets and deletes, waits for the replies and a think time, and
- * repeats. If its node exits, it switches to another. Every written value is unique, so a read identifies the
- * write that it saw. The session only records replies and does not check them.
+ * repeats. If its node exits, it switches to another node. Every written value is unique, so a read
+ * identifies the write that it saw. The session only records replies and does not check them.
  */
 
 import { ClientConnection } from '../cluster/client-connection.js';
@@ -188,7 +188,7 @@ export class Session {
     onReturn(operation);
   }
 
-  /** Uses one timer per session instead of one per request. */
+  /** Restarts the reply timeout. The session uses a single timer instead of one per request. */
   #watch(): void {
     this.#giveUpAtMs = this.#options.cluster.nowMs + this.#options.traits.giveUpMs;
     if (!this.#isWatching) this.#watchAgain();
