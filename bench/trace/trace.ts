@@ -175,7 +175,8 @@ export class SharedBytes {
 
   append(bytes: Uint8Array): void {
     const end = this.length + bytes.length;
-    if (end > sharedBytesMax) throw new TraceError(`the trace has more than 1 GiB of ${this.#content}; split the file`);
+    if (end > sharedBytesMax)
+      throw new TraceError(`the trace has more than 1 GiB of ${this.#content}; split the file`);
     while (end > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * this.#bytes.length);
     this.#bytes.set(bytes, this.length);
     this.length = end;
