@@ -18,7 +18,7 @@ const keySlot = 0;
 
 export const httpDriver = defineDriver({
   name: 'http',
-  description: 'GET, PUT and DELETE of paths on an HTTP server',
+  description: 'GET, PUT and DELETE requests to an HTTP server',
   operations: httpOperations,
   defaultEndpoint: '127.0.0.1:8098',
   logsIn: true,

@@ -29,7 +29,7 @@ const operationStatisticsSchema = z.object({
   failed: z.number().int(),
   /** Units of work completed. Equal to `ok` unless the driver reports its own units. */
   units: z.number(),
-  /** `ok` per measured second. */
+  /** Successful operations per second of the measured phase. */
   opsPerSecond: z.number(),
   /** Latency of successful operations from their scheduled start. Null without samples. */
   responseTimeMs: latencyStatisticsSchema.nullable(),

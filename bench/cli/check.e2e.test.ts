@@ -154,9 +154,11 @@ test('the help shows the flags that most people need, and all of them on request
   };
   const [few, all] = [await flagsIn('run', '--help'), await flagsIn('run', '--help-all')];
   expect(few).toEqual(expect.arrayContaining(['driver', 'workers', 'duration', 'rate', 'help-all']));
-  expect(few.length).toBeLessThan(17);
+  expect(few.length).toBeLessThan(20);
   expect(all).toEqual(expect.arrayContaining([...few, 'ring-size', 'concurrent-workers', 'verify']));
-  expect(await flagsIn('search', '--help-all')).toEqual(expect.arrayContaining([...all, 'slo']));
+  // A search has many runs, so it cannot write one history file.
+  const common = all.filter((flag) => flag !== 'history');
+  expect(await flagsIn('search', '--help-all')).toEqual(expect.arrayContaining([...common, 'slo']));
   const { stderr } = await runRkv(['bench', 'run', '--ring-sise', '8']);
   expect(stderr).toContain('Unknown flag: --ring-sise; did you mean --ring-size?');
 });

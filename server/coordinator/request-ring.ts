@@ -26,7 +26,7 @@ export interface RequestRing extends Primaries {
   readonly lists: PreferenceLists;
   /** The cluster's quorum, capped at the number of members. */
   readonly quorum: Quorum;
-  /** The configured n, without the cap. */
+  /** The configured number of replicas (n), even if the cluster has fewer members. */
   readonly copies: number;
   /** For each position, how many partitions a request goes to and how many distinct members own them. */
   readonly spans: Uint8Array;
