@@ -14,7 +14,7 @@ test('the ported driver runs with its settings functions, and flags override the
   const port = String(await freePort());
   const server = startRkv(['server', '--port', port, '--link-port', '0', '--ring-size', '8']);
   try {
-    await until('the server', () => /ready/i.test(Object.values(server.output()).join()), 120_000);
+    await until('the server', () => /serves clients/.test(Object.values(server.output()).join()), 120_000);
     await withFolder(async (folder) => {
       const args = ['bench', 'run', '--driver', driver, '--workers', '3', ...short];
       const { code, stderr } = await startRkv(args, folder, {
