@@ -4,7 +4,12 @@
 
 import * as z from 'zod';
 import { conclusionSchema, outcomeSchema } from './checks.js';
+import { annotationSchema, faultReportSchema, topologySchema } from './fault-schema.js';
 import { failureClasses } from './tables.js';
+import { verificationSchema } from './verification-schema.js';
+
+export type * from './fault-schema.js';
+export type * from './verification-schema.js';
 
 /** Latencies of one operation in the measured phase, in milliseconds. */
 const latencyStatisticsSchema = z.object({
@@ -88,19 +93,6 @@ const thresholdOutcomeSchema = z.object({
   measured: z.string(),
 });
 export type ThresholdOutcome = z.infer<typeof thresholdOutcomeSchema>;
-
-/** A period that charts shade, in seconds since the start of the run. */
-const annotationSchema = z.object({
-  /**
-   * `starting` is the time until restarted servers are ready. `recovery` lasts from the end of a fault until
-   * the load has recovered.
-   */
-  kind: z.enum(['fault', 'starting', 'recovery', 'warm-up', 'cool-down']),
-  label: z.string(),
-  fromSeconds: z.number(),
-  toSeconds: z.number(),
-});
-export type Annotation = z.infer<typeof annotationSchema>;
 
 /**
  * A trend test over the windows: the Mann-Kendall p-value, and the Theil-Sen estimate of the change over the
@@ -206,139 +198,6 @@ const scheduleOutcomeSchema = z.object({
   limitedShare: z.number(),
 });
 export type ScheduleOutcome = z.infer<typeof scheduleOutcomeSchema>;
-
-/** A fault and its effect on the load. A field is null if it was not observed. */
-const faultReportSchema = z.object({
-  label: z.string(),
-  kind: z.string(),
-  target: z.array(z.string()),
-  fromSeconds: z.number(),
-  /**
-   * The time at which rkv began to undo the fault. For a killed server, this is when the server was
-   * restarted, and `toSeconds` is when it was ready.
-   */
-  undoneFromSeconds: z.number().optional(),
-  /** Null if the fault lasted until the end of the run, as for a server that was not restarted. */
-  toSeconds: z.number().nullable(),
-  /** `cut-short` means that the run ended before the fault did. For `failed`, `message` gives the reason. */
-  state: z.enum(['done', 'cut-short', 'failed', 'not-begun']),
-  message: z.string().nullable(),
-  /** The file with the output of a command. */
-  output: z.string().nullable(),
-  /** True for a fault that was injected from the live page. */
-  unplanned: z.boolean().optional(),
-  /** Labels of overlapping or adjacent faults. `effect` includes their effects, which cannot be told apart. */
-  measuredWith: z.array(z.string()).optional(),
-  effect: z
-    .object({
-      /** Mean throughput of the last three seconds before the fault. */
-      beforePerSecond: z.number().nullable(),
-      /** Throughput of the worst second. */
-      lowestPerSecond: z.number().nullable(),
-      /** The ratio of the lowest throughput to the throughput before the fault. */
-      depth: z.number().nullable(),
-      /** Failures from the beginning of the fault to the recovery. */
-      errors: z.number().int(),
-      /** Time from the start of the fault to the first failure. */
-      firstErrorSeconds: z.number().nullable(),
-      worstLatencyMs: z.number().nullable(),
-      /**
-       * Time from the start of the fault until throughput and error rate were back at their earlier level and stayed
-       * there. Null if that was not observed.
-       */
-      backSeconds: z.number().nullable(),
-      /** Why the run cannot tell whether the load recovered. Omitted when it can. */
-      inconclusive: z.string().optional(),
-    })
-    .nullable(),
-});
-export type FaultReport = z.infer<typeof faultReportSchema>;
-
-const spreadSchema = z.object({ p50: z.number(), p99: z.number(), max: z.number() });
-
-/** Evidence of a violation: a few operations on one key that together show it. */
-const proofSchema = z.object({
-  kind: z.string(),
-  key: z.string(),
-  sentence: z.string(),
-  /** In call order. Times count from the start of the run. */
-  operations: z.array(
-    z.object({
-      /** Such as `client 3`, `preload` or `final read`. */
-      client: z.string(),
-      f: z.enum(['read', 'write', 'delete']),
-      /** Null for a delete, and for a read that found nothing. */
-      value: z.string().nullable(),
-      callSeconds: z.number(),
-      /** Null if the outcome is unknown. */
-      returnSeconds: z.number().nullable(),
-      /** Marks the operation whose result is impossible. */
-      isViolation: z.boolean(),
-    }),
-  ),
-});
-export type Proof = z.infer<typeof proofSchema>;
-
-/** The result of `--verify`: a check of all recorded reads and writes. */
-const verificationSchema = z.object({
-  keys: z.number().int(),
-  reads: z.number().int(),
-  writes: z.number().int(),
-  /** Reads whose values the driver did not report. */
-  unseenReads: z.number().int(),
-  /** One in this many keys was checked, with all of its operations. */
-  sampledOneIn: z.number().int(),
-  /** Keys whose linearizability was not decided. Only results of version 0.1 have any. */
-  undecidedKeys: z.number().int(),
-  /**
-   * The reads after the load, which check for lost writes. A checked key is read once if it had an
-   * acknowledged write or an earlier value. If no such reads were made, `skipped` says why.
-   */
-  audit: z.object({
-    keys: z.number().int(),
-    unread: z.number().int(),
-    skipped: z.string().nullable(),
-    /** Set if the driver discards its records when it closes, so that final reads are impossible. */
-    unsupported: z.literal(true).optional(),
-    /** Why some keys stayed unread. */
-    problem: z.string().optional(),
-  }),
-  /** Counts of the reads that could have revealed a violation, and of the keys that could not be checked. */
-  evidence: z
-    .object({
-      /** Reads that returned a value with a valid header for their key. */
-      intactReads: z.number().int(),
-      readsAfterOwnWrite: z.number().int(),
-      /** Reads of a key that the same worker had read before. */
-      repeatedReads: z.number().int(),
-      /** Keys that, after an acknowledged put, held a value that is either corrupt or from before the run. */
-      unexplainedKeys: z.number().int(),
-      /** Keys that share their hash with another key. */
-      collidingKeys: z.number().int(),
-    })
-    .optional(),
-  /** The number of violations of each kind. */
-  violations: z.record(z.string(), z.number().int()),
-  /** The earliest violation of each kind. Omitted if there was none. */
-  proofs: z.array(proofSchema).optional(),
-  expected: z.array(z.string()),
-  /** The required guarantees that were violated. */
-  broken: z.array(z.string()),
-  /**
-   * A read is stale if it returned a value older than a write that was acknowledged before the read began.
-   * Only the `linearizable` guarantee forbids stale reads.
-   */
-  staleness: z.object({
-    staleReads: z.number().int(),
-    /** Stale reads as a share of all reads. */
-    share: z.number(),
-    /** Milliseconds from the newer value's acknowledgement to the start of the read. */
-    ageMs: spreadSchema.nullable(),
-    /** Number of newer acknowledged values. */
-    versionsBehind: spreadSchema.nullable(),
-  }),
-});
-export type Verification = z.infer<typeof verificationSchema>;
 
 /** One of several machines that generated the load. */
 const agentReportSchema = z.object({
@@ -592,6 +451,7 @@ export const resultsSchema = z.object({
   thresholds: z.array(thresholdOutcomeSchema).optional(),
   /** The faults in time order. */
   faults: z.array(faultReportSchema).optional(),
+  topology: topologySchema.optional(),
   verification: verificationSchema.optional(),
   total: operationStatisticsSchema,
   operations: z.record(z.string(), operationStatisticsSchema),

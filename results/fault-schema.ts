@@ -1,0 +1,83 @@
+// The parts of results.json that describe the faults of a run and the cluster that they hit.
+import * as z from 'zod';
+
+/** A period that charts shade, in seconds since the start of the run. */
+export const annotationSchema = z.object({
+  /**
+   * `starting` is the time until restarted servers are ready. `recovery` lasts from the end of a fault until
+   * the load has recovered.
+   */
+  kind: z.enum(['fault', 'starting', 'recovery', 'warm-up', 'cool-down']),
+  label: z.string(),
+  fromSeconds: z.number(),
+  toSeconds: z.number(),
+});
+export type Annotation = z.infer<typeof annotationSchema>;
+
+/** A fault and its effect on the load. A field is null if it was not observed. */
+export const faultReportSchema = z.object({
+  label: z.string(),
+  kind: z.string(),
+  /** The nodes that the fault hit. */
+  target: z.array(z.string()),
+  /** Set if the target was given as a role, such as `leader`. `target` has the nodes that held it at the start. */
+  role: z.string().optional(),
+  fromSeconds: z.number(),
+  /**
+   * The time at which rkv began to undo the fault. For a killed server, this is when the server was
+   * restarted, and `toSeconds` is when it was ready.
+   */
+  undoneFromSeconds: z.number().optional(),
+  /** Null if the fault lasted until the end of the run, as for a server that was not restarted. */
+  toSeconds: z.number().nullable(),
+  /** `cut-short` means that the run ended before the fault did. For `failed`, `message` gives the reason. */
+  state: z.enum(['done', 'cut-short', 'failed', 'not-begun']),
+  message: z.string().nullable(),
+  /** The file with the output of a command. */
+  output: z.string().nullable(),
+  /** True for a fault that was injected from the live page. */
+  unplanned: z.boolean().optional(),
+  /** Labels of overlapping or adjacent faults. `effect` includes their effects, which cannot be told apart. */
+  measuredWith: z.array(z.string()).optional(),
+  effect: z
+    .object({
+      /** Mean throughput of the last three seconds before the fault. */
+      beforePerSecond: z.number().nullable(),
+      /** Throughput of the worst second. */
+      lowestPerSecond: z.number().nullable(),
+      /** The ratio of the lowest throughput to the throughput before the fault. */
+      depth: z.number().nullable(),
+      /** Failures from the beginning of the fault to the recovery. */
+      errors: z.number().int(),
+      /** Time from the start of the fault to the first failure. */
+      firstErrorSeconds: z.number().nullable(),
+      worstLatencyMs: z.number().nullable(),
+      /**
+       * Time from the start of the fault until throughput and error rate were back at their earlier level and stayed
+       * there. Null if that was not observed.
+       */
+      backSeconds: z.number().nullable(),
+      /** Why the run cannot tell whether the load recovered. Omitted when it can. */
+      inconclusive: z.string().optional(),
+    })
+    .nullable(),
+});
+export type FaultReport = z.infer<typeof faultReportSchema>;
+
+const nodeRoleSchema = z.enum(['leader', 'follower']);
+
+/** A node reported a new role. A node that does not answer keeps its last known role. */
+const roleChangeSchema = z.object({ atSeconds: z.number(), node: z.string(), role: nodeRoleSchema });
+export type RoleChange = z.infer<typeof roleChangeSchema>;
+
+/** A cluster that rkv started. */
+export const topologySchema = z.object({
+  /** `role` is the node's role at the start of the run, or null if it is unknown. */
+  nodes: z.array(z.object({ name: z.string(), address: z.string(), role: nodeRoleSchema.nullable() })),
+  /** How long the nodes wait before they consider a silent node failed. Null if rkv does not set it. */
+  failureTimeoutMs: z.number().nullable(),
+  /** The store's own settings that determine this time, such as `down-after-milliseconds 1000`. */
+  failureSettings: z.array(z.string()),
+  roleChanges: z.array(roleChangeSchema),
+});
+export type Topology = z.infer<typeof topologySchema>;

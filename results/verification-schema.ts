@@ -1,0 +1,89 @@
+// The part of results.json that holds the result of `--verify`.
+import * as z from 'zod';
+
+const spreadSchema = z.object({ p50: z.number(), p99: z.number(), max: z.number() });
+
+/** Evidence of a violation: a few operations on one key that together show it. */
+const proofSchema = z.object({
+  kind: z.string(),
+  key: z.string(),
+  sentence: z.string(),
+  /** In call order. Times count from the start of the run. */
+  operations: z.array(
+    z.object({
+      /** Such as `client 3`, `preload` or `final read`. */
+      client: z.string(),
+      f: z.enum(['read', 'write', 'delete']),
+      /** Null for a delete, and for a read that found nothing. */
+      value: z.string().nullable(),
+      callSeconds: z.number(),
+      /** Null if the outcome is unknown. */
+      returnSeconds: z.number().nullable(),
+      /** Marks the operation whose result is impossible. */
+      isViolation: z.boolean(),
+    }),
+  ),
+});
+export type Proof = z.infer<typeof proofSchema>;
+
+/** The result of `--verify`: a check of all recorded reads and writes. */
+export const verificationSchema = z.object({
+  keys: z.number().int(),
+  reads: z.number().int(),
+  writes: z.number().int(),
+  /** Reads whose values the driver did not report. */
+  unseenReads: z.number().int(),
+  /** One in this many keys was checked, with all of its operations. */
+  sampledOneIn: z.number().int(),
+  /** Keys whose linearizability was not decided. Only results of version 0.1 have any. */
+  undecidedKeys: z.number().int(),
+  /**
+   * The reads after the load, which check for lost writes. A checked key is read once if it had an
+   * acknowledged write or an earlier value. If no such reads were made, `skipped` says why.
+   */
+  audit: z.object({
+    keys: z.number().int(),
+    unread: z.number().int(),
+    skipped: z.string().nullable(),
+    /** Set if the driver discards its records when it closes, so that final reads are impossible. */
+    unsupported: z.literal(true).optional(),
+    /** Why some keys stayed unread. */
+    problem: z.string().optional(),
+  }),
+  /** Counts of the reads that could have revealed a violation, and of the keys that could not be checked. */
+  evidence: z
+    .object({
+      /** Reads that returned a value with a valid header for their key. */
+      intactReads: z.number().int(),
+      readsAfterOwnWrite: z.number().int(),
+      /** Reads of a key that the same worker had read before. */
+      repeatedReads: z.number().int(),
+      /** Keys that, after an acknowledged put, held a value that is either corrupt or from before the run. */
+      unexplainedKeys: z.number().int(),
+      /** Keys that share their hash with another key. */
+      collidingKeys: z.number().int(),
+    })
+    .optional(),
+  /** The number of violations of each kind. */
+  violations: z.record(z.string(), z.number().int()),
+  /** The earliest violation of each kind. Omitted if there was none. */
+  proofs: z.array(proofSchema).optional(),
+  expected: z.array(z.string()),
+  /** The required guarantees that were violated. */
+  broken: z.array(z.string()),
+  /**
+   * A read is stale if it returned a value older than a write that was acknowledged before the read began.
+   * Only the `linearizable` guarantee forbids stale reads.
+   */
+  staleness: z.object({
+    staleReads: z.number().int(),
+    /** Stale reads as a share of all reads. */
+    share: z.number(),
+    /** Milliseconds from the newer value's acknowledgement to the start of the read. */
+    ageMs: spreadSchema.nullable(),
+    /** Number of newer acknowledged values. */
+    versionsBehind: spreadSchema.nullable(),
+  }),
+});
+export type Verification = z.infer<typeof verificationSchema>;
+
