@@ -1,6 +1,7 @@
 // Serves the page of a live run, follows the run and the cluster's ring, and handles the page's buttons.
 import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../charts/page/page-run.js';
+import type { Topology } from '../../results/fault-schema.js';
 import type { Verdict } from '../../results/schema.js';
 import { readLayer } from '../config/config-layer.js';
 import { describeLoad } from '../config/describe-load.js';
@@ -88,6 +89,10 @@ export class LivePage implements RunWatch {
   faults(outcomes: readonly FaultOutcome[]): void {
     this.#outcomes = outcomes;
     this.#live.faults(outcomes);
+  }
+
+  topology(topology: Topology): void {
+    this.#live.change({ topology: structuredClone(topology) });
   }
 
   verdict(verdict: Verdict | null): void {

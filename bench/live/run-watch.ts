@@ -1,5 +1,6 @@
 // The events that a run sends to a live page. All calls come from the main thread, at most a few per second.
 import type { PageActivity } from '../../charts/page/page-run.js';
+import type { Topology } from '../../results/fault-schema.js';
 import type { Verdict } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
@@ -11,6 +12,8 @@ export interface RunWatch {
   /** The window is valid only during the call. */
   window(window: WatchedWindow): void;
   faults(outcomes: readonly FaultOutcome[]): void;
+  /** Reports the cluster's nodes and all role changes so far. Call it after `begin`, and at each change. */
+  topology(topology: Topology): void;
   /** Reports the verdict so far, or null if it is too early for one. */
   verdict(verdict: Verdict | null): void;
   activity(activity: PageActivity): void;

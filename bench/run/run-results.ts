@@ -39,6 +39,8 @@ interface ResultsInput {
   /** The store's description in the report. */
   description: string;
   store: Results['store'];
+  /** Set only for a cluster that rkv started. */
+  topology?: Results['topology'];
   serversLost: readonly string[];
   faultOutcomes: readonly FaultOutcome[];
   collector: RunCollector;
@@ -66,6 +68,7 @@ export function resultsOf(input: ResultsInput): Results {
     config: { ...configOf(plan), workloadHash: input.hash, ...(input.strict && { strict: true }) },
     target: { description, endpoints: plan.endpoints.map(formatEndpoint) },
     ...(input.store && { store: input.store }),
+    ...(input.topology && { topology: input.topology }),
     versions: input.versions,
     machine: machineFacts(),
     verdict: verdictOf({ ...verdictInput({ ...measured, generator, faults }, input), end: run.end }),

@@ -2,6 +2,7 @@
 // apply the same updates, so a page that is opened late misses nothing. This file must work in both Node.js
 // and the browser. Times are in seconds since the start of the run, and latencies in microseconds.
 import type { Conclusion } from '../../results/checks.js';
+import type { Topology } from '../../results/fault-schema.js';
 import type { Annotation } from '../../results/schema.js';
 
 export interface PageRun {
@@ -28,6 +29,8 @@ export interface PageRun {
   readonly summary?: RunSummary;
   /** The state of rkv's own cluster server, or null for other stores. */
   readonly cluster: PageCluster | null;
+  /** The nodes and their role changes. Omitted unless rkv started a cluster. */
+  readonly topology?: Topology;
   /** The previous run with the same name. */
   readonly last?: PageRun;
   /** The result files that the page can link to. Empty until the run has ended. */
