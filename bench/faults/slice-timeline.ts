@@ -12,6 +12,22 @@ const slicesMax = 1_000_000;
  * the longest response time, and the number of failed operations that began in the slice.
  */
 const sliceNumbers = 6;
+/** A row that starts with this number instead of a slice index holds the five fields of an `Unserved`. */
+const unservedRow = -1;
+
+/** An operation that gets no reply for this long counts as stalled, even if it succeeds in the end. */
+export const stallMs = 500;
+const stallUs = stallMs * 1000;
+
+/** Failed or stalled operations of one kind that began in the same slice and ended in the same slice. */
+export interface Unserved {
+  fromUs: number;
+  toUs: number;
+  count: number;
+  /** An index into the run's operations. */
+  operation: number;
+  hasFailed: boolean;
+}
 
 /** The counts of one load thread. Calls must come in time order. */
 export class SliceCounts {
@@ -25,21 +41,33 @@ export class SliceCounts {
   readonly #longUs = new Map<number, number>();
   /** Number of failures by the slice in which the operation began. */
   readonly #failedBegun = new Map<number, number>();
+  /** The failed and stalled operations that ended in the current slice. */
+  readonly #unserved = new Map<number, Unserved>();
+  readonly #hasRetries: boolean;
   #taken: number[] = [];
 
-  ok(nowUs: number, responseUs: number): void {
-    if (nowUs >= this.#endUs) this.#turn(nowUs);
-    this.#ok++;
-    if (responseUs >= sliceUs) this.#noteLong(nowUs - responseUs, responseUs);
-    else if (responseUs > this.#worstUs) this.#worstUs = responseUs;
+  constructor({ hasRetries = false } = {}) {
+    this.#hasRetries = hasRetries;
   }
 
-  failed(nowUs: number, responseUs = 0): void {
+  ok(nowUs: number, responseUs: number, serviceUs = responseUs, operation = 0): void {
+    if (nowUs >= this.#endUs) this.#turn(nowUs);
+    this.#ok++;
+    if (responseUs >= sliceUs) {
+      this.#noteLong(nowUs - responseUs, responseUs);
+      // Waiting for a free worker is not a stall. With retries, the service time covers only the last attempt.
+      const waitUs = this.#hasRetries ? responseUs : serviceUs;
+      if (waitUs >= stallUs) this.#noteUnserved(nowUs - waitUs, nowUs, operation, false);
+    } else if (responseUs > this.#worstUs) this.#worstUs = responseUs;
+  }
+
+  failed(nowUs: number, responseUs = 0, operation = 0): void {
     if (nowUs >= this.#endUs) this.#turn(nowUs);
     this.#failed++;
     if (nowUs < this.#firstFailureUs) this.#firstFailureUs = nowUs;
     const began = Math.max(0, Math.floor((nowUs - responseUs) / sliceUs));
     this.#failedBegun.set(began, (this.#failedBegun.get(began) ?? 0) + 1);
+    this.#noteUnserved(Math.max(0, nowUs - responseUs), nowUs, operation, true);
   }
 
   /** Returns the counts since the last call. */
@@ -61,6 +89,17 @@ export class SliceCounts {
     this.#longUs.set(slice, Math.max(this.#longUs.get(slice) ?? 0, responseUs));
   }
 
+  #noteUnserved(fromUs: number, toUs: number, operation: number, hasFailed: boolean): void {
+    const key = (2 * operation + Number(hasFailed)) * slicesMax + Math.floor(fromUs / sliceUs);
+    const known = this.#unserved.get(key);
+    if (known === undefined) this.#unserved.set(key, { fromUs, toUs, count: 1, operation, hasFailed });
+    else {
+      known.fromUs = Math.min(known.fromUs, fromUs);
+      known.toUs = toUs;
+      known.count++;
+    }
+  }
+
   #turn(nowUs: number): void {
     this.#keep();
     this.#slice = Math.floor(nowUs / sliceUs);
@@ -70,6 +109,9 @@ export class SliceCounts {
   #keep(): void {
     if (this.#ok === 0 && this.#failed === 0) return;
     this.#taken.push(this.#slice, this.#ok, this.#failed, this.#firstFailureUs, this.#worstUs, 0);
+    for (const { fromUs, toUs, count, operation, hasFailed } of this.#unserved.values())
+      this.#taken.push(unservedRow, fromUs, toUs, count, operation, Number(hasFailed));
+    this.#unserved.clear();
     this.#ok = 0;
     this.#failed = 0;
     this.#firstFailureUs = Number.POSITIVE_INFINITY;
@@ -84,10 +126,17 @@ export class SliceTimeline {
   readonly #failedBegun: number[] = [];
   readonly #firstFailureUs: number[] = [];
   readonly #worstUs: number[] = [];
+  readonly #unserved: Unserved[] = [];
+
+  /** The failed and stalled operations, in no particular order. */
+  get unserved(): readonly Unserved[] {
+    return this.#unserved;
+  }
 
   add(slices: Float64Array): void {
     for (let at = 0; at < slices.length; at += sliceNumbers) {
       const slice = slices[at]!;
+      if (slice === unservedRow) this.#addUnserved(slices.subarray(at + 1, at + sliceNumbers));
       if (slice < 0 || slice >= slicesMax) continue;
       while (this.#ok.length <= slice) {
         this.#ok.push(0);
@@ -102,6 +151,11 @@ export class SliceTimeline {
       this.#worstUs[slice] = Math.max(this.#worstUs[slice]!, slices[at + 4]!);
       this.#failedBegun[slice]! += slices[at + 5]!;
     }
+  }
+
+  #addUnserved([fromUs = 0, toUs = 0, count = 0, operation = 0, failed]: Float64Array): void {
+    if (fromUs >= slicesMax * sliceUs) return;
+    this.#unserved.push({ fromUs, toUs, count, operation, hasFailed: failed === 1 });
   }
 
   /** Counts the successes that ended in the range. */
