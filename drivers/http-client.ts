@@ -1,6 +1,7 @@
 // A promise-based HTTP client with one connection per endpoint. It sends each request once and buffers whole bodies.
-import { Client } from 'undici';
+import { buildConnector, Client } from 'undici';
 import type { DriverOptions } from '../bench/driver.js';
+import { routeTo } from '../bench/proxy/routes.js';
 import { withMachineLimit } from '../platform/machine-limits.js';
 import { isConnectError } from './definite-failures.js';
 import type { Failed } from './key-value.js';
@@ -65,8 +66,10 @@ export class HttpClient {
       key: secure.key,
       ...serverNameOf(address.host, secure),
     };
+    const connect = buildConnector({ timeout: timeoutMs, ...tls });
+    const { host: hostname, port } = routeTo(address);
     const client = new Client(`${secure === undefined ? 'http' : 'https'}://${placeOf(address)}`, {
-      connect: { timeout: timeoutMs, ...tls },
+      connect: (options, callback) => connect({ ...options, hostname, port: `${port}` }, callback),
       headersTimeout: timeoutMs,
       bodyTimeout: timeoutMs,
     });
