@@ -11,6 +11,8 @@ import type { BenchConfigInput } from './schema.js';
  * was read, which `--verify` checks. `elapsedUs` replaces the latency that rkv measured, except in a
  * multi-step operation.
  * - `missing`: a read found no value. It counts as a success, and is also reported separately.
+ * - `mismatch`: a `cas` changed nothing because its comparison failed. It counts as a success, and is also
+ * reported separately.
  * - `failed`: it failed. Set `definite` only if it certainly had no effect.
  * - `silent`: it is not counted at all.
  * - `stop`: this worker starts no more operations, for example because it has run out of keys.
@@ -30,6 +32,7 @@ export type Outcome =
       deletion?: Deletion | undefined;
     }
   | { kind: 'missing'; deletion?: Deletion | undefined }
+  | { kind: 'mismatch' }
   | { kind: 'failed'; code: string; definite?: boolean | undefined; message?: string | undefined }
   | { kind: 'silent' }
   | { kind: 'stop' }
@@ -56,7 +59,16 @@ export type DrawValue = () => Buffer;
 
 /** One worker's connection to the store. `run` is never called again before its promise has settled. */
 export interface Session {
-  run(operation: string, drawKey: DrawKey, drawValue: DrawValue): Outcome | Promise<Outcome>;
+  /**
+   * `expected` is passed only to `cas` (see `Driver.atomicOperations`). It is the value that this session's previous
+   * `get` returned, or null if that found nothing.
+   */
+  run(
+    operation: string,
+    drawKey: DrawKey,
+    drawValue: DrawValue,
+    expected?: Buffer | null,
+  ): Outcome | Promise<Outcome>;
   /**
    * Called when the pending `run` has timed out. Cancel the request so that its promise settles: the worker starts no
    * other operation until then.
@@ -83,6 +95,11 @@ export interface DriverOptions {
   readonly ttlMs?: number | undefined;
   /** Whether the endpoints are a cluster that rkv started for this run, which needs no credentials. */
   readonly isBundled?: boolean | undefined;
+  /**
+   * Set for the reads before and after a verified run, which decide whether writes were lost. Send them to the primary or
+   * make them linearizable, even if `settings` asks for replicas or weaker reads.
+   */
+  readonly authoritativeReads?: boolean | undefined;
   /** The `driverOptions` from the configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
 }
@@ -118,6 +135,8 @@ export interface StoreMaintenance {
   close(): void | Promise<void>;
 }
 
+export type AtomicOperation = 'cas' | 'incr';
+
 export interface Driver {
   readonly name: string;
   /** One sentence for `rkv bench drivers` and for error messages. */
@@ -127,6 +146,14 @@ export interface Driver {
    * default load. rkv builds `get_or_put` from `get` and `put` unless it is listed here.
    */
   readonly operations?: readonly string[];
+  /**
+   * The read-modify-write operations that the driver supports as rkv defines them, in addition to `operations`. A `cas` or
+   * `incr` that is not listed here is passed to the driver like any other name, and `--verify` cannot check it.
+   * - `cas`: rkv runs `get`, and then `cas` on the same key. Atomically write the value if the key still has the value that
+   * was read, or is still absent. Otherwise change nothing and return `mismatch`.
+   * - `incr`: atomically add 1 to the key, which counts as 0 if it is absent. `get` must return the count in decimal digits.
+   */
+  readonly atomicOperations?: readonly AtomicOperation[];
   /** The `host:port` to use if no endpoint is given. Omit it if the driver makes no connections. */
   readonly defaultEndpoint?: string;
   /** If true, rkv starts its bundled cluster when no endpoint is given. */
@@ -191,11 +218,10 @@ export function defineDriver(driver: Driver): Driver {
   return driver;
 }
 
-/**
- * Result codes for `TicketedContext.complete`. They correspond to the `ok` and `missing` kinds of `Outcome`.
- */
+/** Result codes for `TicketedContext.complete`. They correspond to the kinds of `Outcome` with the same names. */
 export const ticketOk = 0;
 export const ticketMissing = 1;
+export const ticketMismatch = 2;
 /** Result codes from this value up are failures. `TicketedContext.failure` returns such codes. */
 export const ticketFailed = 16;
 
@@ -221,6 +247,8 @@ export interface TicketedContext {
    * placeholder. Present only if an operation has commands.
    */
   readonly slots?: readonly ByteSlots[] | undefined;
+  /** The value that each worker's `cas-replace` request compares with. Present only if the load has `cas`. */
+  readonly expected?: ByteSlots | undefined;
   /** Each worker's current key as an integer, or -1 if the key generator does not produce integers. */
   readonly keyIntegers: Float64Array;
   /**
@@ -231,14 +259,14 @@ export interface TicketedContext {
   /** Call this when replies have arrived. It reads the clock once for all the completions that follow. */
   arrived(): void;
   /**
-   * Completes the operation of the worker with index `ticket`. `result` is `ticketOk`, `ticketMissing` or a
-   * code from `failure`. The worker's next operation is submitted from within this call, unless the session
-   * has `batchesConnections`.
+   * Completes the operation of the worker with index `ticket`. `result` is `ticketOk`, `ticketMissing`,
+   * `ticketMismatch` or a code from `failure`. The worker's next operation is submitted from within this call,
+   * unless the session has `batchesConnections`.
    */
   complete(ticket: number, result: number): void;
   /**
-   * Present with `--verify`. Call it with the value of each read, `source[start..end)`, before `complete`.
-   * The bytes are not retained. If it is absent, the driver can skip over values, which is faster.
+   * Present with `--verify` or `cas`. Call it with the value of each read, `source[start..end)`, before
+   * `complete`. The bytes are not retained. If it is absent, the driver can skip over values, which is faster.
    */
   readonly observe?: ((ticket: number, source: Buffer, start: number, end: number) => void) | undefined;
   /**
@@ -263,6 +291,14 @@ export interface TicketedContext {
 export interface TicketedOperation {
   readonly name: string;
   readonly kind: 'get' | 'put' | 'delete';
+  /**
+   * Set on the requests of `Driver.atomicOperations`. An entry that is named `cas` without it is never submitted.
+   * - `cas-read`: a `get`, which one of the next two requests follows. A driver that compares versions keeps the version.
+   * - `cas-replace`: write the value if the key holds `expected`. Otherwise complete with `ticketMismatch`.
+   * - `cas-create`: write the value if the key is absent. Otherwise complete with `ticketMismatch`.
+   * - `incr`: add 1 to the key.
+   */
+  readonly atomic?: 'cas-read' | 'cas-replace' | 'cas-create' | 'incr';
   /**
    * Commands to send together instead of the driver's own operation. Numbers in them are indexes into
    * `slots`.

@@ -37,12 +37,12 @@ describe('built-in drivers', () => {
 
 describe('an operation that a driver does not implement', () => {
   test.each([
-    [memoryDriver, 'driver memory does not implement operation "incr"'],
-    [template, 'unknown operation incr'],
+    [memoryDriver, 'driver memory does not implement operation "decr"'],
+    [template, 'unknown operation decr'],
   ])('is rejected by name, and never runs as a get: $name', async (driver, message) => {
     const { run, close } = await openDriver(driver, []);
     onTestFinished(close);
-    await expect(run('incr', 1)).rejects.toThrow(message);
+    await expect(run('decr', 1)).rejects.toThrow(message);
   });
 });
 

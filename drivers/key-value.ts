@@ -19,7 +19,11 @@ export type Failed = Extract<Outcome, { kind: 'failed' }>;
  * Runs one operation on one key. `drawValue` generates the value to put, or the operation's other argument. A synchronous
  * store should return the outcome directly, which is cheaper than a promise.
  */
-type KeyValueOperation = (key: Buffer, drawValue: DrawValue) => Outcome | Promise<Outcome>;
+type KeyValueOperation = (
+  key: Buffer,
+  drawValue: DrawValue,
+  expected?: Buffer | null,
+) => Outcome | Promise<Outcome>;
 
 /** One worker's connection to a store. */
 export interface KeyValueStore {
@@ -48,7 +52,8 @@ export function keyValueDriver({ connect, ...driver }: KeyValueDriver): Driver {
     async open(workerId, options) {
       const store = await connect(workerId, options);
       try {
-        for (const name of driver.operations) implementation(name, driver.name, store);
+        for (const name of [...driver.operations, ...(driver.atomicOperations ?? [])])
+          implementation(name, driver.name, store);
       } catch (error) {
         await store.close();
         throw error;
@@ -60,7 +65,7 @@ export function keyValueDriver({ connect, ...driver }: KeyValueDriver): Driver {
 
 function openSession(driver: string, store: KeyValueStore, ownPuts: WorkerOptions['ownPuts']): Session {
   return {
-    run(operation, drawKey, drawValue) {
+    run(operation, drawKey, drawValue, expected) {
       const run = implementation(operation, driver, store);
       if (operation === 'get_own_puts') {
         const own = ownPuts.pick();
@@ -69,8 +74,8 @@ function openSession(driver: string, store: KeyValueStore, ownPuts: WorkerOption
           : after(run(Buffer.from(String(own)), drawValue), failIfMissing);
       }
       const drawn = drawKey();
-      if (typeof drawn !== 'number') return run(drawn, drawValue);
-      const ended = run(Buffer.from(String(drawn)), drawValue);
+      if (typeof drawn !== 'number') return run(drawn, drawValue, expected);
+      const ended = run(Buffer.from(String(drawn)), drawValue, expected);
       if (operation !== 'put') return ended;
       return after(ended, (outcome) => {
         if (outcome.kind === 'ok') ownPuts.add(drawn);
@@ -112,6 +117,13 @@ export const reconnectPauseMs = 20;
 export function badKey(message: string): Failed {
   return { kind: 'failed', code: 'bad_key', definite: true, message };
 }
+
+export const notACounter: Failed = {
+  kind: 'failed',
+  code: 'not_a_counter',
+  definite: true,
+  message: 'the key holds something other than a decimal integer',
+};
 
 const createTries = 50;
 const createPauseMs = 100;

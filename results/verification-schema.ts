@@ -26,6 +26,27 @@ const proofSchema = z.object({
 });
 export type Proof = z.infer<typeof proofSchema>;
 
+/**
+ * The acknowledged writes that the store certainly lost. The count is a lower bound, because a lost write goes unnoticed if a
+ * later write replaces it before the final read.
+ */
+const lostWritesSchema = z.object({
+  /** The number of puts, deletes, successful `cas` and increments that were lost. */
+  count: z.number().int(),
+  /** The number of keys that they belong to. */
+  keys: z.number().int(),
+  /** Acknowledged writes that a later write replaced, so that their loss would not show. */
+  overwritten: z.number().int(),
+  /** The width of the buckets of `acknowledged`: 100, doubled as often as needed to have at most 2,000 entries. */
+  bucketMs: z.number().int(),
+  /**
+   * When the lost writes were acknowledged, in time order: the start of each bucket that has any, in milliseconds since the
+   * start of the run, and their number. Preloaded records count at 0. Increments are left out, because a counter does not show
+   * which of them it lost.
+   */
+  acknowledged: z.array(z.tuple([z.number().int(), z.number().int()])),
+});
+
 /** The result of `--verify`: a check of all recorded reads and writes. */
 export const verificationSchema = z.object({
   keys: z.number().int(),
@@ -66,6 +87,8 @@ export const verificationSchema = z.object({
     .optional(),
   /** The number of violations of each kind. */
   violations: z.record(z.string(), z.number().int()),
+  /** Omitted if no key was read back and no loss was found. */
+  lostWrites: lostWritesSchema.optional(),
   /** The earliest violation of each kind. Omitted if there was none. */
   proofs: z.array(proofSchema).optional(),
   expected: z.array(z.string()),

@@ -5,7 +5,7 @@ import { type CommandTemplate, parseCommand } from '../commands/command-template
 import { getOrPut, isGetOrPut, stepsOf } from '../commands/get-or-put.js';
 import { type Outcomes, outcomeProblem, withReportedCodes } from '../commands/outcomes.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
+import type { AtomicOperation, Driver } from '../driver.js';
 import { formatDurationMs } from '../formats.js';
 import {
   describeSpec,
@@ -39,6 +39,8 @@ export interface PlannedOperation {
   steps?: PlannedStep[];
   /** Set on a `get_or_put` that the driver implements itself. */
   isNative?: true;
+  /** Set on one of the driver's `atomicOperations`. */
+  atomic?: AtomicOperation;
   /** The pause after this operation in a closed loop. Defaults to the run's think time. */
   thinkTime?: ThinkTime;
 }
@@ -62,11 +64,16 @@ const synonyms: Readonly<Record<string, string>> = {
   remove: 'delete',
 };
 
+const atomicHint =
+  'the redis, memcached, etcd, postgres and memory drivers have it, and a custom driver lists it in atomicOperations';
+
 /** Advice for names that a spelling suggestion would not help with. */
 const hints: Readonly<Record<string, string>> = {
   update:
     'for a get and then a put of the same key, as in basho_bench, write read_modify_write; for a put alone, put',
   [getOrPut]: 'rkv builds it from get and put, so it cannot be a step',
+  cas: atomicHint,
+  incr: atomicHint,
 };
 
 /**
@@ -123,8 +130,10 @@ export function readOperations(
     // A driver that does not list its operations receives every name unchanged, because it may implement
     // `get_or_put` itself.
     if (isGetOrPut(one) && (driver.operations?.includes(getOrPut) ?? true)) one.isNative = true;
-    const isOwn = driver.operations === undefined || driver.operations.includes(asked);
-    if (isOwn || one.steps !== undefined || one.command !== undefined) continue;
+    if (one.steps !== undefined || one.command !== undefined) continue;
+    const atomic = driver.atomicOperations?.find((name) => name === asked);
+    if (atomic !== undefined) one.atomic = atomic;
+    if (driver.operations === undefined || driver.operations.includes(asked)) continue;
     const known = Object.hasOwn(synonyms, asked) ? synonyms[asked]! : undefined;
     if (known !== undefined && driver.operations.includes(known)) one.operation = known;
     else if (Object.hasOwn(composed, asked)) one.steps = composed[asked]!;
@@ -213,12 +222,18 @@ function checkAgainstDriver(
   order: OperationOrder,
   problems: ConfigurationProblem[],
 ): void {
-  const known = driver.operations;
+  const known = driver.operations && [...driver.operations, ...(driver.atomicOperations ?? [])];
   const own = operations.filter(({ command }) => command !== undefined);
   if (own.length > 0 && !driver.takesCommands)
     problems.push(noCommands('command', driver, own.map(({ name }) => name).join(', ')));
-  const asked = operations.flatMap(askedOf).filter((name) => !own.some((one) => one.name === name));
+  const asked = operations
+    .flatMap((one) => (one.atomic === undefined ? askedOf(one) : []))
+    .filter((name) => !own.some((one) => one.name === name));
   for (const name of new Set(asked)) {
+    if (driver.atomicOperations?.some((atomic) => atomic === name) === true) {
+      problems.push({ path: operationsPath, message: `${name} cannot be a step; list it as an operation` });
+      continue;
+    }
     if (known === undefined || known.includes(name)) continue;
     const names = known.includes('get') && known.includes('put') ? [...known, getOrPut] : known;
     const nearest = name === getOrPut ? undefined : nearestName(name, names);
@@ -333,6 +348,9 @@ export function ttlProblems(
     messages.push(
       'applies only to built-in puts, and this run has none; remove it, or write the expiry into your commands',
     );
+  const atomic = operations.find((one) => one.atomic !== undefined)?.atomic;
+  if (atomic !== undefined)
+    messages.push(`cannot be combined with ${atomic}, whose writes do not expire; remove one of them`);
   if (verify !== undefined)
     messages.push(
       'cannot be combined with --verify, which would report an expired key as a lost write; remove one of them',

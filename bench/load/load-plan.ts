@@ -69,6 +69,8 @@ export interface LoadPlan {
 
 export interface AuditPlan {
   keys: readonly number[] | readonly Uint8Array[];
+  /** Whether the keys are the counters of `incr`. */
+  areCounters?: boolean;
   /** The start of the audited run as Unix time. */
   runStartMs: number;
 }
@@ -164,6 +166,8 @@ export interface PhaseReport {
 export interface OperationWindow {
   ok: number;
   missing: number;
+  /** Successful `cas` operations whose comparison failed. */
+  mismatched?: number;
   failed: number;
   units: number;
   /** Failed attempts that were retried. */

@@ -167,6 +167,7 @@ function driverOptionsOf(plan: LoadPlan): DriverOptions {
     ttlMs,
     concurrentWorkers,
     isBundled,
+    ...(plan.audit !== undefined && { authoritativeReads: true }),
     settings,
   };
 }

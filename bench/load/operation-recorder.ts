@@ -39,7 +39,7 @@ const recordsPerMessage = 4096;
 const sharedBytesMax = 64 * 1024 * 1024;
 
 /** The outcome of an attempt. */
-export type AttemptEnd = 'ok' | 'missing' | 'no effect' | 'unknown';
+export type AttemptEnd = 'ok' | 'missing' | 'mismatch' | 'no effect' | 'unknown';
 
 interface OperationRecorderOptions {
   plan: LoadPlan;

@@ -4,6 +4,7 @@
 import type { DrawKey, DrawValue, Session } from '../driver.js';
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
+import { casCreateStep, casReplaceStep, casWithoutValue } from './atomic-operations.js';
 import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
 import { threadOperationsMax } from './load-plan.js';
@@ -280,8 +281,9 @@ export class PromiseLoop {
     if (!this.#isOpen && this.#attempts[worker] === 0) this.#intendedUs[worker] = startedUs;
     try {
       const session = this.#sessions[worker]!;
-      return steps === undefined
-        ? session.run(name, draws.drawKey, draws.drawValue)
+      if (steps === undefined) return session.run(name, draws.drawKey, draws.drawValue);
+      return this.#workload.isCas(this.#workload.operation[worker]!)
+        ? this.#runCas(worker, steps, draws)
         : this.#runSteps(worker, steps, draws);
     } catch (error) {
       return crash(error);
@@ -331,6 +333,41 @@ export class PromiseLoop {
     return miss ?? outcome;
   }
 
+  /** Reads a key, and then writes it on the condition that it is unchanged. */
+  async #runCas(
+    worker: number,
+    steps: readonly WorkloadStep[],
+    { drawKey }: { drawKey: DrawKey },
+  ): Promise<unknown> {
+    const key = drawKey();
+    const session = this.#sessions[worker]!;
+    const isExpired = (): boolean => this.#loop.startedUs[worker] === Number.POSITIVE_INFINITY;
+    const request = async (index: number, expected?: Buffer | null): Promise<unknown> => {
+      const { operation } = steps[index] as { operation: number };
+      const { name, outcomes } = this.#workload.operations[operation]!;
+      const run = async (): Promise<unknown> => {
+        const reply = await session.run(
+          name,
+          () => key,
+          () => this.#workload.value(worker),
+          expected,
+        );
+        return expected !== undefined && isMissing(reply) ? { kind: 'mismatch' } : reply;
+      };
+      return applyOutcomes(
+        await (this.#verifier?.step(worker, operation, run, isExpired) ?? run()),
+        outcomes,
+      );
+    };
+    const read = await request(0);
+    if (isExpired() || !isOutcome(read) || (read.kind !== 'ok' && read.kind !== 'missing')) return read;
+    const expected = read.kind === 'ok' ? read.value : null;
+    if (expected === undefined) return { kind: 'failed', ...casWithoutValue };
+    const outcome = await request(expected === null ? casCreateStep : casReplaceStep, expected);
+    // A latency that the driver measured would omit the read.
+    return isOutcome(outcome) && outcome.kind === 'ok' ? { ...outcome, elapsedUs: undefined } : outcome;
+  }
+
   /** Handles the result that the driver returned for an attempt. */
   #ended(worker: number, returned: unknown): Following {
     const loop = this.#loop;
@@ -375,6 +412,11 @@ export class PromiseLoop {
         this.#recording?.add(worker, intendedUs);
         recorder.ok(operation, 1, responseUs, serviceUs, nowUs);
         recorder.missing(operation, responseUs, nowUs);
+        return 'next';
+      case 'mismatch':
+        this.#recording?.add(worker, intendedUs);
+        recorder.ok(operation, 1, responseUs, serviceUs, nowUs);
+        recorder.mismatched(operation, responseUs, nowUs);
         return 'next';
       case 'failed': {
         const { code, definite = false, message = code } = outcome;

@@ -71,6 +71,7 @@ export class PromiseVerifier {
       if (value !== undefined) this.#recorder.saw(worker, value, 0, value.length);
       end = deletion === null ? 'no effect' : 'ok';
     } else if (outcome.kind === 'missing') end = 'missing';
+    else if (outcome.kind === 'mismatch') end = 'mismatch';
     else if (outcome.kind === 'failed' && outcome.code === 'own_put_missing') end = 'missing';
     else if (outcome.kind === 'failed' && outcome.definite === true) end = 'no effect';
     this.#recorder.ended(worker, operation, times, end);
@@ -121,6 +122,7 @@ export function isOutcome(value: unknown): value is Outcome {
         (outcome.value === undefined || Buffer.isBuffer(outcome.value))
       );
     case 'missing':
+    case 'mismatch':
     case 'silent':
     case 'stop':
       return true;

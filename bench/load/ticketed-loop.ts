@@ -9,11 +9,13 @@ import {
   type TicketedContext,
   type TicketedSession,
   ticketFailed,
+  ticketMismatch,
   ticketMissing,
   ticketOk,
 } from '../driver.js';
 import { exhausted } from '../generators/index.js';
 import type { Dispatch } from '../schedule/index.js';
+import { casCreateStep, casReplaceStep, casWithoutValue, ExpectedValues } from './atomic-operations.js';
 import { BusyPoll } from './busy-poll.js';
 import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';
@@ -69,6 +71,7 @@ export class TicketedLoop implements TicketedContext {
   readonly slots: TicketedContext['slots'];
   readonly keys: TicketedContext['keys'];
   readonly values: TicketedContext['values'];
+  readonly expected: ExpectedValues | undefined;
   readonly keyIntegers: Float64Array;
   readonly observe: TicketedContext['observe'];
   readonly observeDeletion: TicketedContext['observeDeletion'];
@@ -137,7 +140,8 @@ export class TicketedLoop implements TicketedContext {
   constructor(options: TicketedLoopOptions) {
     const { workload, recorder, plan, dispatch, clock, verifier } = options;
     this.#verifier = verifier;
-    this.observe = verifier && ((ticket, source, start, end) => verifier.saw(ticket, source, start, end));
+    this.expected = workload.hasCas ? new ExpectedValues(plan.workerIds.length) : undefined;
+    this.observe = this.#observer();
     if (verifier !== undefined && plan.verify?.hasDeletes === true)
       this.observeDeletion = (ticket, source, start, end) =>
         verifier.sawNamedDeletion(ticket, source, start, end);
@@ -198,6 +202,16 @@ export class TicketedLoop implements TicketedContext {
     this.#hasOutcomes = workload.operations.some(({ outcomes }) => outcomes !== undefined);
     this.#ownMissing = this.#ownMissingResult();
     this.#timedOut = this.failure('timeout', false, `no reply within ${plan.timeoutMs} ms`);
+  }
+
+  #observer(): TicketedContext['observe'] {
+    const [verifier, expected] = [this.#verifier, this.expected];
+    if (expected === undefined)
+      return verifier && ((ticket, source, start, end) => verifier.saw(ticket, source, start, end));
+    return (ticket, source, start, end) => {
+      if (this.#isCasRead(ticket)) expected.keep(ticket, source, start, end);
+      verifier?.saw(ticket, source, start, end);
+    };
   }
 
   /**
@@ -275,17 +289,19 @@ export class TicketedLoop implements TicketedContext {
       }
       result = this.#timedOut;
     }
+    if (this.expected !== undefined && this.#workload.isCas(operation))
+      result = this.#casResult(ticket, result);
     // The verifier needs the store's actual reply, so it runs before the user's `outcomes` rules are applied.
     if (this.#verifier !== undefined) this.#verify(ticket, operation, result);
-    if (this.#hasOutcomes && result !== ticketOk && expiry === inTime)
+    if (this.#hasOutcomes && result !== ticketOk && result !== ticketMismatch && expiry === inTime)
       result = this.#applyOutcomes(ticket, operation, result);
     if (result < ticketFailed) {
       if (!this.#workload.isGetOrPut(operation)) {
-        if (this.#startNextStep(ticket, operation)) return;
+        if (this.#startNextStep(ticket, operation, result)) return;
       } else if (this.#step[ticket] !== 0) result = this.#readResult[ticket]!;
       else if (result === ticketMissing || reported === ticketMissing) {
         this.#readResult[ticket] = result;
-        this.#startNextStep(ticket, operation);
+        this.#startNextStep(ticket, operation, result);
         return;
       }
     }
@@ -298,6 +314,7 @@ export class TicketedLoop implements TicketedContext {
     if (result < ticketFailed) {
       this.#recorder.ok(operation, 1, responseUs, serviceUs, loop.nowUs);
       if (result === ticketMissing) this.#recorder.missing(operation, responseUs, loop.nowUs);
+      else if (result === ticketMismatch) this.#recorder.mismatched(operation, responseUs, loop.nowUs);
       else if (this.#remembersPuts && this.#isPut[operation] === 1) {
         this.#workload.addOwn(this.#owner[ticket]!, this.keyIntegers[ticket]!);
       }
@@ -308,6 +325,17 @@ export class TicketedLoop implements TicketedContext {
     loop.startedUs[ticket] = Number.POSITIVE_INFINITY;
     loop.inFlight--;
     this.#release(ticket);
+  }
+
+  #isCasRead(ticket: number): boolean {
+    return this.#step[ticket] === 0 && this.#workload.isCas(this.#workload.operation[ticket]!);
+  }
+
+  /** Interprets the result of one of the requests of a `cas`. A write that finds no key has failed its comparison. */
+  #casResult(ticket: number, result: number): number {
+    if (!this.#isCasRead(ticket)) return result === ticketMissing ? ticketMismatch : result;
+    if (result !== ticketOk || this.expected!.has(ticket)) return result;
+    return this.failure(casWithoutValue.code, casWithoutValue.definite, casWithoutValue.message);
   }
 
   /** Lets a worker whose operation has ended start its next one. */
@@ -454,6 +482,7 @@ export class TicketedLoop implements TicketedContext {
   #verify(ticket: number, operation: number, result: number): void {
     let end: AttemptEnd = 'ok';
     if (result === ticketMissing) end = 'missing';
+    else if (result === ticketMismatch) end = 'mismatch';
     else if (result >= ticketFailed)
       end = this.#recorder.isDefinite(result - ticketFailed) ? 'no effect' : 'unknown';
     const { startedUs, nowUs } = this.#loop;
@@ -473,16 +502,22 @@ export class TicketedLoop implements TicketedContext {
       this.#session!.submit(ticket, this.#workload.tracedOperation?.[ticket] ?? operation);
     else {
       this.#step[ticket] = 0;
+      this.expected?.clear(ticket);
       this.#startStep(ticket, steps[0]!);
     }
     if (this.#unsentCount >= this.#flushAt) this.settled();
   }
 
-  /** Starts the next step of an operation. Returns false if there is none. */
-  #startNextStep(ticket: number, operation: number): boolean {
+  /** Starts the step that follows one with this result. Returns false if there is none. */
+  #startNextStep(ticket: number, operation: number, result: number): boolean {
     const steps = this.#workload.steps[operation];
     if (steps === undefined) return false;
-    const next = ++this.#step[ticket]!;
+    let next = this.#step[ticket]! + 1;
+    if (this.#workload.isCas(operation)) {
+      if (!this.#isCasRead(ticket)) return false;
+      next = result === ticketMissing ? casCreateStep : casReplaceStep;
+    }
+    this.#step[ticket] = next;
     if (next >= steps.length) return false;
     this.#startStep(ticket, steps[next]!);
     return true;
@@ -501,7 +536,7 @@ export class TicketedLoop implements TicketedContext {
     const timer = setTimeout(() => {
       this.#waits.delete(ticket);
       // A wait is never the last step, so there is always a next step to start.
-      this.#startNextStep(ticket, this.#workload.operation[ticket]!);
+      this.#startNextStep(ticket, this.#workload.operation[ticket]!, ticketOk);
       this.settled();
     }, step.waitMs);
     this.#waits.set(ticket, timer);

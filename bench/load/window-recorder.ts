@@ -124,6 +124,11 @@ export class WindowRecorder {
     this.#phaseOf(nowUs - responseUs).missing[operation]! += 1;
   }
 
+  /** Call this after `ok` for a `cas` whose comparison failed. */
+  mismatched(operation: number, responseUs: number, nowUs: number): void {
+    this.#phaseOf(nowUs - responseUs).mismatched[operation]! += 1;
+  }
+
   failed(operation: number, failure: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).fail(operation, failure, responseUs);
     if (this.#slices !== undefined) this.#slices.failed(nowUs, responseUs);
@@ -217,6 +222,7 @@ interface PhaseCountersOptions {
 export class PhaseCounters {
   readonly ok: Float64Array;
   readonly missing: Float64Array;
+  readonly mismatched: Float64Array;
   readonly failed: Float64Array;
   readonly units: Float64Array;
   readonly retried: Float64Array;
@@ -238,6 +244,7 @@ export class PhaseCounters {
     this.#options = options;
     this.ok = new Float64Array(operations);
     this.missing = new Float64Array(operations);
+    this.mismatched = new Float64Array(operations);
     this.failed = new Float64Array(operations);
     this.units = new Float64Array(operations);
     this.retried = new Float64Array(operations);
@@ -266,8 +273,8 @@ export class PhaseCounters {
       errors: this.#errors(),
       lags: this.lag?.encode() ?? null,
     };
-    for (const counts of [this.ok, this.missing, this.failed, this.units, this.retried, this.dropped])
-      counts.fill(0);
+    const { ok, missing, mismatched, failed, units, retried, dropped } = this;
+    for (const counts of [ok, missing, mismatched, failed, units, retried, dropped]) counts.fill(0);
     for (const histogram of [...this.response, ...this.service]) histogram.reset();
     for (const histogram of this.#failureTimes) histogram?.reset();
     this.lag?.reset();
@@ -280,6 +287,7 @@ export class PhaseCounters {
     return {
       ok: this.ok[operation]!,
       missing: this.missing[operation]!,
+      mismatched: this.mismatched[operation]!,
       failed: this.failed[operation]!,
       units: this.units[operation]!,
       retried: this.retried[operation]!,

@@ -23,6 +23,7 @@ import {
 } from '../generators/index.js';
 import { type Random, type WorkerStreams, workerStreams } from '../random/index.js';
 import { keyStart, type Trace, TraceCommandSlots } from '../trace/index.js';
+import { casRequests, counterKeys } from './atomic-operations.js';
 import { CommandFields } from './command-fields.js';
 import { type LoadedResources, noResources } from './generator-resources.js';
 import type { AuditPlan, LoadPlan } from './load-plan.js';
@@ -67,8 +68,10 @@ export class Workload {
   readonly keyPrefixBytes: number;
   /** Whether any operation reads back the worker's own writes, which requires tracking the written keys. */
   readonly remembersPuts: boolean;
+  readonly hasCas: boolean;
   readonly #isOwn: Uint8Array;
   readonly #isGetOrPut: Uint8Array;
+  readonly #isCas: Uint8Array;
   readonly #keyless = new Set<number>();
   readonly #mix: OperationMix;
   /** Chooses operations in place of `#mix` if the next operation depends on earlier ones. */
@@ -135,6 +138,8 @@ export class Workload {
     this.operations = operations;
     this.#isOwn = Uint8Array.from(names, (name) => (name === 'get_own_puts' ? 1 : 0));
     this.#isGetOrPut = Uint8Array.from(plan.operations, (one) => (isGetOrPut(one) ? 1 : 0));
+    this.#isCas = Uint8Array.from(plan.operations, ({ atomic }) => (atomic === 'cas' ? 1 : 0));
+    this.hasCas = this.#isCas.includes(1);
     this.remembersPuts = this.#isOwn.includes(1);
     this.operation = new Int32Array(workers + 1);
     this.keyIntegers = new Float64Array(workers + 1);
@@ -218,6 +223,14 @@ export class Workload {
     plan: LoadPlan,
     operations: TicketedOperation[],
   ): WorkloadStep[] | undefined {
+    if (planned.atomic === 'cas') {
+      // The rules for outcomes apply only to the write, which needs the actual reply to the read.
+      const { outcomes } = this.#ticketed('cas', planned, plan.outcomes);
+      return casRequests.map((request) => ({
+        operation:
+          operations.push({ ...request, ...(request.kind === 'put' && outcomes && { outcomes }) }) - 1,
+      }));
+    }
     const steps = stepsOf(planned);
     const first = steps?.findIndex((step) => 'operation' in step);
     return steps?.map((step, index) => {
@@ -252,7 +265,13 @@ export class Workload {
     const commands = planned && this.fields?.commandsOf(planned);
     const outcomes = { ...inherited, ...planned?.outcomes };
     const hasOutcomes = Object.keys(outcomes).length > 0;
-    return { name, kind: kindOf(name), ...(commands && { commands }), ...(hasOutcomes && { outcomes }) };
+    return {
+      name,
+      kind: planned?.atomic === 'cas' ? 'put' : kindOf(name),
+      ...(planned?.atomic === 'incr' && { atomic: 'incr' }),
+      ...(commands && { commands }),
+      ...(hasOutcomes && { outcomes }),
+    };
   }
 
   /** Takes the next entry of the trace. Its keys are always bytes. */
@@ -316,6 +335,11 @@ export class Workload {
   /** Whether the operation's steps are a read, and a put that is sent only if the read missed. */
   isGetOrPut(operation: number): boolean {
     return this.#isGetOrPut[operation] === 1;
+  }
+
+  /** Whether the operation's steps are `casRequests`. */
+  isCas(operation: number): boolean {
+    return this.#isCas[operation] === 1;
   }
 
   /**
@@ -418,10 +442,13 @@ function generatorsOf(
 ): { keys: KeyGenerator[]; values: ValueGenerator[] } {
   const runKeys = createKeyGenerators(plan.keyGenerator, contexts);
   const runValues = createValueGenerators(plan.valueGenerator, contexts);
-  const byOperation = plan.operations.map(({ keyGenerator, valueGenerator }) => ({
-    keys: keyGenerator === undefined ? runKeys : createKeyGenerators(keyGenerator, contexts),
-    values: valueGenerator === undefined ? runValues : createValueGenerators(valueGenerator, contexts),
-  }));
+  const byOperation = plan.operations.map(({ keyGenerator, valueGenerator, atomic }) => {
+    const keys = keyGenerator === undefined ? runKeys : createKeyGenerators(keyGenerator, contexts);
+    return {
+      keys: atomic === 'incr' ? keys.map(counterKeys) : keys,
+      values: valueGenerator === undefined ? runValues : createValueGenerators(valueGenerator, contexts),
+    };
+  });
   return {
     keys: contexts.flatMap((_, worker) => byOperation.map(({ keys }) => keys[worker]!)),
     values: contexts.flatMap((_, worker) => byOperation.map(({ values }) => values[worker]!)),

@@ -26,6 +26,7 @@ export {
   hashKey,
   headerBytes,
   KeyNames,
+  parseCounter,
   runNumber,
   ValueCodec,
   type ValueDefect,

@@ -122,6 +122,13 @@ export class ValueCodec {
   }
 }
 
+/** Parses a counter's value. Returns NaN unless it is a decimal integer that a number represents exactly. */
+export function parseCounter(source: Buffer, start = 0, end = source.length): number {
+  // memcached may pad a number with spaces.
+  const text = source.toString('latin1', start, Math.min(end, start + 32));
+  return end - start <= 32 && /^-?\d{1,15} *$/.test(text) ? Number(text) : Number.NaN;
+}
+
 /**
  * Hashes a key to an integer below 2^53, from two FNV-1a-style hashes with MurmurHash3's finalizer.
  * `KeyNames` detects the rare collisions.
