@@ -2,11 +2,13 @@
 // `@aws-sdk/client-dynamodb`. Each request is sent once. Nothing is sent until the user has set an endpoint or a region.
 // See docs/reference/drivers/dynamodb.md.
 import { isUtf8 } from 'node:buffer';
+import { Agent as HttpAgent } from 'node:http';
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AttributeValue, DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import type { DriverOptions, Outcome } from '../bench/driver.js';
+import { routeTo } from '../bench/proxy/routes.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { isConnectError } from './definite-failures.js';
 import { Failover } from './failover.js';
@@ -162,8 +164,8 @@ async function configOf(
       // By default, the client only logs a warning on timeout and keeps waiting.
       throwOnRequestTimeout: true,
       connectionTimeout: timeoutMs,
-      httpAgent: { keepAlive: true, maxSockets: concurrentWorkers },
-      httpsAgent,
+      httpAgent: routed(new HttpAgent({ keepAlive: true, maxSockets: concurrentWorkers }), endpoint),
+      httpsAgent: routed(httpsAgent, endpoint),
     },
     ...(login ? { credentials: { accessKeyId: login.user!, secretAccessKey: login.password } } : {}),
     ...(settings.region === undefined ? {} : { region: settings.region }),
@@ -177,6 +179,14 @@ async function configOf(
     ...common,
     endpoint: `${secure === undefined ? 'http' : 'https'}://${placeOf(endpoint)}`,
   };
+}
+
+/** Makes the agent connect through the fault proxy, if the run has one. Requests still name the endpoint. */
+function routed<T extends HttpAgent>(agent: T, endpoint: Endpoint | undefined): T {
+  if (endpoint === undefined) return agent;
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => connect({ ...options, ...routeTo(endpoint) }, callback);
+  return agent;
 }
 
 function isServing({ $metadata }: SdkError): boolean {

@@ -1,10 +1,12 @@
 // Connects to NATS for the nats driver and for agents. Credentials and TLS settings default to the environment variables of
 // the `nats` CLI.
 import { readFile } from 'node:fs/promises';
-import { connect } from 'node:net';
+import { connect, isIP } from 'node:net';
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import type { NatsConnection, NodeConnectionOptions, TlsOptions } from '@nats-io/transport-node';
+import { type Address, routeTo } from '../bench/proxy/routes.js';
 import { decodeText, TextEncodingError } from '../platform/decode-text.js';
+import { placeOf } from './wire/connect-errors.js';
 import type { SecureOptions } from './wire/login.js';
 
 interface NatsServers extends Omit<NodeConnectionOptions, 'user' | 'pass' | 'tls'> {
@@ -33,8 +35,9 @@ export async function openNatsConnection({
     },
   );
   const tls = tlsOptions(options.servers, secure);
+  const servers = options.servers.map((server) => placeOf(routeTo(addressOf(server))));
   try {
-    return await nats.connect({ ...options, ...(await loginOptions({ user, pass }, nats)), ...tls });
+    return await nats.connect({ ...options, servers, ...(await loginOptions({ user, pass }, nats)), ...tls });
   } catch (error) {
     const { message } = error as Error;
     // A timeout may mean that the server requires a client certificate. The server reports that only after
@@ -45,6 +48,11 @@ export async function openNatsConnection({
 }
 
 const portDefault = 4222;
+
+function addressOf(server: string): Address {
+  const { hostname, port } = new URL(`nats://${server}`);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || portDefault };
+}
 
 /** The peer accepted the connection, but sent nothing, or sent something other than a NATS greeting. */
 export class GreetingError extends Error {
@@ -62,9 +70,9 @@ export class GreetingError extends Error {
  * connection to a silent server open, and the process could not exit.
  */
 export function untilGreeted(host: string, timeoutMs: number): Promise<void> {
-  const { hostname, port } = new URL(`nats://${host}`);
+  const route = routeTo(addressOf(host));
   return new Promise((resolve, reject) => {
-    const socket = connect(Number(port) || portDefault, hostname.replace(/^\[|\]$/g, ''));
+    const socket = connect(route);
     const end = (error?: Error): void => {
       socket.destroy();
       if (error === undefined) resolve();
@@ -142,9 +150,11 @@ function tlsOptions(
   const { NATS_CA, NATS_CERT, NATS_KEY } = process.env;
   if (secure === undefined && !NATS_CA && !NATS_CERT) return {};
   const { ca, cert, key, serverName } = secure ?? {};
-  const hosts = servers.map((server) => new URL(`nats://${server}`).hostname.replace(/^\[|\]$/g, ''));
+  const hosts = servers.map((server) => addressOf(server).host);
   const names = serverName === undefined ? hosts : [serverName];
-  const tls: TlsOptions & Pick<ConnectionOptions, 'checkServerIdentity'> = {
+  const tls: TlsOptions & Pick<ConnectionOptions, 'checkServerIdentity' | 'servername'> = {
+    // The client takes the name for SNI from the address that it connects to, which may be a fault proxy.
+    ...(names.length === 1 && isIP(names[0]!) === 0 && { servername: names[0] }),
     ...(ca ? { ca: ca.toString() } : NATS_CA ? { caFile: NATS_CA } : {}),
     ...(cert ? { cert: cert.toString() } : NATS_CERT ? { certFile: NATS_CERT } : {}),
     ...(key ? { key: key.toString() } : NATS_KEY ? { keyFile: NATS_KEY } : {}),

@@ -3,6 +3,7 @@
 import type { Outcomes } from '../commands/outcomes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
 import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
+import type { Routes } from '../proxy/routes.js';
 import type { LoadMode } from '../schedule/index.js';
 import type { RecordedChunk } from '../trace/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
@@ -46,6 +47,8 @@ export interface LoadPlan {
   connections: 'shared' | 'per-worker';
   connectionsPerServer?: number | undefined;
   endpoints: { host: string; port: number }[];
+  /** Set if the load's connections go through the fault proxies. */
+  routes?: Routes | undefined;
   /** Whether rkv started the cluster for this run. */
   isBundled?: boolean | undefined;
   driverOptions: Record<string, unknown>;

@@ -19,6 +19,8 @@ export interface ResourceTotals {
   rssBytesMax: number;
   rssBytesEarly: number;
   rssBytesEnd: number;
+  /** The utilization of the fault proxy's thread in its busiest second. Omitted without a proxy. */
+  proxyUtilization?: number;
 }
 
 export interface ResourceProbeOptions {

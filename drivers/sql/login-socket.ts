@@ -1,6 +1,7 @@
 // The socket on which a client library authenticates before rkv takes it over. It reads into one reused buffer, so the load
 // allocates nothing per read.
 import { Socket } from 'node:net';
+import { routeTo } from '../../bench/proxy/routes.js';
 
 /** Builds the default endpoint from a client's environment variables. `host` may be a name, an address or a socket path. */
 export function endpointFromEnvironment(
@@ -13,6 +14,15 @@ export function endpointFromEnvironment(
 }
 
 const readBufferBytes = 64 * 1024;
+
+/** Connects through the fault proxy, if the run has one. The clients pass a port and a host, or a path. */
+class RoutedSocket extends Socket {
+  override connect(portOrPath: unknown, host?: unknown): this {
+    if (typeof portOrPath !== 'number') return super.connect(String(portOrPath));
+    const route = routeTo({ host: String(host), port: portOrPath });
+    return super.connect(route.port, route.host);
+  }
+}
 
 export class LoginSocket {
   /** The client library connects this socket. */
@@ -30,7 +40,7 @@ export class LoginSocket {
     };
     // The Node.js types declare `onread` only for `net.connect`.
     const options = { onread: { buffer: Buffer.allocUnsafeSlow(readBufferBytes), callback } };
-    this.socket = new Socket(options as object);
+    this.socket = new RoutedSocket(options as object);
     this.socket.once('connect', () => {
       this.wasConnected = true;
     });

@@ -151,7 +151,7 @@ function clientOf({ client, socket }: Login, endpoint: SqlEndpoint, session: Sql
   // this one knows the session.
   const address = host.startsWith('/')
     ? { path: `${host}/.s.PGSQL.${port}` }
-    : { host: socket.socket.remoteAddress ?? host, port };
+    : { host: socket.socket.remoteAddress ?? host, port: socket.socket.remotePort ?? port };
   return {
     ...session,
     async query(text, values) {
