@@ -49,6 +49,7 @@ const order = [
   'bench/terminal',
   'bench/verdict',
   'bench/stores',
+  'bench/proxy',
   'bench/probes',
   'bench/live',
   'bench/run/conclude-run.ts',
@@ -81,6 +82,9 @@ const order = [
   'bench/random',
   'bench/trace',
   'bench/input',
+  'bench/proxy/routes.ts',
+  'bench/stores/own-network.ts',
+  'bench/stores/own-network-channel.ts',
   'bench',
   'server/cli',
   'server/index.ts',
@@ -137,7 +141,13 @@ const pure = [
   'bench/trace',
 ];
 /** Exceptions: I/O code that lives in a pure folder because it belongs to the same feature. */
-const impure = ['server/storage/lmdb/', 'server/storage/conformance.ts', 'bench/faults/fault-runner.ts'];
+const impure = [
+  'server/storage/lmdb/',
+  'server/storage/conformance.ts',
+  'bench/faults/fault-runner.ts',
+  'bench/faults/node-claims.ts',
+  'bench/faults/perform-command.ts',
+];
 const pureModules = ['node:assert/strict', 'node:crypto', 'hdr-histogram-js', 'zod'];
 const impureGlobals: readonly (readonly [RegExp, string])[] = [
   [/\bDate\b(?!\.UTC)/, 'take the wall clock as an argument'],

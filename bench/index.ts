@@ -17,7 +17,13 @@ export type { EmbeddedConfig, EmbeddedOptions, EmbeddedRun } from './embedding.j
 export { type PortedDriver, type PortedResult, portedDriver } from './ported/ported-driver.js';
 export { type BenchConfigInput, defineBench } from './schema.js';
 export type { OperationFigures, WindowFigures } from './sinks/index.js';
-export { defineStore, type StoreDefinition, type StoreNodeOptions } from './stores/store-definition.js';
+export {
+  type ClusterDefinition,
+  defineStore,
+  type NodeRole,
+  type StoreDefinition,
+  type StoreNodeOptions,
+} from './stores/store-definition.js';
 
 /**
  * Runs a benchmark and resolves with its results and the folder of its files. The implementation is loaded on

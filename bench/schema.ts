@@ -2,7 +2,7 @@
 // setting can also be written under the name of its command-line flag. flags.ts defines the mapping.
 import * as z from 'zod';
 import { outcomeKinds } from './commands/outcomes.js';
-import { faultKinds, parseFaultText } from './faults/index.js';
+import { faultKinds, faultsMax, parseFaultText, randomKinds } from './faults/index.js';
 import { arrivalModels, limitPolicies } from './schedule/index.js';
 import { durationMs, mode, modeByFlag, phaseMs } from './time-schema.js';
 import { expectations } from './verify/index.js';
@@ -86,14 +86,14 @@ const ttl = z
 const node = z.union([name, count]);
 const words = z.array(name).min(1).max(256);
 /**
- * A fault to inject: `{ at: 10s, kind: pause, target: node2, duration: 2s }` on the bundled cluster, or `{
- * at: 10s, command: [redis-cli, shutdown] }` on any store.
+ * A fault to inject: `{ at: 10s, kind: pause, target: node2, duration: 2s }` on a store that rkv starts, or
+ * `{ at: 10s, command: [redis-cli, shutdown] }` on any store.
  */
 const fault = z.strictObject({
   /** The start time, counted from the start of the run including the warm-up. */
   at: durationMs,
   kind: z.enum(faultKinds).optional(),
-  /** A node such as `node2` or `2`, or a list of nodes. */
+  /** A node such as `node2` or `2`, a list of nodes, or leader, follower, minority, majority or all. */
   target: z.union([node, z.array(node).min(1)]).optional(),
   /** After this duration the server is resumed, restarted or reconnected, or `undo` runs. */
   duration: durationMs.optional(),
@@ -103,6 +103,11 @@ const fault = z.strictObject({
   undo: words.optional(),
   /** The timeout for `command` and for `undo` (default 30s). */
   timeout: durationMs.optional(),
+  /** For `delay`: the time added to each round trip, and by how much it varies in both directions. */
+  latency: durationMs.optional(),
+  jitter: phaseMs.optional(),
+  /** For `random`: the kinds to choose from (default: kill, pause and partition, where the store has them). */
+  kinds: z.array(z.enum(randomKinds)).min(1).optional(),
   /** The fault's name in charts and reports. */
   label: name.optional(),
 });
@@ -115,14 +120,14 @@ const faultText = z.string().transform((text, context): z.input<typeof fault> =>
   return z.NEVER;
 });
 
-/** The number of faults is limited, because reports and charts would become unreadable with more. */
-const faultsMax = 100;
 /** These repeat the server's definitions, so that load threads do not have to import the server. */
 export const consistencies = ['sloppy', 'strict', 'atomic'] as const;
 export const durabilities = ['sync', 'batch', 'os'] as const;
 
 const clusterSettings = {
   nodes: count.max(64).optional(),
+  /** For a cluster of `--store`: how long the nodes wait before they consider a silent node failed (default 1s). */
+  failureTimeout: durationMs.optional(),
   /** The number of partitions, a power of two from 8 to 1024. */
   ringSize: count.optional(),
   /** The number of replicas (n), and how many must reply to a read (r) and to a write (w). */
@@ -335,7 +340,7 @@ const settings = {
   raw: z.boolean().optional(),
   /** Records operations.trace, which `rkv bench replay` repeats with the same timing. */
   record: z.boolean().optional(),
-  /** The cluster that rkv starts itself when the driver is `rkv` and no endpoint is set. */
+  /** The bundled cluster. `nodes` and `failureTimeout` apply to the clusters of `store` as well. */
   cluster: z.strictObject(clusterSettings).optional(),
   /** Credentials, for drivers that authenticate. */
   login: z.strictObject(loginSettings).optional(),

@@ -18,7 +18,7 @@ import { parseThreshold, type Threshold } from '../statistics/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
-import { faultContext, launchedFaultProblems, type PlannedCluster, readCluster } from './plan-cluster.js';
+import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
 import { cleanUpProblems, type PlannedData, readCommands, readPreload } from './plan-data.js';
 import {
@@ -148,7 +148,8 @@ export function resolveStorePlan(
   // A launched store gets its port when it starts. Until then it has port 0, on which nothing can listen.
   const isLaunched = store?.launch !== undefined;
   const operations = readOperations(settings, driver, problems);
-  const cluster = readCluster(settings, isLaunched ? { ...driver, bundledCluster: false } : driver, problems);
+  const cluster = isLaunched ? undefined : readCluster(settings, driver, problems);
+  const launch = store?.launch && readLaunch(settings, store.label, store.launch, problems);
   const address = isLaunched
     ? { endpoints: [{ host: '127.0.0.1', port: 0 }], settings: {} }
     : readEndpoints(settings.endpoints, driver, problems);
@@ -170,7 +171,7 @@ export function resolveStorePlan(
     record: settings.record,
     thresholds: readThresholds(settings.thresholds, operations, problems),
     cluster,
-    ...(store && { store }),
+    ...(store && { store: { ...store, ...(launch && { launch }) } }),
     faults: [],
     preload: undefined,
     workload: settings.workload,
@@ -186,12 +187,11 @@ export function resolveStorePlan(
     if (commands !== undefined) plan[path] = commands;
   }
   if (settings.cleanUp === true) plan.cleanUp = true;
-  plan.faults = planFaults(settings.faults, faultContext(plan, driver), problems);
+  plan.faults = planFaults(settings.faults, faultContext(plan), problems);
   problems.push(
     ...orderProblems(plan.order, operations, driver),
     ...waitProblems(plan),
     ...agentsProblems(plan),
-    ...launchedFaultProblems(plan),
     ...connectionsProblems(plan, driver),
     ...recordProblems(plan),
     ...cleanUpProblems(plan, driver),

@@ -10,7 +10,7 @@ export const groups = {
   store: 'Store:',
   load: 'Load:',
   start: 'Schedule (by default, each worker starts an operation when its previous one ends):',
-  cluster: 'Bundled cluster (driver rkv without --endpoint):',
+  cluster: 'Cluster (the bundled one; --nodes and --failure-timeout also apply to --store):',
   faults: 'Faults:',
   results: 'Results:',
   exitCode: 'Exit code:',
@@ -51,7 +51,7 @@ export const runFlags = {
     type: 'list',
     group: 'store',
     common: true,
-    help: 'Start a fresh store for the run: redis, valkey, memcached, etcd, postgres, mysql, rkv, or the path of a program or module. Takes a label and arguments, as in "io4=valkey --io-threads 4". A URL names a running store',
+    help: 'Start a fresh store for the run: redis, valkey, memcached, etcd, postgres, mysql, rkv, redis-sentinel, redis-cluster, valkey-sentinel, valkey-cluster, or the path of a program or module. Takes a label and arguments, as in "io4=valkey --io-threads 4". A URL names a running store',
   },
   pin: {
     type: 'switch',
@@ -304,7 +304,19 @@ export const runFlags = {
     help: 'Failures to retry: definite (the operation had no effect) or any',
     default: 'definite',
   },
-  nodes: { type: 'number', key: 'cluster.nodes', group: 'cluster', help: 'Servers', default: '3' },
+  nodes: {
+    type: 'number',
+    key: 'cluster.nodes',
+    group: 'cluster',
+    help: 'Servers; etcd has 1 by default, and a Redis or Valkey cluster 6',
+    default: '3',
+  },
+  failureTimeout: {
+    type: 'text',
+    key: 'cluster.failureTimeout',
+    group: 'cluster',
+    help: 'Time after which the nodes of a --store cluster consider a silent node failed (default: 1s)',
+  },
   ringSize: {
     type: 'number',
     key: 'cluster.ringSize',
@@ -351,7 +363,7 @@ export const runFlags = {
     type: 'list',
     key: 'faults',
     group: 'faults',
-    help: 'Fault during the run, as "AT KIND TARGET DURATION": "10s pause node2 2s", "20s kill node1", "5s command redis-cli shutdown"; may be repeated',
+    help: 'Fault during the run, as "AT KIND TARGET DURATION": "10s pause node2 2s", "20s kill leader", "10s partition minority 5s", "10s delay all 5s latency=50ms", "5s random", "5s command redis-cli shutdown"; may be repeated',
     default: [],
   },
   results: {

@@ -1,11 +1,21 @@
 // Plans the cluster that rkv starts for a run, and the faults that are injected during the run.
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
-import type { PlannedFault } from '../faults/index.js';
-import type { planFaults } from '../faults/plan-faults.js';
+import { type FaultedStore, kindProblem, roleProblem } from '../faults/faulted-store.js';
+import type { FaultContext } from '../faults/plan-faults.js';
+import {
+  faultKinds,
+  faultRoles,
+  needOwnNetwork,
+  needProxy,
+  nodeText,
+  type PlannedFault,
+  rulesOf,
+} from '../faults/planned-fault.js';
+import { formatDurationMs } from '../formats.js';
 import type { BenchConfig, consistencies, durabilities } from '../schema.js';
 import { runFlags } from './flags.js';
-import type { PlannedStore } from './plan-store.js';
+import type { PlannedLaunch, PlannedStore } from './plan-store.js';
 
 const nodesMax = 64;
 
@@ -30,7 +40,7 @@ export function readCluster(
 ): PlannedCluster | undefined {
   if (driver.bundledCluster !== true || endpoints.length > 0) {
     if (given === undefined) return undefined;
-    const message = `${Object.keys(given).join(', ')} can be set only for the cluster that rkv starts itself, but ${withoutCluster(driver)}${operationsHint(given.n)}`;
+    const message = `${Object.keys(given).join(', ')} can be set only for a cluster that rkv starts itself, but ${withoutCluster(driver)}${operationsHint(given.n)}`;
     problems.push({ path: 'cluster', message });
     return undefined;
   }
@@ -46,6 +56,11 @@ export function readCluster(
   if (w > n) refuse('w', `${n} replicas cannot give ${w} replies; w must be 1 to n`);
   if (ringSize < 8 || ringSize > 1024 || !Number.isInteger(Math.log2(ringSize)))
     refuse('ringSize', `${ringSize} is not a power of two from 8 to 1024; for example 64`);
+  if (given?.failureTimeout !== undefined)
+    refuse(
+      'failureTimeout',
+      'cannot be set for the bundled cluster, only for etcd, Sentinel and Redis Cluster',
+    );
   if (durability !== undefined && dataDir === undefined)
     refuse('durability', 'has no effect on in-memory data; also set --data-dir');
   return { nodes, ringSize, n, r, w, consistency, dataDir, durability: durability ?? 'sync' };
@@ -56,32 +71,87 @@ function operationsHint(n = 0): string {
   return n > nodesMax ? `; for the number of operations, write --max-operations ${n}` : '';
 }
 
+const failureTimeoutMsRange = { from: 100, to: 600_000 };
+
+/** Applies `--nodes` and `--failure-timeout` to a store that rkv launches. */
+export function readLaunch(
+  { cluster: given = {} }: Pick<BenchConfig, 'cluster'>,
+  label: string,
+  { cluster: defaults, ...single }: PlannedLaunch,
+  problems: ConfigurationProblem[],
+): PlannedLaunch {
+  const refuse = (path: string, message: string): void => void problems.push({ path, message });
+  const { nodes = defaults?.nodes ?? 1, failureTimeout, ...others } = given;
+  const foreign = Object.keys(others).join(', ');
+  if (foreign !== '')
+    refuse(
+      'cluster',
+      `${foreign} can be set only for the bundled cluster, but the store is ${label}${operationsHint(others.n)}`,
+    );
+  if (defaults === undefined && nodes > 1)
+    refuse(
+      'nodes',
+      `${label} is a single server; the clusters are etcd, rkv, redis-sentinel, redis-cluster, valkey-sentinel and valkey-cluster. To size one store of a sweep, write --store 'etcd --nodes ${nodes}'`,
+    );
+  if (defaults !== undefined && nodes < defaults.nodesMin)
+    refuse('nodes', `${label} needs at least ${defaults.nodesMin} nodes`);
+  if (failureTimeout !== undefined) {
+    const { from, to } = failureTimeoutMsRange;
+    if (nodes === 1) refuse('failureTimeout', `has no effect, because ${label} is a single server`);
+    else if (defaults?.failureTimeoutMs === null)
+      refuse(
+        'failureTimeout',
+        `has no effect, because the definition of ${label} has no cluster.failureSettings`,
+      );
+    else if (failureTimeout < from || failureTimeout > to)
+      refuse('failureTimeout', `must be from ${formatDurationMs(from)} to ${formatDurationMs(to)}`);
+  }
+  if (defaults === undefined || nodes === 1) return single;
+  const failureTimeoutMs =
+    failureTimeout === undefined ? defaults.failureTimeoutMs : Math.round(failureTimeout);
+  return { ...single, cluster: { ...defaults, nodes, failureTimeoutMs } };
+}
+
 interface FaultedPlan extends Record<'warmUpMs' | 'durationMs' | 'coolDownMs', number> {
+  driver: string;
   cluster: PlannedCluster | undefined;
   store?: PlannedStore;
   faults: readonly PlannedFault[];
+  randomSeed: FaultContext['seed'];
 }
 
-export function faultContext(
-  { cluster, store, warmUpMs, durationMs, coolDownMs }: FaultedPlan,
-  driver: Driver,
-): Parameters<typeof planFaults>[1] {
-  const plannedMs = warmUpMs + durationMs + coolDownMs;
-  if (store?.launch !== undefined) return { cluster: { nodes: 1, hasDataDir: true }, plannedMs };
-  if (cluster === undefined) return { cluster: withoutCluster(driver), plannedMs };
-  return { cluster: { nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined }, plannedMs };
+export function faultContext(plan: FaultedPlan): FaultContext {
+  const { warmUpMs, durationMs, coolDownMs, randomSeed: seed } = plan;
+  return { store: faultedStore(plan), plannedMs: warmUpMs + durationMs + coolDownMs, seed };
+}
+
+function faultedStore({ cluster, store, driver }: FaultedPlan): FaultedStore {
+  if (store?.launch !== undefined) {
+    const { nodes = 1, hasRoles = false } = store.launch.cluster ?? {};
+    return { type: 'started', nodes, hasRoles };
+  }
+  if (cluster !== undefined)
+    return { type: 'bundled', nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined };
+  const reason = withoutCluster({ name: driver, bundledCluster: driver === runFlags.driver.default });
+  return { type: 'running', nodes: 1, reason };
 }
 
 /**
- * Rejects `join` faults on a store that rkv launches, because that store is a single server. `planFaults`
- * already rejects `leave` and `partition` faults for such a store.
+ * Returns the faults that can be added while the run is in progress. A proxy or a network namespace cannot be
+ * added then, so the faults that need one are available only if the plan has such a fault already.
  */
-export function launchedFaultProblems({ store, faults }: FaultedPlan): ConfigurationProblem[] {
-  if (store?.launch === undefined || faults.every(({ kind }) => kind !== 'join')) return [];
-  return [{ path: 'faults', message: 'join works only on the bundled cluster; use kill, pause or restart' }];
+export function faultChoices(plan: FaultedPlan): { kinds: PlannedFault['kind'][]; targets: string[] } {
+  const store = faultedStore(plan);
+  const kinds = faultKinds.filter((kind): kind is PlannedFault['kind'] => {
+    const { usesProxy, cutsLinks } = rulesOf(kind);
+    if (kind === 'command' || kind === 'random' || kindProblem(kind, store) !== undefined) return false;
+    return (!usesProxy || needProxy(plan.faults)) && (!cutsLinks || needOwnNetwork(plan.faults));
+  });
+  const roles = store.nodes === 1 ? [] : faultRoles.filter((role) => !roleProblem(role, 'kill', store));
+  return { kinds, targets: [...roles, ...Array.from({ length: store.nodes }, (_, node) => nodeText(node))] };
 }
 
 /** Explains why this run has no bundled cluster. */
-function withoutCluster(driver: Driver): string {
+function withoutCluster(driver: Pick<Driver, 'name' | 'bundledCluster'>): string {
   return driver.bundledCluster === true ? 'an endpoint is set' : `the driver is "${driver.name}"`;
 }

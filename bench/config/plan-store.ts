@@ -16,6 +16,10 @@ const storeKinds = {
   postgres: { driver: 'postgres', programs: /postgres/i },
   mysql: { driver: 'mysql', programs: /mysqld|mariadbd/i },
   rkv: { driver: 'rkv', programs: undefined },
+  'redis-sentinel': { driver: 'redis', programs: undefined },
+  'redis-cluster': { driver: 'redis', programs: undefined },
+  'valkey-sentinel': { driver: 'redis', programs: undefined },
+  'valkey-cluster': { driver: 'redis', programs: undefined },
 } as const;
 export type StoreKind = keyof typeof storeKinds;
 const kindNames = Object.keys(storeKinds) as StoreKind[];
@@ -41,6 +45,17 @@ export interface PlannedLaunch {
   args: readonly string[];
   /** Whether to give the store and the load generator separate cores if there are enough. */
   pin: boolean;
+  /** Omitted for a single server. `findStore` sets the definition's defaults, and the plan overrides them. */
+  cluster?: PlannedTopology;
+}
+
+export interface PlannedTopology {
+  nodes: number;
+  nodesMin: number;
+  /** Null if the definition does not let rkv set it. */
+  failureTimeoutMs: number | null;
+  /** Whether rkv can ask a node for its role. */
+  hasRoles: boolean;
 }
 
 const labelLengthMax = 100;

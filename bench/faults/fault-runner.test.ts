@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { withFolder } from '../testing/run-rkv.js';
-import { FaultRunner, performCommand, type Undo } from './fault-runner.js';
+import { FaultRunner, type Undo } from './fault-runner.js';
+import { performCommand } from './perform-command.js';
 import type { CommandFault, PlannedFault } from './planned-fault.js';
 
 type Perform = (fault: PlannedFault) => Promise<Undo | undefined>;
@@ -14,7 +15,12 @@ function fault(atMs: number, more: Partial<PlannedFault>): PlannedFault {
 /** Starts a runner, and returns it with the log of its actions. */
 function begin(faults: PlannedFault[], perform: Perform) {
   const notes: string[] = [];
-  const runner = new FaultRunner({ faults, actions: { perform }, note: (line) => notes.push(line) });
+  const runner = new FaultRunner({
+    faults,
+    actions: { perform },
+    nodes: { count: () => 3, waitMsMax: 0 },
+    note: (line) => notes.push(line),
+  });
   runner.begin(performance.now());
   return { runner, notes };
 }
@@ -106,6 +112,7 @@ describe('the fault runner', () => {
     const changes: string[] = [];
     const runner = new FaultRunner({
       faults: [],
+      nodes: { count: () => 3, waitMsMax: 0 },
       actions: { perform: async () => async () => {} },
       note: () => {},
       onChange: ([added]) => changes.push(`${added?.state} ${added?.undoneFromMs !== null}`),

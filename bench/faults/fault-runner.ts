@@ -1,13 +1,9 @@
 // Injects the planned faults on time, and undoes each after its duration or when the run ends for any reason.
 // Faults may overlap, but membership changes run one at a time. A fault that fails is reported, and the run
-// continues. Command faults run here. Faults on the bundled cluster are in bench/stores/bundled-cluster.ts.
-
-import { spawn, spawnSync } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
-import { join } from 'node:path';
+// continues. The actions are in perform-command.ts, bench/stores/perform-fault.ts and bench/proxy.
 import { reasonOf } from '../../platform/rkv-error.js';
-import { reasonOfFailure, redactCommand } from '../output/index.js';
-import { type CommandFault, faultOutputFile, type PlannedFault, rulesOf } from './planned-fault.js';
+import { type FaultedNodes, NodeClaims } from './node-claims.js';
+import { isProxyFault, type PlannedFault, rulesOf } from './planned-fault.js';
 
 export type Undo = () => Promise<void>;
 
@@ -28,6 +24,7 @@ interface FaultActions {
 type FaultState = 'done' | 'cut-short' | 'failed' | 'not-begun';
 
 export interface FaultOutcome {
+  /** Once a fault with a role has started, its `nodes` and `label` name the nodes that it hit. */
   fault: PlannedFault;
   state: FaultState;
   message: string | null;
@@ -46,6 +43,7 @@ export interface FaultOutcome {
 interface FaultRunnerOptions {
   faults: readonly PlannedFault[];
   actions: FaultActions;
+  nodes: FaultedNodes;
   note(line: string): void;
   /** Called when a fault starts, when its undo starts, and when it ends. */
   onChange?(outcomes: readonly FaultOutcome[]): void;
@@ -57,11 +55,13 @@ export class FaultRunner {
   readonly #ending = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #running: Promise<void>[] = [];
+  readonly #claims: NodeClaims;
   #membership: Promise<void> = Promise.resolve();
   #startedMs = 0;
 
   constructor(options: FaultRunnerOptions) {
     this.#options = options;
+    this.#claims = new NodeClaims(options.nodes, this.#ending.signal);
     this.#outcomes = options.faults.map(notBegun);
   }
 
@@ -109,10 +109,25 @@ export class FaultRunner {
   }
 
   async #run(outcome: FaultOutcome, index: number): Promise<void> {
-    const { actions, note, onChange } = this.#options;
-    const { fault } = outcome;
+    const { note, onChange } = this.#options;
+    if (this.#ending.signal.aborted) return;
+    const claim = await this.#claims.claim(outcome.fault);
     if (this.#ending.signal.aborted) return;
     outcome.fromMs = this.#nowMs();
+    if (typeof claim === 'string') {
+      Object.assign(outcome, { state: 'failed', message: claim, toMs: outcome.fromMs });
+      note(`The fault "${outcome.fault.label}" failed: ${claim}`);
+    } else {
+      outcome.fault = claim.fault;
+      await this.#inject(outcome, index);
+      claim.release(outcome.state !== 'failed');
+    }
+    onChange?.(this.#outcomes);
+  }
+
+  async #inject(outcome: FaultOutcome, index: number): Promise<void> {
+    const { actions, note, onChange } = this.#options;
+    const { fault } = outcome;
     note(`At ${(outcome.fromMs / 1000).toFixed(1)} s: ${fault.label}`);
     // The state stays `cut-short` unless the fault gets to finish.
     outcome.state = 'cut-short';
@@ -130,12 +145,12 @@ export class FaultRunner {
       const lasts = rulesOf(fault.kind).leaves === 'down' && fault.durationMs === null;
       outcome.toMs = lasts ? null : this.#nowMs();
     } catch (error) {
-      outcome.state = this.#ending.signal.aborted ? 'cut-short' : 'failed';
+      // A proxy's undo rejects if the fault met no load, which is a failure whenever it is noticed.
+      outcome.state = this.#ending.signal.aborted && !isProxyFault(fault) ? 'cut-short' : 'failed';
       outcome.message = reasonOf(error);
       outcome.toMs = this.#nowMs();
       if (outcome.state === 'failed') note(`The fault "${fault.label}" failed: ${outcome.message}`);
     }
-    onChange?.(this.#outcomes);
   }
 
   /**
@@ -171,101 +186,4 @@ function notBegun(fault: PlannedFault): FaultOutcome {
     undoneFromMs: null,
     toMs: null,
   };
-}
-
-/** Maximum amount of a command's output that is saved. */
-const outputBytesMax = 1024 * 1024;
-
-/**
- * Runs a user's command in its own process group with a timeout, and saves its output in the results folder.
- * Resolves with the undo function, which also runs if a second Ctrl-C exits this process. Rejects if the
- * command fails.
- */
-export async function performCommand(
-  fault: CommandFault,
-  number: number,
-  folder: string,
-): Promise<Undo | undefined> {
-  const path = join(folder, faultOutputFile(number));
-  const { command, undo, timeoutMs, durationMs } = fault;
-  const undoCommand = undo === null ? undefined : undoOnce(undo, timeoutMs, path);
-  try {
-    await run(command, timeoutMs, path);
-  } catch (error) {
-    await undoCommand?.().catch(() => undefined);
-    throw error;
-  }
-  // If there is a duration but no undo command, the command's effect is assumed to end by itself after that
-  // time.
-  return undoCommand ?? (durationMs === null ? undefined : async () => {});
-}
-
-/** Returns the undo function. The undo also runs synchronously if this process exits first. */
-function undoOnce(undo: readonly string[], timeoutMs: number, path: string): Undo {
-  const [program = '', ...words] = undo;
-  const atExit = (): void => void spawnSync(program, words, { stdio: 'ignore', timeout: timeoutMs });
-  process.once('exit', atExit);
-  return async () => {
-    process.off('exit', atExit);
-    await run(undo, timeoutMs, path);
-  };
-}
-
-/** Write errors are ignored, because a command's output is not worth failing the run for. */
-function keepOutput(path: string, output: string | Uint8Array): void {
-  try {
-    appendFileSync(path, output);
-  } catch (error) {
-    reasonOfFailure(error);
-  }
-}
-
-function run(command: readonly string[], timeoutMs: number, path: string): Promise<void> {
-  const [program = '', ...words] = command;
-  const shown = redactCommand(command).join(' ');
-  keepOutput(path, `$ ${shown}\n`);
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], detached: true });
-    let left = outputBytesMax;
-    let isLate = false;
-    const killGroup = (): void => {
-      try {
-        if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
-      } catch {
-        // The process group has already exited.
-      }
-    };
-    const keep = (chunk: Buffer): void => {
-      if (left > 0) keepOutput(path, chunk.subarray(0, left));
-      left -= chunk.length;
-    };
-    child.stdout.on('data', keep);
-    child.stderr.on('data', keep);
-    process.once('exit', killGroup);
-    const timer = setTimeout(() => {
-      isLate = true;
-      killGroup();
-    }, timeoutMs);
-    const end = (problem: string | undefined): void => {
-      clearTimeout(timer);
-      process.off('exit', killGroup);
-      // Background processes that the command started may keep its output open.
-      child.stdout.destroy();
-      child.stderr.destroy();
-      keepOutput(path, `# ${problem ?? 'ended with exit code 0'}\n`);
-      if (problem === undefined) resolve();
-      else reject(new Error(`"${shown}" ${problem}`));
-    };
-    child.once('error', (error: NodeJS.ErrnoException) =>
-      end(error.code === 'ENOENT' ? `cannot be run: there is no program "${program}"` : error.message),
-    );
-    child.once('exit', (code, signal) => {
-      // Allow a moment for the last output to be read.
-      setTimeout(() => {
-        if (isLate) end(`took longer than ${timeoutMs} ms and was killed`);
-        else if (code !== 0) end(`ended with ${signal ?? `exit code ${code}`}`);
-        else end(undefined);
-      }, 20);
-    });
-  });
 }

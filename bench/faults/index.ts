@@ -1,11 +1,13 @@
 /** Fault injection during a run, and the measurement of its effect on the load. */
 
+export { parseFaultText } from './parse-fault.js';
 export {
   type ClusterFault,
   faultKinds,
+  faultsMax,
   needOwnNetwork,
   type PlannedFault,
-  parseFaultText,
+  randomKinds,
 } from './planned-fault.js';
 
 export { SliceCounts, SliceTimeline } from './slice-timeline.js';

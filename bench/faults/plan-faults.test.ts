@@ -5,7 +5,7 @@ import { resolveBenchPlan } from '../config/bench-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import type { BenchConfigInput } from '../schema.js';
-import { parseFaultText } from './planned-fault.js';
+import { parseFaultText } from './parse-fault.js';
 
 type Faults = NonNullable<BenchConfigInput['faults']>;
 
@@ -147,7 +147,7 @@ describe('configured faults', () => {
     ];
     expect(problems(faults, {}, redisDriver)).toEqual([
       expect.stringMatching(
-        /^faults\.0\.kind: kill works only on the cluster that rkv starts itself, but the driver is "redis"/,
+        /^faults\.0\.kind: kill works only on a store that rkv starts, but the driver is "redis"/,
       ),
     ]);
     expect(problems(faults, { endpoints: ['127.0.0.1:1'] })).toEqual([

@@ -1,63 +1,125 @@
 // Validates the `faults` of a configuration: first each fault on its own, then the whole sequence against the
-// given cluster. All errors are reported at once, each with its path in the configuration.
+// given store. All errors are reported at once, each with its path in the configuration.
 import { nearestName } from '../../platform/nearest-name.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';
 import { redactCommand } from '../output/secret-texts.js';
+import type { Seed } from '../random/index.js';
+import { FaultedCluster } from './faulted-cluster.js';
+import { type FaultedStore, kindProblem, roleProblem } from './faulted-store.js';
 import {
   type FaultConfig,
+  type FaultKey,
   type FaultKind,
+  type FaultRole,
   faultKinds,
-  nodeText,
+  faultRoles,
+  faultsMax,
+  faultText,
   type PlannedFault,
   rulesOf,
 } from './planned-fault.js';
+import { defaultKinds, quietEndMs, randomFaults, randomSpanMsMin } from './random-faults.js';
 
 const timeoutMsDefault = 30_000;
-const examples = {
+const latencyMsMax = 60_000;
+const examples: Record<FaultKey, string> = {
   target: 'node2',
   duration: '2s',
   command: '["redis-cli", "shutdown"]',
   undo: '["redis-server"]',
   timeout: '10s',
-} as const;
+  latency: '50ms',
+  jitter: '10ms',
+  kinds: '["kill", "pause"]',
+};
 
-interface FaultContext {
-  /** The bundled cluster, or the reason why the run has none. */
-  cluster: { nodes: number; hasDataDir: boolean } | string;
+export interface FaultContext {
+  store: FaultedStore;
   /** The planned duration of the whole run, or Infinity if only an operation limit ends it. */
   plannedMs: number;
+  seed: Seed;
+}
+
+interface Target {
+  nodes: number[];
+  role?: FaultRole;
 }
 
 /** Returns the faults in time order, and adds any errors to `problems`. */
 export function planFaults(
   given: readonly FaultConfig[],
-  { cluster, plannedMs }: FaultContext,
+  context: FaultContext,
   problems: ConfigurationProblem[],
 ): PlannedFault[] {
+  const schedules = given.filter(({ kind }) => kind === 'random').length;
+  const countMax = Math.max(1, Math.floor((faultsMax - given.length) / schedules) + 1);
   const planned = given.flatMap((one, index) => {
     const at = `faults.${index}`;
-    const kind = kindOf(one, at, problems);
-    if (kind === undefined) return [];
-    const before = problems.length;
-    checkKeys(one, kind, at, problems);
-    checkTimes(one, at, plannedMs, problems);
-    if (kind !== 'command' && typeof cluster === 'string') {
-      const message = `${kind} works only on the cluster that rkv starts itself, but ${cluster}; use a command instead`;
-      problems.push({ path: `${at}.kind`, message, found: kind, expected: 'command' });
-    }
-    const nodes = nodesOf(one.target, `${at}.target`, problems);
-    return problems.length > before ? [] : [{ index, fault: plannedFault(one, kind, nodes) }];
+    const faults =
+      one.kind === 'random'
+        ? planRandom(one, at, { ...context, countMax }, problems)
+        : planOne(one, at, context, problems);
+    return faults.map((fault) => ({ index, fault }));
   });
   planned.sort((a, b) => a.fault.atMs - b.fault.atMs || a.index - b.index);
-  if (typeof cluster !== 'string') {
-    const state = new FaultedCluster(cluster);
-    for (const { fault, index } of planned) {
-      const problem = state.take(fault, `faults.${index}`);
-      if (problem !== undefined) problems.push(problem);
-    }
+  const state = new FaultedCluster(context.store);
+  for (const { fault, index } of planned) {
+    const problem = state.take(fault, `faults.${index}`);
+    if (problem !== undefined) problems.push(problem);
   }
   return planned.map(({ fault }) => fault);
+}
+
+/** Returns no fault if it has a problem. */
+function planOne(
+  one: FaultConfig,
+  at: string,
+  { store, plannedMs }: FaultContext,
+  problems: ConfigurationProblem[],
+): PlannedFault[] {
+  const kind = kindOf(one, at, problems);
+  if (kind === undefined || kind === 'random') return [];
+  const before = problems.length;
+  checkKeys(one, kind, at, problems);
+  checkTimes(one, at, plannedMs, problems);
+  checkLatency(one, at, problems);
+  const target = targetOf(one.target, `${at}.target`, problems);
+  const ofKind = kindProblem(kind, store);
+  const ofRole = target.role && roleProblem(target.role, kind, store);
+  if (ofKind !== undefined)
+    problems.push({ path: `${at}.kind`, message: ofKind, found: kind, expected: 'command' });
+  else if (ofRole !== undefined) problems.push({ path: `${at}.target`, message: ofRole });
+  return problems.length > before ? [] : [plannedFault(one, kind, target)];
+}
+
+function planRandom(
+  one: FaultConfig,
+  at: string,
+  context: FaultContext & { countMax: number },
+  problems: ConfigurationProblem[],
+): PlannedFault[] {
+  const { store, plannedMs } = context;
+  const { at: fromMs, duration, kinds = defaultKinds(store), label } = one;
+  const toMs = duration === undefined ? plannedMs - quietEndMs : fromMs + duration;
+  const before = problems.length;
+  const refuse = (key: string, message: string): void =>
+    void problems.push({ path: `${at}.${key}`, message });
+  checkKeys(one, 'random', at, problems);
+  checkTimes(one, at, plannedMs, problems);
+  for (const message of kinds.flatMap((kind) => kindProblem(kind, store) ?? [])) refuse('kinds', message);
+  if (label !== undefined) refuse('label', 'is not valid for random, because each fault has its own label');
+  if (!Number.isFinite(toMs))
+    refuse('duration', 'is missing: the run has no fixed length, so random needs one');
+  if (problems.length === before && toMs - fromMs < randomSpanMsMin)
+    refuse(
+      'duration',
+      `leaves no time for a fault; random needs ${formatDurationMs(randomSpanMsMin)}, and by default ends ${formatDurationMs(quietEndMs)} before the run does`,
+    );
+  if (problems.length > before) return [];
+  return randomFaults({ ...context, fromMs, toMs, kinds: [...new Set(kinds)] })
+    .flatMap((fault) => planOne(fault, at, context, problems))
+    .map((fault) => ({ ...fault, isRandom: true }));
 }
 
 function kindOf(one: FaultConfig, at: string, problems: ConfigurationProblem[]): FaultKind | undefined {
@@ -71,7 +133,7 @@ function kindOf(one: FaultConfig, at: string, problems: ConfigurationProblem[]):
 
 function checkKeys(one: FaultConfig, kind: FaultKind, at: string, problems: ConfigurationProblem[]): void {
   const { needs, takes = [] } = rulesOf(kind);
-  for (const key of Object.keys(examples) as (keyof typeof examples)[]) {
+  for (const key of Object.keys(examples) as FaultKey[]) {
     if (one[key] === undefined && needs.includes(key)) {
       const expected = `for example ${examples[key]}`;
       const message = `is missing: ${kind} needs a ${key}; ${expected}`;
@@ -102,127 +164,85 @@ function checkTimes(
   }
 }
 
-/**
- * Parses a comma-separated list of nodes such as `2`, `node2` or `node2@127.0.0.1` into zero-based indexes.
- */
-function nodesOf(target: FaultConfig['target'], path: string, problems: ConfigurationProblem[]): number[] {
-  if (target === undefined) return [];
-  const texts = [target].flat().flatMap((one) => String(one).split(','));
+function checkLatency(
+  { latency, jitter = 0 }: FaultConfig,
+  at: string,
+  problems: ConfigurationProblem[],
+): void {
+  if (latency === undefined) return;
+  if (latency < 1 || latency > latencyMsMax)
+    problems.push({
+      path: `${at}.latency`,
+      message: `must be from 1ms to ${formatDurationMs(latencyMsMax)}`,
+    });
+  else if (jitter > latency) {
+    const message = `must be at most the latency of ${formatDurationMs(latency)}, because a delay cannot be negative`;
+    problems.push({ path: `${at}.jitter`, message });
+  }
+}
+
+/** Parses a role, or a comma-separated list of nodes such as `2`, `node2` or `node2@127.0.0.1`. */
+function targetOf(target: FaultConfig['target'], path: string, problems: ConfigurationProblem[]): Target {
+  const texts = [target ?? []].flat().flatMap((one) => String(one).split(','));
+  const role = faultRoles.find((one) => texts.some((text) => text.trim().toLowerCase() === one));
+  if (role !== undefined) {
+    if (texts.length > 1)
+      problems.push({
+        path,
+        message: `${role} cannot be combined with other targets; write one fault for each`,
+      });
+    return { nodes: [], role };
+  }
   const nodes = texts.flatMap((text) => {
     const number = /^\s*(?:node)?([1-9]\d{0,2})(?:@\S+)?\s*$/i.exec(text)?.[1];
     if (number !== undefined) return [Number(number) - 1];
-    const nearest = nearestName(text, ['node1', 'node2', 'node3']);
-    const hint = nearest === undefined ? '' : `; did you mean "${nearest}"?`;
+    const nearest = synonyms.get(text) ?? nearestName(text, ['node1', 'node2', 'node3', ...faultRoles]);
+    const hint = nearest === undefined ? '.' : `; did you mean "${nearest}"?`;
     problems.push({
       path,
-      message: `"${text}" is not a node${hint} Nodes are called node1, node2 and so on`,
+      message: `"${text}" is not a node${hint} Use node1, node2 and so on, or one of ${faultRoles.join(', ')}`,
       found: text,
       expected: 'a node, for example node2',
       ...(nearest === undefined ? {} : { nearest }),
     });
     return [];
   });
-  return [...new Set(nodes)].sort((a, b) => a - b);
+  return { nodes: [...new Set(nodes)].sort((a, b) => a - b) };
 }
 
-function plannedFault(one: FaultConfig, kind: FaultKind, nodes: number[]): PlannedFault {
-  const { at: atMs, duration, command = [], undo = null, timeout = timeoutMsDefault } = one;
-  const what =
-    kind === 'command'
-      ? redactCommand(command).join(' ')
-      : [kind, nodes.map(nodeText).join(',')].join(' ').trim();
-  const span = duration === undefined ? '' : ` ${formatDurationMs(duration)}`;
-  const label = one.label ?? `${what}${span}`;
+/** What other stores call the roles. */
+const synonyms = new Map<string, FaultRole>([
+  ['master', 'leader'],
+  ['primary', 'leader'],
+  ['replica', 'follower'],
+  ['slave', 'follower'],
+]);
+
+function plannedFault(one: FaultConfig, kind: PlannedFault['kind'], target: Target): PlannedFault {
+  const { at: atMs, duration, label, latency: latencyMs = 0, jitter: jitterMs = 0 } = one;
   const durationMs = duration ?? null;
-  if (kind !== 'command') return { atMs, label, kind, nodes, durationMs };
-  return { atMs, label, kind, nodes, durationMs, command, undo, timeoutMs: timeout };
+  if (kind === 'command') {
+    const { command = [], undo = null, timeout: timeoutMs = timeoutMsDefault } = one;
+    const words = [
+      ...redactCommand(command),
+      ...(duration === undefined ? [] : [formatDurationMs(duration)]),
+    ];
+    return { atMs, label: label ?? words.join(' '), kind, nodes: [], durationMs, command, undo, timeoutMs };
+  }
+  const fault =
+    kind === 'delay' || kind === 'reset'
+      ? { atMs, label: '', kind, ...target, durationMs, latencyMs, jitterMs }
+      : { atMs, label: '', kind, ...target, durationMs };
+  return { ...fault, label: label ?? faultText(fault) };
 }
 
-const nodesMax = 64;
-
-interface NodeState {
-  /** A `down` node was killed and not restarted. A `gone` node has left the cluster. */
-  state: 'up' | 'down' | 'gone';
-  busyUntilMs: number;
-  /** The configuration path of the last fault that targeted this node. */
-  with: string;
-}
-
-/**
- * Simulates the cluster's state from fault to fault, to reject a fault that would be impossible at its time.
- */
-class FaultedCluster {
-  readonly #nodes: NodeState[];
-  readonly #started: number;
-  readonly #hasDataDir: boolean;
-
-  constructor({ nodes, hasDataDir }: { nodes: number; hasDataDir: boolean }) {
-    this.#started = nodes;
-    this.#hasDataDir = hasDataDir;
-    this.#nodes = Array.from({ length: nodes }, () => ({ state: 'up', busyUntilMs: 0, with: '' }));
-  }
-
-  /** Applies the fault at `path` and returns its problem, if any. Faults must be applied in time order. */
-  take(fault: PlannedFault, path: string): ConfigurationProblem | undefined {
-    if (fault.kind === 'join') {
-      if (this.#nodes.length >= nodesMax)
-        return problem(`${path}.kind`, `there would be more than ${nodesMax} nodes`, 'join', 'fewer joins');
-      this.#nodes.push({ state: 'up', busyUntilMs: fault.atMs, with: path });
-      return undefined;
-    }
-    for (const node of fault.nodes) {
-      const wrong = this.#wrongWith(node, fault, path);
-      if (wrong !== undefined) return wrong;
-    }
-    for (const node of fault.nodes) this.#apply(this.#nodes[node]!, fault, path);
-    const left = this.#nodes.filter(({ state }) => state === 'up').length;
-    if (fault.kind === 'leave' && left === 0)
-      return problem(`${path}.target`, 'leave at least one node', fault.label, 'a cluster of at least one');
-    if (fault.kind === 'partition' && fault.nodes.length >= left)
-      return problem(
-        `${path}.target`,
-        'lists all nodes; leave at least one node on the other side',
-        fault.label,
-        `at most ${left - 1} of ${left} nodes`,
-      );
-    return undefined;
-  }
-
-  #wrongWith(node: number, fault: PlannedFault, path: string): ConfigurationProblem | undefined {
-    const name = nodeText(node);
-    const target = `${path}.target`;
-    const known = this.#nodes[node];
-    const last = nodeText(this.#nodes.length - 1);
-    if (known === undefined) {
-      const there = `${nodeText(0)} to ${last}`;
-      const message = `there is no ${name} at that time, only ${there}`;
-      return { ...problem(target, message, name, there), nearest: last };
-    }
-    if (known.state === 'gone')
-      return problem(target, `${name} has left by then (${known.with})`, name, 'a member');
-    if (known.state === 'down' && fault.kind !== 'restart') {
-      const message = `${name} is down by then (${known.with}); give that fault a duration, or restart the node first`;
-      return problem(target, message, name, 'a running server');
-    }
-    if (known.busyUntilMs > fault.atMs) {
-      const until = formatDurationMs(known.busyUntilMs);
-      const message = `${name} is busy with ${known.with} until ${until}`;
-      return problem(`${path}.at`, message, formatDurationMs(fault.atMs), `${until} or later`);
-    }
-    const { restarts, leaves } = rulesOf(fault.kind);
-    const comesBack = restarts === true && (leaves === undefined || fault.durationMs !== null);
-    if (!comesBack || node < this.#started || this.#hasDataDir) return undefined;
-    const message = `${name} joined the cluster without a data directory, so it could not rejoin after a restart; set a dataDir for the cluster`;
-    return problem(target, message, name, `${nodeText(0)} to ${nodeText(this.#started - 1)}`);
-  }
-
-  #apply(node: NodeState, { kind, atMs, durationMs }: PlannedFault, path: string): void {
-    node.busyUntilMs = atMs + (durationMs ?? 0);
-    node.with = path;
-    node.state = (durationMs === null ? rulesOf(kind).leaves : undefined) ?? 'up';
-  }
-}
-
-function problem(path: string, message: string, found: string, expected: string): ConfigurationProblem {
-  return { path, message, found, expected };
+/** Returns a note with the flags that repeat the random faults, or no note if there are none. */
+export function randomFaultNotes(faults: readonly PlannedFault[], seed: Seed): string[] {
+  const flags = faults
+    .filter(({ isRandom }) => isRandom)
+    .map(({ atMs, label }) => `  --fault '${Number((atMs / 1000).toFixed(3))}s ${label}'`);
+  if (flags.length === 0) return [];
+  return [
+    `Random faults from --random-seed ${seed.join(',')}. The same seed repeats them, and so do these flags:\n${flags.join(' \\\n')}`,
+  ];
 }

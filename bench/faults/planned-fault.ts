@@ -1,9 +1,16 @@
-// Defines the kinds of faults and parses `--fault`. To add a kind, add an entry here and one to
-// `faultActions` in bench/stores/bundled-cluster.ts. The configuration schema, the flag and all messages
-// derive from these.
-import { nearestName } from '../../platform/nearest-name.js';
+// Defines the kinds of faults and their targets. To add a kind, add an entry here and an action in
+// bench/stores/perform-fault.ts. The configuration schema, the flag and all messages derive from these.
+import { formatDurationMs } from '../formats.js';
 
-type FaultKey = 'target' | 'duration' | 'command' | 'undo' | 'timeout';
+export type FaultKey =
+  | 'target'
+  | 'duration'
+  | 'command'
+  | 'undo'
+  | 'timeout'
+  | 'latency'
+  | 'jitter'
+  | 'kinds';
 
 interface FaultRules {
   /** The required and the optional configuration keys, besides `at` and `label`. */
@@ -20,6 +27,8 @@ interface FaultRules {
   changesMembers?: true;
   /** The fault blocks traffic between servers, which requires a network namespace. */
   cutsLinks?: true;
+  /** The fault acts on the clients' connections through a proxy, and leaves the servers alone. */
+  usesProxy?: true;
 }
 
 const rules = {
@@ -38,11 +47,17 @@ const rules = {
    * them.
    */
   partition: { needs: ['target', 'duration'], cutsLinks: true },
+  /** Adds latency between the clients and the targets for the duration. */
+  delay: { needs: ['target', 'duration', 'latency'], takes: ['jitter'], usesProxy: true },
+  /** Resets the clients' connections to the targets. With a duration, new connections are reset too. */
+  reset: { needs: ['target'], takes: ['duration'], usesProxy: true },
   /**
    * Runs a user's program, with any store. `undo` runs after the duration, or when the run ends for any
    * reason.
    */
   command: { needs: ['command'], takes: ['duration', 'undo', 'timeout'] },
+  /** Is replaced by a seeded schedule of other faults when the run is planned. */
+  random: { needs: [], takes: ['kinds', 'duration'] },
 } as const satisfies Record<string, FaultRules>;
 
 export type FaultKind = keyof typeof rules;
@@ -51,6 +66,17 @@ export const faultKinds = Object.keys(rules) as [FaultKind, ...FaultKind[]];
 export function rulesOf(kind: FaultKind): FaultRules {
   return rules[kind];
 }
+
+/** The number of faults is limited, because reports and charts would become unreadable with more. */
+export const faultsMax = 100;
+
+/** The kinds that a random schedule can contain. */
+export const randomKinds = ['kill', 'pause', 'restart', 'partition', 'delay', 'reset'] as const;
+export type RandomKind = (typeof randomKinds)[number];
+
+/** Targets that are resolved to nodes when the fault starts. See choose-nodes.ts. */
+export const faultRoles = ['leader', 'follower', 'minority', 'majority', 'all'] as const;
+export type FaultRole = (typeof faultRoles)[number];
 
 /** A fault as configured, with durations in milliseconds. */
 export interface FaultConfig {
@@ -61,6 +87,9 @@ export interface FaultConfig {
   readonly command?: readonly string[] | undefined;
   readonly undo?: readonly string[] | undefined;
   readonly timeout?: number | undefined;
+  readonly latency?: number | undefined;
+  readonly jitter?: number | undefined;
+  readonly kinds?: readonly RandomKind[] | undefined;
   readonly label?: string | undefined;
 }
 
@@ -68,13 +97,23 @@ interface FaultSpan {
   /** Time since the start of the run, including the warm-up. */
   readonly atMs: number;
   readonly label: string;
-  /** Zero-based indexes of the target nodes. */
+  /** Zero-based indexes of the target nodes. With a `role`, the list is empty until the fault starts. */
   readonly nodes: readonly number[];
+  readonly role?: FaultRole;
   readonly durationMs: number | null;
+  /** Set for a fault of a random schedule. */
+  readonly isRandom?: true;
 }
 
 export interface ClusterFault extends FaultSpan {
-  readonly kind: Exclude<FaultKind, 'command'>;
+  readonly kind: Exclude<FaultKind, 'command' | 'random' | ProxyFault['kind']>;
+}
+
+export interface ProxyFault extends FaultSpan {
+  readonly kind: 'delay' | 'reset';
+  /** A `delay` adds this much to each round trip, plus or minus up to `jitterMs`. Both are 0 for a `reset`. */
+  readonly latencyMs: number;
+  readonly jitterMs: number;
 }
 
 export interface CommandFault extends FaultSpan {
@@ -85,7 +124,16 @@ export interface CommandFault extends FaultSpan {
   readonly timeoutMs: number;
 }
 
-export type PlannedFault = ClusterFault | CommandFault;
+export type PlannedFault = ClusterFault | ProxyFault | CommandFault;
+
+export function isProxyFault(fault: PlannedFault): fault is ProxyFault {
+  return rulesOf(fault.kind).usesProxy === true;
+}
+
+/** Returns true if any fault requires the load to pass through a proxy. */
+export function needProxy(faults: readonly PlannedFault[]): boolean {
+  return faults.some(isProxyFault);
+}
 
 /** Returns true if any fault requires the run to take place in its own network namespace. */
 export function needOwnNetwork(faults: readonly PlannedFault[]): boolean {
@@ -97,57 +145,25 @@ export function nodeText(node: number): string {
   return `node${node + 1}`;
 }
 
+/** Returns what a fault does in the syntax of `--fault`, without the time: `pause leader 2s`. */
+export function faultText(fault: Exclude<PlannedFault, CommandFault>): string {
+  const { kind, role, nodes, durationMs } = fault;
+  const { latencyMs = 0, jitterMs = 0 } = isProxyFault(fault) ? fault : {};
+  return [
+    kind,
+    role ?? nodes.map(nodeText).join(','),
+    durationMs === null ? '' : formatDurationMs(durationMs),
+    latencyMs === 0 ? '' : `latency=${formatDurationMs(latencyMs)}`,
+    jitterMs === 0 ? '' : `jitter=${formatDurationMs(jitterMs)}`,
+  ]
+    .filter((word) => word !== '')
+    .join(' ');
+}
+
 /**
  * Returns the name of the file in the results folder that holds the output of a command fault. `number`
  * counts from 1.
  */
 export function faultOutputFile(number: number): string {
   return `fault-${number}.txt`;
-}
-
-/** A fault as the user writes it, before its durations are parsed. */
-interface FaultInput {
-  at: string;
-  kind: FaultKind;
-  target?: string;
-  duration?: string;
-  command?: string[];
-}
-
-const example = '"10s pause node2 2s", "20s kill node1" or "30s command redis-cli shutdown nosave"';
-
-/** Parses the argument of `--fault`. Returns an error message if it is invalid. */
-export function parseFaultText(text: string): FaultInput | string {
-  const [at, name, ...words] = wordsOf(text);
-  if (at === undefined || name === undefined)
-    return `"${text}" is not a fault; write AT KIND TARGET [DURATION], for example ${example}`;
-  const kind = faultKinds.find((one) => one === name);
-  if (kind === undefined) {
-    const nearest = nearestName(name, faultKinds);
-    const hint = nearest === undefined ? `use ${faultKinds.join(', ')}` : `did you mean "${nearest}"?`;
-    return `"${text}" has the unknown kind "${name}"; ${hint}`;
-  }
-  if (kind === 'command') return { at, kind, command: words };
-  const hasTarget = rulesOf(kind).needs.includes('target');
-  const [target, duration, ...rest] = hasTarget ? words : [undefined, undefined, ...words];
-  if (rest.length > 0) {
-    const form = hasTarget ? 'KIND TARGET [DURATION], with several nodes as node1,node2' : kind;
-    return `"${text}" has the unexpected argument "${rest.join(' ')}"; write AT ${form}`;
-  }
-  return {
-    at,
-    kind,
-    ...(target === undefined ? {} : { target }),
-    ...(duration === undefined ? {} : { duration }),
-  };
-}
-
-/**
- * Splits at whitespace outside of quotes. A quote opens only at the start of a word or of a flag's value, as
- * in `--header='A: b'`. Other quotes, including unclosed ones, are literal, as in `{"a":1}`.
- */
-function wordsOf(text: string): string[] {
-  return [...text.matchAll(/(-[\w-]+=?)?(["'])(.*?)\2(?!\S)|\S+/gs)].map(([word, flag = '', , quoted]) =>
-    quoted === undefined ? word : flag + quoted,
-  );
 }

@@ -1,10 +1,12 @@
 // Serves the page of a live run, follows the run and the cluster's ring, and handles the page's buttons.
+
 import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../charts/page/page-run.js';
 import type { Topology } from '../../results/fault-schema.js';
 import type { Verdict } from '../../results/schema.js';
 import { readLayer } from '../config/config-layer.js';
 import { describeLoad } from '../config/describe-load.js';
+import { faultContext } from '../config/plan-cluster.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { planFaults } from '../faults/plan-faults.js';
@@ -159,10 +161,7 @@ export class LivePage implements RunWatch {
       return 'Faults can be injected only during a run on the bundled cluster.';
     const problems: ConfigurationProblem[] = [];
     const { config, problems: mistakes } = readLayer({ fault: [`1ms ${text}`] }, '');
-    const context = {
-      cluster: { nodes: plan.cluster.nodes, hasDataDir: plan.cluster.dataDir !== undefined },
-      plannedMs: Number.POSITIVE_INFINITY,
-    };
+    const context = { ...faultContext(plan), plannedMs: Number.POSITIVE_INFINITY };
     const [fault] = mistakes.length > 0 ? [] : planFaults(config.faults ?? [], context, problems);
     const [problem] = [...mistakes, ...problems];
     if (problem !== undefined || fault === undefined) return problem?.message ?? `"${text}" is not a fault`;

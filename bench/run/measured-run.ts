@@ -4,7 +4,7 @@
 import type { Results, Verdict } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { describeLoad } from '../config/describe-load.js';
-import { type FaultOutcome, FaultRunner, performCommand } from '../faults/fault-runner.js';
+import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
 import { formatEndpoint } from '../formats.js';
 import type { RunWatch } from '../live/run-watch.js';
@@ -23,6 +23,7 @@ import { withThresholds } from '../statistics/index.js';
 import type { StartedStore } from '../stores/started-store.js';
 import type { LiveView } from '../terminal/live-view.js';
 import { RunCollector } from './run-collector.js';
+import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { RunFiles } from './run-files.js';
 import { resultsOf, verdictSoFar } from './run-results.js';
 import type { RunVerification } from './run-verification.js';
@@ -61,6 +62,7 @@ interface MeasuredRunOptions extends RunOptions {
   hash: string;
   /** Undefined unless rkv started the store. */
   store: StartedStore | undefined;
+  proxies?: RunFaultsOptions['proxies'];
   storeProbe: StoreProbe;
   verification: RunVerification | undefined;
 }
@@ -79,7 +81,7 @@ interface RunParts {
   probe: LoadProbe;
   machine: MachineWatch;
   servers: ServerMetricsProbe;
-  faults: FaultRunner;
+  faults: RunFaults;
 }
 
 interface Measured {
@@ -102,7 +104,8 @@ export class MeasuredRun {
   constructor(options: MeasuredRunOptions) {
     const { plan, found, host, store } = options;
     this.#options = options;
-    this.#description = store?.description ?? describeTarget(plan);
+    const via = options.proxies === undefined ? '' : ', through a TCP proxy';
+    this.#description = `${store?.description ?? describeTarget(plan)}${via}`;
     this.#verification = options.verification;
     const parts = this.#parts;
     this.#threads = new LoadThreads({
@@ -153,7 +156,8 @@ export class MeasuredRun {
     parts.files = files;
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
     parts.sinks = sinks;
-    if (!signal.aborted) await storeProbe.open();
+    const faults = new RunFaults(this.#options, files.folder);
+    if (!signal.aborted) await Promise.all([storeProbe.open(), faults.open()]);
     if (signal.aborted) return undefined;
     return Object.assign(parts, {
       versions,
@@ -163,20 +167,7 @@ export class MeasuredRun {
       probe: host.watch({ intervalMs, onSample }),
       machine,
       servers: new ServerMetricsProbe({ urls: plan.serverMetrics, intervalMs, onSample, note }),
-      faults: this.#faultRunner(files.folder),
-    });
-  }
-
-  #faultRunner(folder: string): FaultRunner {
-    const { plan, store, note, watch } = this.#options;
-    return new FaultRunner({
-      faults: plan.faults,
-      actions: {
-        perform: (fault, number) =>
-          fault.kind === 'command' ? performCommand(fault, number, folder) : store!.perform(fault),
-      },
-      note,
-      onChange: (outcomes) => watch?.faults(outcomes),
+      faults,
     });
   }
 
@@ -193,11 +184,11 @@ export class MeasuredRun {
     machine.start(startedMs);
     servers.start(startedMs);
     storeProbe.start(startedMs, (measurements) => files.measurements(measurements));
-    faults.begin(startedMs);
     files.begin(startedAtMs);
     collector.begin(startedMs);
     const addFault = store && ((fault: PlannedFault): void => faults.add(fault));
     watch?.begin({ id: files.id, plan, store: this.#description, startedAtMs, addFault });
+    faults.begin(startedMs);
     live?.begin(() => collector.liveState());
     const judging = watch && setInterval(() => watch.verdict(this.#verdictSoFar()), judgedEveryMs);
     const [finished] = await Promise.allSettled([finishInTime(this.#threads, { plan, signal })]);
@@ -228,13 +219,15 @@ export class MeasuredRun {
   }
 
   /** Reads the final values, stops the bundled cluster, and checks the history. */
-  async #verify({ files, servers }: RunParts): Promise<Results['verification']> {
+  async #verify({ files, servers, faults }: RunParts): Promise<Results['verification']> {
     const { plan, found, host, signal, note, store, watch, history } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
+      const unsettled = await faults.settle(signal);
       note('Verifying: reading the written keys again ...');
-      await this.#verification.audit({ plan, found, host, signal, note });
+      await this.#verification.audit({ plan, found, host, signal, note, unsettled });
     }
+    faults.close();
     // Only the bundled cluster stops here. Any other store must keep running for the teardown.
     if (plan.cluster !== undefined) await store?.stop();
     servers.stop();
@@ -247,7 +240,7 @@ export class MeasuredRun {
   }
 
   async #write(
-    { versions, files, sinks, collector, servers }: RunParts,
+    { versions, files, sinks, collector, servers, faults }: RunParts,
     measured: Measured,
     verification: Results['verification'],
   ): Promise<RunOutcome> {
@@ -263,6 +256,7 @@ export class MeasuredRun {
       description: this.#description,
       store: storeProbe.report(versions.rkv),
       serversLost: store?.lost ?? [],
+      topology: faults.topology,
       collector,
       agents: host.reports?.(),
       verification,
@@ -284,6 +278,7 @@ export class MeasuredRun {
     await this.#options.storeProbe.close();
     await sinks?.end(undefined);
     await faults?.end();
+    faults?.close();
     await terminateInTime(this.#threads);
     await files?.close();
   }

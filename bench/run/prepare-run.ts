@@ -10,11 +10,14 @@ import { workloadConfig } from '../config/workloads.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
 import { needOwnNetwork } from '../faults/index.js';
+import { randomFaultNotes } from '../faults/plan-faults.js';
 import { exhausted, GeneratorError } from '../generators/index.js';
 import { type FoundDriver, findDriver } from '../load/find-driver.js';
 import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resources.js';
 import { Workload } from '../load/workload.js';
 import type { BenchConfigInput } from '../schema.js';
+import { clusterArgumentProblems } from '../stores/find-store.js';
+import { nodeNetworkMissing } from '../stores/node-network.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
 import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
@@ -22,7 +25,7 @@ import { headerBytes } from '../verify/index.js';
 export interface PreparedRun {
   found: FoundDriver;
   plan: BenchPlan;
-  /** Warnings about settings that have no effect. */
+  /** Warnings about settings that have no effect, and the random faults that were planned. */
   notes: string[];
 }
 
@@ -60,7 +63,8 @@ export async function prepareRun(
     async () => resolveStorePlan(found?.driver ?? anyDriver, store, layers),
     problems,
   );
-  problems.push(...(plan === undefined ? [] : networkProblems(plan)));
+  if (plan !== undefined)
+    problems.push(...networkProblems(plan), ...(await clusterArgumentProblems(plan.store?.launch)));
   if (found !== undefined && plan !== undefined) problems.push(...endpointProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
     throw new ConfigurationError(problems);
@@ -69,6 +73,7 @@ export async function prepareRun(
     ...prefixNotes(plan, found.driver),
     ...setupNotes(plan, found.driver),
     ...pathNotes(plan),
+    ...randomFaultNotes(plan.faults, plan.randomSeed),
     ...(await addressNotes(plan.endpoints)),
   ];
   return { found, plan, notes };
@@ -85,8 +90,9 @@ function endpointProblems(
 }
 
 /** Network partition faults need a network namespace, which some systems do not allow. */
-function networkProblems({ faults }: BenchPlan): ConfigurationProblem[] {
-  const missing = needOwnNetwork(faults) ? ownNetworkMissing() : undefined;
+function networkProblems({ faults, store }: BenchPlan): ConfigurationProblem[] {
+  if (!needOwnNetwork(faults)) return [];
+  const missing = ownNetworkMissing() ?? (store?.launch && nodeNetworkMissing());
   if (missing === undefined) return [];
   const message = `this machine cannot partition servers: ${missing}; pause them instead`;
   return [{ path: 'faults', message, found: 'partition', expected: 'a pause' }];

@@ -113,8 +113,16 @@ export class RunVerification {
   /** Reads each written key back through the driver. Never rejects: keys that cannot be read are counted. */
   async audit({
     found,
+    unsettled,
     ...context
-  }: Omit<FinalReadsContext, 'driver'> & { found: FoundDriver }): Promise<void> {
+  }: Omit<FinalReadsContext, 'driver'> & {
+    found: FoundDriver;
+    unsettled?: string | undefined;
+  }): Promise<void> {
+    if (unsettled !== undefined) {
+      this.#audit = { keys: 0, unread: 0, skipped: `the final values are unknown, because ${unsettled}` };
+      return;
+    }
     const { driver, reference } = found;
     if (driver.forgetsAtClose === true) {
       const skipped = `driver "${driver.name}" discards its records when it closes, so they cannot be read back`;

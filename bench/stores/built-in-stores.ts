@@ -7,27 +7,11 @@ import { totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { StoreKind } from '../config/plan-store.js';
+import { etcd } from './etcd-store.js';
+import { asCluster } from './redis-cluster-store.js';
+import { withSentinel } from './redis-sentinel-store.js';
+import { redis, valkey } from './redis-store.js';
 import type { StoreDefinition } from './store-definition.js';
-
-function redisLike(name: string, program: string, install: string): StoreDefinition {
-  return {
-    name,
-    program,
-    install,
-    driver: 'redis',
-    reservedFlags: ['--port', '--bind', '--dir', '--daemonize'],
-    args: ({ host, port, folder, args }) => {
-      const hasConfigFile = args[0]?.startsWith('-') === false;
-      // By default the server occasionally forks to write a snapshot, which would slow down some runs but not
-      // others.
-      const noSnapshots = hasConfigFile || args.includes('--save') ? [] : ['--save', ''];
-      const place = ['--bind', host, '--port', `${port}`, '--dir', folder];
-      // A configuration file must be the first argument. `--daemonize no` overrides a file that enables
-      // daemon mode.
-      return [...args, ...noSnapshots, ...place, '--daemonize', 'no', '--pidfile', join(folder, 'pid')];
-    },
-  };
-}
 
 const memcached: StoreDefinition = {
   name: 'memcached',
@@ -42,31 +26,6 @@ const memcached: StoreDefinition = {
     ...(process.getuid?.() === 0 ? ['-u', 'nobody'] : []),
     ...args,
   ],
-};
-
-const etcd: StoreDefinition = {
-  name: 'etcd',
-  program: 'etcd',
-  install: '"apt install etcd-server" or "brew install etcd"',
-  driver: 'etcd',
-  reservedFlags: ['--data-dir', '--listen-client-urls', '--listen-peer-urls', '--config-file'],
-  args: ({ host, port, peerPort, folder, args }) => {
-    const clients = `${args.includes('--cert-file') ? 'https' : 'http'}://${host}:${port}`;
-    const peers = `http://${host}:${peerPort}`;
-    return [
-      ...['--data-dir', join(folder, 'data'), '--initial-cluster', `default=${peers}`],
-      ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
-      ...['--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers],
-      ...args,
-    ];
-  },
-  // An etcd member answers no request until the cluster has a leader, so any reply means that the member is
-  // ready.
-  isReady: async ({ host, port, args }) => {
-    if (args.includes('--cert-file')) return true;
-    await (await fetch(`http://${host}:${port}/version`, { signal: AbortSignal.timeout(5000) })).text();
-    return true;
-  },
 };
 
 const postgres: StoreDefinition = {
@@ -146,8 +105,12 @@ function mysqlData(folder: string): string[] {
 
 /** The kind `rkv` is missing here because bundled-cluster.ts starts it. */
 export const builtInStores: Readonly<Record<Exclude<StoreKind, 'rkv'>, StoreDefinition>> = {
-  redis: redisLike('Redis', 'redis-server', '"apt install redis-server" or "brew install redis"'),
-  valkey: redisLike('Valkey', 'valkey-server', '"apt install valkey-server" or "brew install valkey"'),
+  redis,
+  valkey,
+  'redis-sentinel': withSentinel(redis),
+  'valkey-sentinel': withSentinel(valkey),
+  'redis-cluster': asCluster(redis),
+  'valkey-cluster': asCluster(valkey),
   memcached,
   etcd,
   postgres,

@@ -5,10 +5,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { type LocalCluster, startLocalCluster } from '../../server/process/local-cluster.js';
 import { ServerError } from '../../server/server-error.js';
 import type { PlannedCluster } from '../config/bench-plan.js';
-import type { Undo } from '../faults/fault-runner.js';
-import { type ClusterFault, needOwnNetwork, type PlannedFault } from '../faults/index.js';
-import { cutOff } from './own-network.js';
-import type { StartedStore } from './started-store.js';
+import { needOwnNetwork, type PlannedFault } from '../faults/index.js';
+import { cutLinks } from './cut-links.js';
+import type { NodeControl, StartedStore } from './started-store.js';
 
 interface ClusterRequest {
   cluster: PlannedCluster;
@@ -23,7 +22,6 @@ export async function startBundledCluster(
 ): Promise<StartedStore> {
   const { nodes, ringSize, n, r, w, consistency, dataDir, durability } = plan;
   const lost: string[] = [];
-  /** Servers that a fault has killed. */
   const killed = new Set<number>();
   const data =
     dataDir === undefined ? undefined : { directory: dataDir, durability: durabilityOf(durability) };
@@ -44,14 +42,18 @@ export async function startBundledCluster(
     ...(dataDir === undefined ? [] : [`on disk (${durability})`]),
   ];
   const size = nodes === 1 ? '1 node' : `${nodes} nodes`;
+  const addresses = () => cluster.members.map(({ host, clientPort }) => ({ host, port: clientPort }));
   return {
-    endpoints: cluster.members.map(({ host, clientPort }) => ({ host, port: clientPort })),
+    endpoints: addresses(),
+    get nodes() {
+      return addresses();
+    },
     description: [`bundled cluster: ${size}, ring of ${ringSize}, n=${n} r=${r} w=${w}`, ...how].join(', '),
     lost,
     product: 'rkv',
     pids: () => cluster.members.map(({ pid }) => pid),
     stop: () => cluster.stop(),
-    perform: (fault) => faultActions[fault.kind]({ cluster, killed }, fault),
+    control: controlOf(cluster, killed),
   };
 }
 
@@ -80,55 +82,32 @@ async function startSomewhere<T>(isNumbered: boolean, start: (basePort: number) 
   }
 }
 
-interface FaultTarget {
-  cluster: LocalCluster;
-  killed: Set<number>;
-}
-
-/** Each action injects one kind of fault and resolves with a function that undoes it. */
-const faultActions: Readonly<
-  Record<ClusterFault['kind'], (target: FaultTarget, fault: ClusterFault) => Promise<Undo | undefined>>
-> = {
-  kill: async ({ cluster, killed }, { nodes, durationMs }) => {
-    for (const node of nodes) killed.add(node);
-    await Promise.all(nodes.map((node) => cluster.kill(node, 'SIGKILL')));
-    return durationMs === null ? undefined : () => restart({ cluster, killed }, nodes);
-  },
-  restart: async (target, { nodes }) => {
-    await restart(target, nodes);
-    return undefined;
-  },
-  pause: async ({ cluster }, { nodes }) => {
-    const guard = new PauseGuard(nodes.map((node) => cluster.members[node]!.pid));
-    await Promise.all(nodes.map((node) => cluster.kill(node, 'SIGSTOP')));
-    return async () => {
-      await Promise.all(nodes.map((node) => cluster.kill(node, 'SIGCONT')));
-      guard.end();
-    };
-  },
-  join: async ({ cluster }) => {
-    await cluster.join();
-    return undefined;
-  },
-  leave: async ({ cluster }, { nodes }) => {
-    for (const node of nodes) await cluster.leave(node);
-    return undefined;
-  },
-  partition: async ({ cluster: { members } }, { nodes }) => {
-    const hosts = members.map(({ host }) => host);
-    return cutOff(
-      hosts.filter((_, node) => nodes.includes(node)),
-      hosts.filter((_, node) => !nodes.includes(node)),
-    );
-  },
-};
-
-async function restart({ cluster, killed }: FaultTarget, nodes: readonly number[]): Promise<void> {
-  const restarted = nodes.map(async (node) => {
-    await cluster.restart(node);
-    killed.delete(node);
-  });
-  await Promise.all(restarted);
+/** `killed` holds the servers that a fault has killed. */
+function controlOf(cluster: LocalCluster, killed: Set<number>): NodeControl {
+  const signal = async (nodes: readonly number[], name: NodeJS.Signals): Promise<void> => {
+    await Promise.all(nodes.map((node) => cluster.kill(node, name)));
+  };
+  return {
+    kill: (node) => {
+      killed.add(node);
+      return signal([node], 'SIGKILL');
+    },
+    restart: async (node) => {
+      await cluster.restart(node);
+      killed.delete(node);
+    },
+    pause: async (nodes) => {
+      const guard = new PauseGuard(nodes.map((node) => cluster.members[node]!.pid));
+      await signal(nodes, 'SIGSTOP');
+      return async () => {
+        await signal(nodes, 'SIGCONT');
+        guard.end();
+      };
+    },
+    cutOff: (nodes) => cutLinks({ nodes, hosts: cluster.members.map(({ host }) => host) }),
+    join: async () => void (await cluster.join()),
+    leave: (node) => cluster.leave(node),
+  };
 }
 
 /**

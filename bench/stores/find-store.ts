@@ -5,11 +5,17 @@ import * as z from 'zod';
 import { readFlags } from '../config/config-layer.js';
 import { dashed, flagNames, flagOf } from '../config/flags.js';
 import { importUserModule } from '../config/import-user-module.js';
-import { type PlannedStore, parseStoreSpec } from '../config/plan-store.js';
-import { ConfigurationError } from '../configuration-error.js';
+import {
+  type PlannedLaunch,
+  type PlannedStore,
+  type PlannedTopology,
+  parseStoreSpec,
+} from '../config/plan-store.js';
+import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import type { BenchConfigInput } from '../schema.js';
 import { builtInStores } from './built-in-stores.js';
-import type { StoreDefinition } from './store-definition.js';
+import { failureTimeoutMsDefault } from './node-group.js';
+import type { ClusterDefinition, StoreDefinition } from './store-definition.js';
 
 export interface FoundStore {
   store: PlannedStore;
@@ -39,12 +45,48 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
     refuse(
       `rkv chooses the address and folder of a store that it starts; remove ${reserved.split('=')[0]}, or start the store yourself and give its URL`,
     );
-  const { driver, driverOptions } = definition;
+  const { driver, driverOptions, cluster } = definition;
+  const [own, args] = cluster === undefined ? [[], spec.args] : splitClusterFlags(spec.args);
+  const launch = { definition: name, program, args: args.map(withAbsolutePath), pin };
   return {
-    store: { label, launch: { definition: name, program, args: spec.args.map(withAbsolutePath), pin } },
-    layer: { driver: driver.startsWith('.') ? resolve(base, driver) : driver },
+    store: { label, launch: { ...launch, ...(cluster && { cluster: topologyOf(cluster) }) } },
+    layer: { driver: driver.startsWith('.') ? resolve(base, driver) : driver, ...clusterSettings(own) },
     driverOptions,
   };
+}
+
+function topologyOf({ nodes, nodesMin = 1, failureSettings, role }: ClusterDefinition): PlannedTopology {
+  const failureTimeoutMs = failureSettings === undefined ? null : failureTimeoutMsDefault;
+  return { nodes, nodesMin, failureTimeoutMs, hasRoles: role !== undefined };
+}
+
+/** Separates rkv's flags in `--store 'etcd --nodes 5'` from the program's. */
+function splitClusterFlags(words: readonly string[]): [own: string[], others: string[]] {
+  const [own, others]: [string[], string[]] = [[], []];
+  for (let at = 0; at < words.length; at++) {
+    const [, flag, equals] = /^(--nodes|--failure-timeout)(=|$)/.exec(words[at]!) ?? [];
+    if (flag === undefined) others.push(words[at]!);
+    else own.push(...words.slice(at, (equals === '=' ? at : ++at) + 1));
+  }
+  return [own, others];
+}
+
+/** Rejects arguments that work for a single server but would break the cluster, or falsify its report. */
+export async function clusterArgumentProblems(
+  launch: PlannedLaunch | undefined,
+): Promise<ConfigurationProblem[]> {
+  if (launch?.cluster === undefined) return [];
+  const { reservedFlags = [], failureSettings } =
+    (await loadStoreDefinition(launch.definition)).cluster ?? {};
+  const timeouts = (failureSettings?.(failureTimeoutMsDefault) ?? []).map((one) => `--${one.split(' ')[0]}`);
+  return launch.args.flatMap((word) => {
+    const flag = word.split('=')[0]!;
+    if (timeouts.includes(flag))
+      return [{ path: 'store', message: `rkv sets ${flag} itself; use --failure-timeout instead` }];
+    if (!reservedFlags.includes(flag)) return [];
+    const message = `rkv cannot run a cluster with ${flag}; remove it, or start the cluster yourself and give its URL`;
+    return [{ path: 'store', message }];
+  });
 }
 
 const callback = z.custom((value) => typeof value === 'function', 'expected a function');
@@ -60,6 +102,18 @@ const definitionSchema = z.strictObject({
   initialize: callback.optional(),
   args: callback,
   isReady: callback.optional(),
+  cluster: z
+    .strictObject({
+      nodes: z.number().int().min(1).max(64),
+      nodesMin: z.number().int().min(1).optional(),
+      reservedFlags: z.array(z.string()).optional(),
+      failureSettings: callback.optional(),
+      form: callback.optional(),
+      isFormed: callback.optional(),
+      role: callback.optional(),
+      coordinator: z.strictObject({ initialize: callback.optional(), args: callback }).optional(),
+    })
+    .optional(),
 });
 
 /** `name` is a built-in kind or the absolute path of a module. */
@@ -111,7 +165,7 @@ function withAbsolutePath(word: string): string {
   return path === undefined ? word : `${flag}${resolve(path)}`;
 }
 
-/** Reads the arguments of `--store 'rkv --nodes 5'`, which are the flags of the bundled cluster. */
+/** Reads the arguments of `--store 'rkv --nodes 5'`, which are rkv's own cluster flags. */
 function clusterSettings(args: readonly string[]): BenchConfigInput {
   const known = flagNames.filter((name) => flagOf(name).group === 'cluster');
   const words = args.flatMap((word) => /^(--[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);

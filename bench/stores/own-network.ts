@@ -4,7 +4,6 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { ExitCode } from '../../platform/exit-codes.js';
-import type { Undo } from '../faults/fault-runner.js';
 
 /** This environment variable is set in the process inside the namespace. */
 const mark = 'RKV_OWN_NETWORK';
@@ -14,7 +13,7 @@ const table = 'rkv';
  * Wraps a command so that it runs in a new namespace with only a loopback interface. A non-root user is root
  * inside it.
  */
-function inNamespace(command: readonly string[]): string[] {
+export function inNamespace(command: readonly string[]): string[] {
   const asRoot = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
   return [
     'unshare',
@@ -84,24 +83,4 @@ export function endWithOuterProcess(): void {
   process.on('disconnect', () => process.exit(ExitCode.interrupted));
   // The channel must not keep this process running.
   process.channel?.unref();
-}
-
-/** Drops all packets between the two groups of addresses. Resolves with a function that undoes it. */
-export async function cutOff(these: readonly string[], those: readonly string[]): Promise<Undo> {
-  const [a, b] = [these.join(', '), those.join(', ')];
-  nft(
-    [
-      `add table inet ${table}`,
-      `add chain inet ${table} links { type filter hook output priority 0; }`,
-      `add rule inet ${table} links ip saddr { ${a} } ip daddr { ${b} } drop`,
-      `add rule inet ${table} links ip saddr { ${b} } ip daddr { ${a} } drop`,
-    ].join('; '),
-  );
-  return async () => nft(`flush chain inet ${table} links`);
-}
-
-function nft(rules: string): void {
-  if (!isInOwnNetwork()) throw new Error('servers can be partitioned only inside a network namespace');
-  const { status, stderr, error } = spawnSync('nft', [rules], { encoding: 'utf8', timeout: 10_000 });
-  if (status !== 0) throw new Error(`nft failed: ${error?.message ?? stderr.trim()}`);
 }

@@ -1,12 +1,13 @@
 // Starts the store of a run: the bundled cluster, or the program that `--store` names.
 import type { BenchPlan } from '../config/bench-plan.js';
-import type { PlannedLaunch } from '../config/plan-store.js';
-import type { Undo } from '../faults/fault-runner.js';
-import type { ClusterFault } from '../faults/index.js';
+import type { PlannedLaunch, PlannedTopology } from '../config/plan-store.js';
+import { needOwnNetwork, nodeText } from '../faults/planned-fault.js';
 import { loadStoreDefinition } from './find-store.js';
+import { NodeGroup } from './node-group.js';
+import { NodeNetwork } from './node-network.js';
 import { pinGenerator } from './pin-cores.js';
-import type { StartedStore } from './started-store.js';
-import { StoreNode } from './store-node.js';
+import type { StartedStore, StartedTopology } from './started-store.js';
+import type { StoreDefinition } from './store-definition.js';
 
 interface StartOptions {
   plan: BenchPlan;
@@ -38,61 +39,79 @@ async function launchStore(
   launch: PlannedLaunch,
   { plan, signal, note }: StartOptions,
 ): Promise<StartedStore> {
-  note(`Starting ${label} ...`);
+  const { program, args, cluster } = launch;
+  note(cluster === undefined ? `Starting ${label} ...` : `Starting ${label} with ${cluster.nodes} nodes ...`);
   const definition = await loadStoreDefinition(launch.definition);
   const lost: string[] = [];
   let pinned = launch.pin ? pinGenerator(plan.threads) : undefined;
   const pinning = pinned && { store: pinned.store, generator: pinned.generator };
-  const nodes: StoreNode[] = [];
+  let network: NodeNetwork | undefined;
+  let group: NodeGroup | undefined;
   const stop = async (): Promise<void> => {
     pinned?.release();
     pinned = undefined;
-    await Promise.all(nodes.map((node) => node.stop()));
+    await group?.stop();
+    await network?.remove();
   };
   try {
+    if (cluster !== undefined && needOwnNetwork(plan.faults))
+      network = await NodeNetwork.create(cluster.nodes);
     const shared = plan.threads * (plan.connectionsPerServer ?? 1);
-    const node = await StoreNode.start({
-      ...{ definition, program: launch.program, args: launch.args, signal },
+    group = await NodeGroup.start({
+      ...{ definition, program, args, signal, network },
+      nodes: cluster?.nodes,
+      failureTimeoutMs: cluster?.failureTimeoutMs ?? undefined,
       // The count is doubled, because the preload's connections may still be closing when the load connects.
       connections: 2 * Math.max(plan.concurrentWorkers, shared) + spareConnections,
       prefix: pinning && ['taskset', '-c', pinning.store],
-      onLost: (report) => {
-        lost.push(label);
-        note(`The store has stopped unexpectedly: ${report}`);
+      onLost: (node, report) => {
+        lost.push(cluster === undefined ? label : nodeText(node));
+        note(`${cluster === undefined ? 'The store' : nodeText(node)} has stopped unexpectedly: ${report}`);
       },
     });
-    nodes.push(node);
+    return {
+      ...{ pinning, lost, stop },
+      ...accessTo(group, network),
+      description: `${label} (${cluster === undefined ? '' : `${cluster.nodes} nodes, `}started by rkv)`,
+      product: definition.name,
+      topology: cluster && topologyOf(group, definition, cluster),
+    };
   } catch (error) {
     await stop();
     throw error;
   }
+}
+
+function accessTo(
+  group: NodeGroup,
+  network: NodeNetwork | undefined,
+): Pick<StartedStore, 'endpoints' | 'nodes' | 'pids' | 'control'> {
   return {
-    endpoints: nodes.map(({ options: { host, port } }) => ({ host, port })),
-    description: `${label} (started by rkv)`,
-    product: definition.name,
-    pinning,
-    lost,
-    pids: () => nodes.map(({ pid }) => pid),
-    stop,
-    perform: (fault) => performOn(nodes, fault),
+    endpoints: group.endpoints,
+    nodes: group.servers.map(({ options: { host, port } }) => ({ host, port })),
+    pids: () => group.pids(),
+    control: {
+      kill: (node) => group.kill(node),
+      restart: (node) => group.restart(node),
+      pause: async (nodes) => {
+        for (const node of nodes) group.signal(node, 'SIGSTOP');
+        return async () => {
+          for (const node of nodes) group.signal(node, 'SIGCONT');
+        };
+      },
+      cutOff: network && ((nodes) => network.cutOff(nodes)),
+    },
   };
 }
 
-async function performOn(all: readonly StoreNode[], fault: ClusterFault): Promise<Undo | undefined> {
-  const each = async (act: (node: StoreNode) => unknown): Promise<undefined> => {
-    await Promise.all(fault.nodes.map((index) => act(all[index]!)));
+function topologyOf(
+  group: NodeGroup,
+  { cluster }: StoreDefinition,
+  { failureTimeoutMs, hasRoles }: PlannedTopology,
+): StartedTopology {
+  return {
+    failureTimeoutMs,
+    failureSettings: failureTimeoutMs === null ? [] : (cluster?.failureSettings?.(failureTimeoutMs) ?? []),
+    role: hasRoles ? (node) => group.role(node) : undefined,
   };
-  const restart = () => each((node) => node.restart());
-  switch (fault.kind) {
-    case 'kill':
-      await each((node) => node.kill());
-      return fault.durationMs === null ? undefined : restart;
-    case 'restart':
-      return restart();
-    case 'pause':
-      await each((node) => node.signal('SIGSTOP'));
-      return () => each((node) => node.signal('SIGCONT'));
-    default:
-      throw new Error(`${fault.kind} works only on the bundled cluster`);
-  }
 }

@@ -1,20 +1,44 @@
-// A store that rkv has started for a run: one or more server processes that faults can act on.
+// A store that rkv has started for a run: one or more nodes that faults can act on.
 import type { Undo } from '../faults/fault-runner.js';
-import type { ClusterFault } from '../faults/index.js';
 import type { Pinning } from './pin-cores.js';
+import type { NodeRole } from './store-definition.js';
 
 export interface StartedStore {
+  /** The addresses that the driver gets. */
   endpoints: { host: string; port: number }[];
+  /** The client address of every node that has been started, by index. With Sentinel, these are not the endpoints. */
+  readonly nodes: readonly { host: string; port: number }[];
   /** The store's description in the report. */
   description: string;
   product: string;
   pinning?: Pinning | undefined;
   /** Names of the servers that exited unexpectedly, as opposed to being stopped by a fault. */
   readonly lost: readonly string[];
-  /** The current process ID of each server. */
+  /** Set for a cluster of `--store`. */
+  topology?: StartedTopology | undefined;
+  control: NodeControl;
+  /** The current ID of each process. */
   pids(): number[];
   /** Stops the servers. It is safe to call more than once. */
   stop(): Promise<void>;
-  /** Injects the fault and resolves with a function that undoes it. Rejects with the reason if it cannot be injected. */
-  perform(fault: ClusterFault): Promise<Undo | undefined>;
+}
+
+export interface StartedTopology {
+  failureTimeoutMs: number | null;
+  failureSettings: readonly string[];
+  /** Asks a node for its role. Omitted if the store's definition cannot. */
+  role?: ((node: number) => Promise<NodeRole | undefined>) | undefined;
+}
+
+/** What a store has to provide so that faults work on it. Nodes are zero-based indexes. */
+export interface NodeControl {
+  kill(node: number): Promise<void>;
+  /** Kills the node if it is running, starts it with the same address and data, and waits until it is ready. */
+  restart(node: number): Promise<void>;
+  pause(nodes: readonly number[]): Promise<Undo>;
+  /** Omitted unless the run takes place in a network namespace. */
+  cutOff?: ((nodes: readonly number[]) => Promise<Undo>) | undefined;
+  /** Only the bundled cluster changes its members. */
+  join?(): Promise<void>;
+  leave?(node: number): Promise<void>;
 }

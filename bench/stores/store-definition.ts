@@ -1,14 +1,23 @@
 // Describes how to start a store. The built-in kinds and users' modules use the same interface.
 
-/** One server process of a store. */
-export interface StoreNodeOptions {
-  /** The absolute path of the server program. */
-  readonly program: string;
-  /** The loopback address and the free port that the server must listen on. */
+export interface NodeAddress {
+  /** The local address and the free port that the server must listen on. */
   readonly host: string;
   readonly port: number;
   /** A second free port, for a server that also listens for its peers. */
   readonly peerPort: number;
+}
+
+/** One server process of a store. */
+export interface StoreNodeOptions extends NodeAddress {
+  /** The absolute path of the server program. */
+  readonly program: string;
+  /** The addresses of all nodes, including this one. A single server is the only entry. */
+  readonly nodes: readonly NodeAddress[];
+  /** This node's position in `nodes`. Reports call the node at index 0 `node1`. */
+  readonly index: number;
+  /** The value of `--failure-timeout`, or its default. */
+  readonly failureTimeoutMs: number;
   /** An empty temporary folder, which is also the working directory. It is deleted after the run. */
   readonly folder: string;
   /** The arguments that the user wrote after the store's name. */
@@ -37,8 +46,11 @@ export interface StoreDefinition {
   readonly refusesRoot?: boolean;
   /** The signal that stops the server. The default is SIGKILL, because the data is discarded anyway. */
   readonly stopSignal?: NodeJS.Signals;
-  /** Returns a command that runs once before the first start, for example to create the data directory. */
-  initialize?(node: StoreNodeOptions): readonly string[] | Promise<readonly string[]>;
+  /**
+   * Prepares the folder once, before the first start. It can write files itself, or return a command to run, for
+   * example to create the data directory.
+   */
+  initialize?(node: StoreNodeOptions): readonly string[] | undefined | Promise<readonly string[] | undefined>;
   /** Returns the server's arguments, which should include `node.args`. The server must stay in the foreground. */
   args(node: StoreNodeOptions): readonly string[];
   /**
@@ -46,6 +58,41 @@ export interface StoreDefinition {
    * and treats an exception as "not ready yet".
    */
   isReady?(node: StoreNodeOptions): boolean | Promise<boolean>;
+  /** Set this if the store can run on several nodes. They all start at the same time. */
+  readonly cluster?: ClusterDefinition;
+}
+
+export type NodeRole = 'leader' | 'follower';
+
+/** Nothing in here is used for a single node. */
+export interface ClusterDefinition {
+  /** The default for `--nodes`, and the smallest value that works (1 by default). */
+  readonly nodes: number;
+  readonly nodesMin?: number;
+  /** Flags that the user must not pass to a cluster, in addition to the store's `reservedFlags`. */
+  readonly reservedFlags?: readonly string[];
+  /**
+   * Returns the store's own settings that `args` derives from `failureTimeoutMs`, such as `election-timeout 1000`. The
+   * report shows them. Without this function, `--failure-timeout` is rejected.
+   */
+  failureSettings?(failureTimeoutMs: number): readonly string[];
+  /** Runs once after all nodes have started, for example to introduce them to each other. */
+  form?(nodes: readonly StoreNodeOptions[]): Promise<void>;
+  /**
+   * Whether this node is a full member, ready for a failover. rkv polls every node before the load, and treats an
+   * exception as "not yet".
+   */
+  isFormed?(node: StoreNodeOptions): boolean | Promise<boolean>;
+  /**
+   * Asks a node what it believes its role to be. rkv calls this ten times per second during a run with faults, and
+   * treats an exception as "no answer". Without it, faults cannot target `leader` or `follower`.
+   */
+  role?(node: StoreNodeOptions): NodeRole | Promise<NodeRole>;
+  /**
+   * A second process of the same program on each node, such as a Sentinel. It listens on `peerPort`, has a folder of
+   * its own, and shares the node's faults. The driver connects to these processes instead of the servers.
+   */
+  readonly coordinator?: Pick<StoreDefinition, 'initialize' | 'args'>;
 }
 
 /**

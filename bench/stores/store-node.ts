@@ -1,30 +1,24 @@
-// One server process that rkv started, with its port and temporary folder. It can be killed, paused and restarted.
-import { randomInt } from 'node:crypto';
+// One process that rkv started, with its port and temporary folder. It can be killed, paused and restarted.
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RkvError, reasonOf } from '../../platform/rkv-error.js';
+import { RkvError } from '../../platform/rkv-error.js';
 import { redactText } from '../output/index.js';
 import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
 import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
 
-const host = '127.0.0.1';
-/** These ports are below the ephemeral range, so no outgoing connection takes one while its server is down. */
-const ports = { from: 10_000, to: 30_000 };
-const portAttemptsMax = 100;
-const startAttemptsMax = 3;
 const startMsMax = 120_000;
 const pollMs = 10;
 
-export interface NodeRequest extends Pick<StoreNodeOptions, 'program' | 'args' | 'connections'> {
+export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
   definition: StoreDefinition;
+  /** The port that shows that the process is up, if it is not `port`. */
+  listensOn?: number;
   /** A command that the server runs under, such as `taskset -c 0-3`. */
   prefix?: readonly string[] | undefined;
   /** Aborting this signal cancels the start. */
   signal?: AbortSignal | undefined;
-  /** Returns an unused port. The default picks one at random. */
-  freePort?(): Promise<number>;
   /** Called if the server exits by itself after it was ready. */
   onLost?(report: string): void;
 }
@@ -35,34 +29,23 @@ export class StoreNode {
   readonly #folder: GuardedFolder;
   #process: GuardedProcess | undefined;
   #state: 'starting' | 'serving' | 'stopped' = 'starting';
+  #isRemoved = false;
 
-  private constructor(request: NodeRequest, port: number, peerPort: number) {
-    const { definition, program, args, connections } = request;
+  /** Creates the folder. Call `stop` however the start ends. */
+  constructor(request: NodeRequest) {
+    const { program, host, port, peerPort, nodes, index, failureTimeoutMs, args, connections } = request;
     this.#request = request;
-    this.#folder = new GuardedFolder(definition);
-    this.options = { program, host, port, peerPort, folder: this.#folder.path, args, connections };
+    this.#folder = new GuardedFolder(request.definition);
+    this.options = {
+      ...{ program, host, port, peerPort, nodes, index, failureTimeoutMs, args, connections },
+      folder: this.#folder.path,
+    };
   }
 
-  /**
-   * Resolves when the server is ready. On failure, it cleans up and rejects with an RkvError whose message
-   * ends with the server's log.
-   */
-  static async start(request: NodeRequest): Promise<StoreNode> {
-    const { freePort = randomFreePort } = request;
-    for (let attempt = 1; ; attempt++) {
-      const node = new StoreNode(request, await freePort(), await freePort());
-      try {
-        await node.#initialize();
-        await node.restart();
-        return node;
-      } catch (error) {
-        await node.stop();
-        // Another program can take the port between the check and the server's start.
-        if (attempt < startAttemptsMax && /address already in use/i.test(reasonOf(error))) continue;
-        if (error instanceof RkvError) throw error;
-        throw new RkvError(`${request.definition.name} could not be started: ${reasonOf(error)}`);
-      }
-    }
+  /** Resolves when the server is ready. Rejects with an RkvError whose message ends with the server's log. */
+  async start(): Promise<void> {
+    await this.#initialize();
+    await this.restart();
   }
 
   get pid(): number {
@@ -85,41 +68,58 @@ export class StoreNode {
    * Starts the server with the same port and data, killing it first if it is running. Resolves when the
    * server is ready.
    */
-  async restart(): Promise<void> {
+  async restart(waitMsMax = startMsMax): Promise<void> {
     const { definition, program, prefix = [], onLost } = this.#request;
     await this.kill();
+    this.#throwIfStopped();
     this.#state = 'starting';
     const server = this.#folder.spawn([...prefix, program, ...definition.args(this.options)]);
     this.#process = server;
-    await this.#waitFor(program, async () => {
+    await this.#waitFor(program, waitMsMax, async () => {
       const isReady = await this.#isReady();
-      if (!server.isRunning)
-        throw this.#failure(program, `exited with ${await server.exited} before it was ready`);
+      await this.throwIfExited();
       return isReady;
     });
     this.#state = 'serving';
     void server.exited.then((how) => {
-      if (this.#state === 'serving') onLost?.(this.#failure(program, `exited with ${how}`).message);
+      if (this.#state === 'serving') onLost?.(this.failure(`exited with ${how}`).message);
     });
+  }
+
+  async throwIfExited(): Promise<void> {
+    if (this.#process?.isRunning === false)
+      throw this.failure(`exited with ${await this.#process.exited} before it was ready`);
   }
 
   /** Stops the server and deletes its folder. */
   stop(): Promise<void> {
     this.#state = 'stopped';
+    this.#isRemoved = true;
     return this.#folder.remove();
+  }
+
+  get #port(): number {
+    return this.#request.listensOn ?? this.options.port;
+  }
+
+  /** When one node of a cluster fails to start, the others are stopped while they are still starting. */
+  #throwIfStopped(): void {
+    if (this.#isRemoved) throw new RkvError('the store has been stopped');
   }
 
   async #initialize(): Promise<void> {
     const command = await this.#request.definition.initialize?.(this.options);
     if (command?.[0] === undefined) return;
-    const running = this.#folder.spawn(command);
-    await this.#waitFor(command[0], async () => !running.isRunning);
+    this.#throwIfStopped();
+    const running = this.#folder.spawn([...(this.#request.prefix ?? []), ...command]);
+    await this.#waitFor(command[0], startMsMax, async () => !running.isRunning);
     const how = await running.exited;
-    if (how !== 'code 0') throw this.#failure(command[0], `exited with ${how}`);
+    if (how !== 'code 0') throw this.failure(`exited with ${how}`, command[0]);
   }
 
   async #isReady(): Promise<boolean> {
-    const socket = connect(this.options.port, host);
+    const socket = connect({ host: this.options.host, port: this.#port, timeout: 2000 });
+    socket.once('timeout', () => socket.destroy(new Error('timed out')));
     try {
       await once(socket, 'connect').finally(() => socket.destroy());
       const answer = this.#request.definition.isReady?.(this.options) ?? true;
@@ -130,20 +130,18 @@ export class StoreNode {
     }
   }
 
-  async #waitFor(program: string, isDone: () => Promise<boolean>): Promise<void> {
-    const deadlineMs = performance.now() + startMsMax;
+  async #waitFor(program: string, waitMsMax: number, isDone: () => Promise<boolean>): Promise<void> {
+    const deadlineMs = performance.now() + waitMsMax;
     while (!(await isDone())) {
       this.#request.signal?.throwIfAborted();
       if (performance.now() > deadlineMs)
-        throw this.#failure(
-          program,
-          `was not ready on port ${this.options.port} after ${startMsMax / 1000} s`,
-        );
+        throw this.failure(`was not ready on port ${this.#port} after ${waitMsMax / 1000} s`, program);
       await sleep(pollMs);
     }
   }
 
-  #failure(program: string, what: string): RkvError {
+  /** Returns an error that ends with the server's log. `what` completes a sentence about the program. */
+  failure(what: string, program = this.options.program): RkvError {
     const log = this.#log();
     const isDenied = this.#folder.owner !== undefined && /permission denied/i.test(log);
     const user = isDenied
@@ -158,21 +156,6 @@ export class StoreNode {
       return redactText(this.#folder.logTail()).replace(/[^\P{Cc}\n\t]/gu, '');
     } catch {
       return '';
-    }
-  }
-}
-
-async function randomFreePort(): Promise<number> {
-  for (let attempt = 1; ; attempt++) {
-    const port = randomInt(ports.from, ports.to);
-    const server = createServer().listen(port, host);
-    try {
-      await once(server, 'listening');
-      await once(server.close(), 'close');
-      return port;
-    } catch (error) {
-      if (attempt === portAttemptsMax)
-        throw new RkvError(`found no free port for the store (${reasonOf(error)})`);
     }
   }
 }

@@ -1,5 +1,6 @@
 // Starts real stores for end-to-end tests and benchmarks. Each listens on a free loopback port, and the
 // caller stops it.
+
 import { type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -9,8 +10,8 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { builtInStores } from '../stores/built-in-stores.js';
 import { findProgram } from '../stores/find-store.js';
+import { NodeGroup } from '../stores/node-group.js';
 import { defineStore, type StoreDefinition } from '../stores/store-definition.js';
-import { StoreNode } from '../stores/store-node.js';
 import { until } from './run-rkv.js';
 
 export interface TestStore {
@@ -127,7 +128,8 @@ async function startNode(
 ): Promise<StoreProcess & { readonly folder: string }> {
   const program = findProgram(definition.program);
   if (program === undefined) throw new Error(`${definition.name} is not installed`);
-  const node = await StoreNode.start({ definition, program, args, connections: 0, freePort });
+  const ports = async () => [{ port: await freePort(), peerPort: await freePort() }];
+  const node = (await NodeGroup.start({ definition, program, args, connections: 0, ports })).servers[0]!;
   const { port, folder } = node.options;
   return { port, folder, pid: node.pid, signal: (name) => node.signal(name), stop: () => node.stop() };
 }

@@ -1,0 +1,46 @@
+// Decides which kinds of fault and which roles a store supports, and explains why not.
+import { type FaultKind, type FaultRole, rulesOf } from './planned-fault.js';
+
+export type FaultedStore =
+  | { type: 'bundled'; nodes: number; hasDataDir: boolean }
+  | { type: 'started'; nodes: number; hasRoles: boolean }
+  | {
+      type: 'running';
+      /** The single endpoint counts as `node1`. */
+      nodes: 1;
+      /** Explains why rkv does not start the store. */
+      reason: string;
+    };
+
+/** Returns why the store cannot have a fault of this kind, or undefined if it can. */
+export function kindProblem(kind: FaultKind, store: FaultedStore): string | undefined {
+  const { usesProxy, changesMembers, cutsLinks } = rulesOf(kind);
+  if (kind === 'command' || kind === 'random' || usesProxy) return undefined;
+  if (store.type === 'running')
+    return `${kind} works only on a store that rkv starts, but ${store.reason}; use --store, or a delay, reset or command fault`;
+  if (changesMembers && store.type !== 'bundled')
+    return `${kind} works only on the bundled cluster; use kill, pause or restart`;
+  if (cutsLinks && store.type === 'started' && store.nodes === 1)
+    return 'partition cuts the nodes of a cluster from each other, but this store is a single server; use pause or reset, or a cluster such as --store redis-sentinel';
+  return undefined;
+}
+
+/** Returns why no node of the store can have this role, or undefined if one can. */
+export function roleProblem(role: FaultRole, kind: FaultKind, store: FaultedStore): string | undefined {
+  if (kind === 'leave') return 'leave needs the name of a node, such as node2';
+  if (role === 'all')
+    return kind === 'partition'
+      ? 'all leaves no node on the other side; use minority or majority'
+      : undefined;
+  if (store.type === 'running')
+    return 'rkv does not know the roles of a store that it did not start; use all';
+  if (role === 'minority' || role === 'majority')
+    return store.nodes < 3 ? `${role} needs a cluster of at least 3 nodes; use node1` : undefined;
+  if (store.type === 'bundled')
+    return `the bundled cluster has no ${role}, because every node coordinates requests; use minority, majority or a node such as node2`;
+  if (store.nodes === 1)
+    return role === 'follower' ? 'a single server has no follower; use leader' : undefined;
+  return store.hasRoles
+    ? undefined
+    : `this store's definition has no cluster.role, so rkv cannot find a ${role}; add it, or name a node such as node2`;
+}

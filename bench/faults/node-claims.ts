@@ -1,0 +1,108 @@
+// Gives each fault its nodes when it starts. A node belongs to one fault at a time, so a fault waits while its node
+// is still restarting, or while no node has its role. It fails rather than hit a node that is already down.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { chooseNodes, type NodeRoles } from './choose-nodes.js';
+import { isProxyFault, nodeText, type PlannedFault, rulesOf } from './planned-fault.js';
+
+export interface FaultedNodes {
+  /** The number of nodes that have been started so far. */
+  count(): number;
+  /** Asks these nodes for their roles. Omitted if the store has no roles. */
+  roles?(nodes: readonly number[]): Promise<NodeRoles>;
+  /** How long a fault waits for its nodes. */
+  waitMsMax: number;
+}
+
+interface Claim {
+  /** The fault, with its role resolved. */
+  fault: PlannedFault;
+  /** Call this when the fault is over. A node that the fault left down stays claimed. */
+  release(hasSucceeded: boolean): void;
+}
+
+const pollMs = 50;
+
+export class NodeClaims {
+  readonly #nodes: FaultedNodes;
+  readonly #signal: AbortSignal;
+  readonly #holders = new Map<number, PlannedFault>();
+  /** The nodes that a `leave` has removed. */
+  readonly #gone = new Set<number>();
+
+  constructor(nodes: FaultedNodes, signal: AbortSignal) {
+    this.#nodes = nodes;
+    this.#signal = signal;
+  }
+
+  /** Resolves with the reason if the nodes do not become available in time. */
+  async claim(planned: PlannedFault): Promise<Claim | string> {
+    const { role } = planned;
+    const { waitMsMax } = this.#nodes;
+    const deadlineMs = performance.now() + waitMsMax;
+    for (;;) {
+      const roles =
+        role === undefined || role === 'all' ? undefined : await this.#nodes.roles?.(this.#free());
+      // Nothing is awaited between choosing and holding the nodes, so two faults cannot choose the same one.
+      const nodes = this.#choose(planned, roles);
+      if (nodes !== undefined) return this.#hold(role === undefined ? planned : withNodes(planned, nodes));
+      if (this.#signal.aborted || performance.now() >= deadlineMs) break;
+      await sleep(pollMs);
+    }
+    const held = planned.nodes.find((node) => this.#holders.has(node));
+    if (held !== undefined)
+      return `${nodeText(held)} is not available because of "${this.#holders.get(held)!.label}"`;
+    return `found no ${role === 'all' ? 'running node' : role} within ${waitMsMax / 1000} s`;
+  }
+
+  #choose(fault: PlannedFault, roles: NodeRoles | undefined): readonly number[] | undefined {
+    // A restart also works on a node that is down, and a proxy does not need its node to be up.
+    const takesAnyNode = fault.kind === 'restart' || isProxyFault(fault);
+    if (fault.role === undefined)
+      return takesAnyNode || fault.nodes.every((node) => !this.#holders.has(node)) ? fault.nodes : undefined;
+    const members = this.#members();
+    if (fault.role === 'all' && takesAnyNode) return members;
+    const { leaders = [], followers = [] } = roles ?? {};
+    const hasRoles = roles !== undefined;
+    return chooseNodes(fault.role, {
+      leaders,
+      followers,
+      hasRoles,
+      members: members.length,
+      free: this.#free(),
+    });
+  }
+
+  #hold(fault: PlannedFault): Claim {
+    const nodes = isProxyFault(fault) ? [] : fault.nodes;
+    for (const node of nodes) this.#holders.set(node, fault);
+    const release = (hasSucceeded: boolean): void => {
+      const leaves = hasSucceeded && fault.durationMs === null ? rulesOf(fault.kind).leaves : undefined;
+      for (const node of nodes) {
+        if (leaves === 'gone') this.#gone.add(node);
+        if (leaves === undefined && this.#holders.get(node) === fault) this.#holders.delete(node);
+      }
+    };
+    return { fault, release };
+  }
+
+  #members(): number[] {
+    const all = Array.from({ length: this.#nodes.count() }, (_, node) => node);
+    return all.filter((node) => !this.#gone.has(node));
+  }
+
+  #free(): number[] {
+    return this.#members().filter((node) => !this.#holders.has(node));
+  }
+}
+
+/** Turns `kill leader 2s` into `kill leader (node1) 2s`. The nodes are appended to a label of the user's. */
+function withNodes(fault: PlannedFault, nodes: readonly number[]): PlannedFault {
+  const { kind, role, label } = fault;
+  if (role === 'all') return { ...fault, nodes };
+  const start = label.startsWith(`${kind} ${role}`) ? `${kind} ${role}` : label;
+  return {
+    ...fault,
+    nodes,
+    label: `${start} (${nodes.map(nodeText).join(',')})${label.slice(start.length)}`,
+  };
+}

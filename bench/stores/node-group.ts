@@ -1,0 +1,171 @@
+// The nodes of a store that rkv started from a definition. A node is a server and, for Sentinel, the coordinator
+// beside it. Faults treat the two as one machine.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RkvError, reasonOf } from '../../platform/rkv-error.js';
+import { nodeText } from '../faults/planned-fault.js';
+import { freePorts, type NodePorts } from './free-ports.js';
+import type { NodeNetwork } from './node-network.js';
+import type { NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
+import { StoreNode } from './store-node.js';
+
+export const failureTimeoutMsDefault = 1000;
+const startAttemptsMax = 3;
+const formMsMax = 60_000;
+/** A restarted member may never become ready without its peers, and the end of the run has to wait for it. */
+const memberRestartMsMax = 30_000;
+const pollMs = 50;
+
+export interface GroupRequest extends Pick<StoreNodeOptions, 'program' | 'args' | 'connections'> {
+  definition: StoreDefinition;
+  nodes?: number | undefined;
+  failureTimeoutMs?: number | undefined;
+  /** Without it, all nodes listen on 127.0.0.1. */
+  network?: NodeNetwork | undefined;
+  /** A command that the servers run under, such as `taskset -c 0-3`. */
+  prefix?: readonly string[] | undefined;
+  /** Aborting this signal cancels the start. */
+  signal?: AbortSignal | undefined;
+  /** Returns unused ports for each node. The default picks them at random. */
+  ports?(nodes: number): Promise<NodePorts[]>;
+  /** Called if a process exits by itself after it was ready. */
+  onLost?(node: number, report: string): void;
+}
+
+export class NodeGroup {
+  readonly servers: StoreNode[] = [];
+  readonly #coordinators: StoreNode[] = [];
+  readonly #request: GroupRequest;
+
+  private constructor(request: GroupRequest) {
+    this.#request = request;
+  }
+
+  /** Resolves when the store is ready. On failure, it cleans up and rejects with an RkvError. */
+  static async start(request: GroupRequest): Promise<NodeGroup> {
+    for (let attempt = 1; ; attempt++) {
+      const group = new NodeGroup(request);
+      try {
+        await group.#start();
+        return group;
+      } catch (error) {
+        await group.stop();
+        // Another program can take a port between the check and the server's start.
+        if (attempt < startAttemptsMax && /address already in use/i.test(reasonOf(error))) continue;
+        if (error instanceof RkvError) throw error;
+        throw new RkvError(`${request.definition.name} could not be started: ${reasonOf(error)}`);
+      }
+    }
+  }
+
+  /** The addresses that the driver connects to. */
+  get endpoints(): { host: string; port: number }[] {
+    const hasCoordinators = this.#coordinators.length > 0;
+    return this.servers.map(({ options: { host, port, peerPort } }) => ({
+      host,
+      port: hasCoordinators ? peerPort : port,
+    }));
+  }
+
+  pids(): number[] {
+    return [...this.servers, ...this.#coordinators].map(({ pid }) => pid);
+  }
+
+  async role(node: number): Promise<NodeRole | undefined> {
+    return this.#request.definition.cluster?.role?.(this.servers[node]!.options);
+  }
+
+  async kill(node: number): Promise<void> {
+    await Promise.all(this.#processesOf(node).map((one) => one.kill()));
+  }
+
+  async restart(node: number): Promise<void> {
+    const waitMsMax = this.servers.length > 1 ? memberRestartMsMax : undefined;
+    await Promise.all(this.#processesOf(node).map((one) => one.restart(waitMsMax)));
+  }
+
+  signal(node: number, name: NodeJS.Signals): void {
+    for (const one of this.#processesOf(node)) one.signal(name);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.servers, ...this.#coordinators].map((one) => one.stop()));
+  }
+
+  #processesOf(node: number): StoreNode[] {
+    return [this.servers[node], this.#coordinators[node]].filter((one) => one !== undefined);
+  }
+
+  async #start(): Promise<void> {
+    const { definition, nodes: count = 1, network, ports = freePorts, prefix = [], onLost } = this.#request;
+    const { program, args, connections, signal, failureTimeoutMs = failureTimeoutMsDefault } = this.#request;
+    const nodes = (await ports(count)).map((one, node) => ({
+      host: network?.hostOf(node) ?? '127.0.0.1',
+      ...one,
+    }));
+    const startAll = async (list: StoreNode[], own: StoreDefinition, listens: 'port' | 'peerPort') => {
+      for (const [index, address] of nodes.entries())
+        list.push(
+          new StoreNode({
+            ...{ ...address, program, args, connections, signal, nodes, index, failureTimeoutMs },
+            // In a network namespace, the prefix changes the user instead.
+            definition: network === undefined ? own : { ...own, refusesRoot: false },
+            listensOn: address[listens],
+            prefix: [...(network?.prefixOf(index, own.refusesRoot === true) ?? []), ...prefix],
+            onLost: (report) => onLost?.(index, report),
+          }),
+        );
+      await Promise.all(list.map((one) => one.start()));
+    };
+    await startAll(this.servers, definition, 'port');
+    const cluster = count > 1 ? definition.cluster : undefined;
+    if (cluster === undefined) return;
+    const options = this.servers.map((one) => one.options);
+    const deadlineMs = performance.now() + formMsMax;
+    await this.#until(
+      deadlineMs,
+      'the cluster',
+      once(async () => cluster.form?.(options)),
+    );
+    if (cluster.coordinator !== undefined) {
+      const { initialize, isReady, ...shared } = definition;
+      await startAll(this.#coordinators, { ...shared, ...cluster.coordinator }, 'peerPort');
+    }
+    for (const node of options)
+      await this.#until(
+        deadlineMs,
+        nodeText(node.index),
+        async () => (await cluster.isFormed?.(node)) ?? true,
+      );
+  }
+
+  async #until(deadlineMs: number, subject: string, isDone: () => Promise<boolean>): Promise<void> {
+    const { signal } = this.#request;
+    let reason = '';
+    for (;;) {
+      try {
+        // A check that hangs must not block Ctrl-C or the deadline.
+        if (await Promise.race([isDone(), sleep(2000, false, { ref: false })])) return;
+      } catch (error) {
+        if (error instanceof RkvError) throw error;
+        reason = ` (${reasonOf(error)})`;
+      }
+      signal?.throwIfAborted();
+      for (const one of [...this.servers, ...this.#coordinators]) await one.throwIfExited();
+      if (performance.now() > deadlineMs)
+        throw this.servers[0]!.failure(
+          `did not form a cluster: ${subject} was not ready after ${formMsMax / 1000} s${reason}`,
+        );
+      await sleep(pollMs);
+    }
+  }
+}
+
+/** Starts `work` at the first call. Every call resolves with true once it is done, and a failure is final. */
+function once(work: () => Promise<void>): () => Promise<boolean> {
+  let done: Promise<boolean> | undefined;
+  return () =>
+    (done ??= work().then(
+      () => true,
+      (error: unknown) => Promise.reject(new RkvError(`the cluster could not be formed: ${reasonOf(error)}`)),
+    ));
+}

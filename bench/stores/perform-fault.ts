@@ -1,0 +1,32 @@
+// Injects a fault into the nodes of any store that rkv started.
+import type { Undo } from '../faults/fault-runner.js';
+import type { ClusterFault } from '../faults/index.js';
+import type { NodeControl } from './started-store.js';
+
+/** Resolves with a function that undoes the fault, if there is anything to undo. */
+export async function performFault(control: NodeControl, fault: ClusterFault): Promise<Undo | undefined> {
+  const { kind, nodes, durationMs } = fault;
+  const unsupported = (): never => {
+    throw new Error(`this store does not support ${kind}`);
+  };
+  const restart = async (): Promise<undefined> => {
+    await Promise.all(nodes.map((node) => control.restart(node)));
+  };
+  switch (kind) {
+    case 'kill':
+      await Promise.all(nodes.map((node) => control.kill(node)));
+      return durationMs === null ? undefined : restart;
+    case 'restart':
+      return restart();
+    case 'pause':
+      return control.pause(nodes);
+    case 'partition':
+      return control.cutOff?.(nodes) ?? unsupported();
+    case 'join':
+      await (control.join?.() ?? unsupported());
+      return undefined;
+    case 'leave':
+      for (const node of nodes) await (control.leave?.(node) ?? unsupported());
+      return undefined;
+  }
+}

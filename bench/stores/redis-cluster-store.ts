@@ -1,0 +1,79 @@
+// Redis Cluster or Valkey Cluster. From six nodes on, half of the nodes are masters and the others are their
+// replicas. A smaller cluster has only masters, because a failover needs the votes of at least three.
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  ask,
+  isReplicating,
+  memberDefaults,
+  memberReservedFlags,
+  replicationRole,
+  serverArgs,
+} from './redis-store.js';
+import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
+
+const slots = 16_384;
+const mastersMin = 3;
+const pollMs = 50;
+
+export function asCluster(server: StoreDefinition): StoreDefinition {
+  return {
+    ...server,
+    args: (node) => [
+      ...serverArgs(node, memberDefaults),
+      ...['--cluster-enabled', 'yes', '--cluster-node-timeout', `${node.failureTimeoutMs}`],
+    ],
+    cluster: {
+      nodes: 2 * mastersMin,
+      nodesMin: mastersMin,
+      reservedFlags: memberReservedFlags,
+      failureSettings: (timeoutMs) => [`cluster-node-timeout ${timeoutMs}`],
+      role: replicationRole,
+      form,
+      isFormed,
+    },
+  };
+}
+
+function mastersOf(nodes: number): number {
+  return nodes < 2 * mastersMin ? nodes : Math.floor(nodes / 2);
+}
+
+/** The first nodes become the masters, and share the slots equally. */
+async function form(nodes: readonly StoreNodeOptions[]): Promise<void> {
+  const masters = nodes.slice(0, mastersOf(nodes.length));
+  const firstSlot = (index: number): number => Math.round((index * slots) / masters.length);
+  for (const node of nodes) await ask(node, 'CLUSTER', 'SET-CONFIG-EPOCH', node.index + 1);
+  for (const node of masters) {
+    const [from, to] = [firstSlot(node.index), firstSlot(node.index + 1)];
+    await ask(node, 'CLUSTER', 'ADDSLOTS', ...Array.from({ length: to - from }, (_, at) => from + at));
+  }
+  // Meeting every pair is faster than waiting for gossip.
+  for (const node of nodes)
+    for (const other of nodes.slice(0, node.index))
+      await ask(node, 'CLUSTER', 'MEET', other.host, other.port);
+  for (const replica of nodes.slice(masters.length)) {
+    const id = String(await ask(masters[replica.index % masters.length]!, 'CLUSTER', 'MYID'));
+    // This loop ends with an error if the start is cancelled, because the server is then stopped.
+    while (!(await membersOf(replica)).some((line) => line.startsWith(id))) await sleep(pollMs);
+    await ask(replica, 'CLUSTER', 'REPLICATE', id);
+  }
+}
+
+/** A master votes only for a node that it knows to be a replica, so every node must have the complete picture. */
+async function isFormed(node: StoreNodeOptions): Promise<boolean> {
+  const { nodes } = node;
+  const replicas = nodes.length - mastersOf(nodes.length);
+  const flags = (await membersOf(node)).map((line) => line.split(' ')[2]!.replace('myself,', ''));
+  return (
+    flags.filter((one) => one === 'master').length === nodes.length - replicas &&
+    flags.filter((one) => one === 'slave').length === replicas &&
+    String(await ask(node, 'CLUSTER', 'INFO')).includes('cluster_state:ok') &&
+    (await isReplicating(node, Math.min(1, replicas)))
+  );
+}
+
+async function membersOf(node: StoreNodeOptions): Promise<string[]> {
+  return String(await ask(node, 'CLUSTER', 'NODES'))
+    .trim()
+    .split('\n');
+}

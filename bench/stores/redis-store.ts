@@ -1,0 +1,92 @@
+// A single Redis or Valkey server, and what the Sentinel and Cluster topologies share.
+import { join } from 'node:path';
+import { askServer } from '../../drivers/resp/ask-server.js';
+import { ErrorReply, type ReplyValue } from '../../drivers/resp/reply-value.js';
+import type { NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
+
+interface Endpoint {
+  host: string;
+  port: number;
+}
+
+export const redis = redisLike('Redis', 'redis-server', '"apt install redis-server" or "brew install redis"');
+export const valkey = redisLike(
+  'Valkey',
+  'valkey-server',
+  '"apt install valkey-server" or "brew install valkey"',
+);
+
+function redisLike(name: string, program: string, install: string): StoreDefinition {
+  return {
+    name,
+    program,
+    install,
+    driver: 'redis',
+    reservedFlags: ['--port', '--bind', '--dir', '--daemonize'],
+    args: serverArgs,
+  };
+}
+
+export function configFileOf({ args: [first] }: StoreNodeOptions): string | undefined {
+  return first?.startsWith('-') === false ? first : undefined;
+}
+
+/** `defaults` are placed so that the user's flags override them. */
+export function serverArgs(node: StoreNodeOptions, defaults: readonly string[] = []): string[] {
+  const { host, port, folder, args } = node;
+  const file = configFileOf(node);
+  // By default the server occasionally forks to write a snapshot, which would slow down some runs but not others.
+  const noSnapshots = file !== undefined || args.includes('--save') ? [] : ['--save', ''];
+  return [
+    // A configuration file must be the first argument.
+    ...(file === undefined ? [...defaults, ...args] : [file, ...defaults, ...args.slice(1)]),
+    ...noSnapshots,
+    ...['--bind', host, '--port', `${port}`, '--dir', folder],
+    // These override a configuration file.
+    ...['--daemonize', 'no', '--pidfile', join(folder, 'pid')],
+  ];
+}
+
+/**
+ * Protected mode would reject the other nodes when each has its own address. The servers listen only on a loopback
+ * address or inside rkv's network namespace. A full sync would by default wait 5 s for more replicas.
+ */
+export const memberDefaults: readonly string[] = [
+  '--protected-mode',
+  'no',
+  '--repl-diskless-sync-delay',
+  '0',
+];
+
+/** These would keep rkv or the nodes from reaching each other. */
+export const memberReservedFlags: readonly string[] = [
+  ...['--requirepass', '--user', '--aclfile', '--tls-port'],
+  ...['--replicaof', '--slaveof', '--sentinel', '--cluster-enabled', '--cluster-port'],
+];
+
+/** Runs one command. Rejects if the reply is an error. */
+export async function ask({ host, port }: Endpoint, ...command: (string | number)[]): Promise<ReplyValue> {
+  const questions = [command.map(String)];
+  const [reply = null] = await askServer({
+    host,
+    port,
+    questions,
+    timeoutMs: 5000,
+    login: undefined,
+    secure: undefined,
+  });
+  if (reply instanceof ErrorReply) throw new Error(`${command[0]} failed: ${reply.text}`);
+  return reply;
+}
+
+export async function replicationRole(node: Endpoint): Promise<NodeRole> {
+  const [role] = (await ask(node, 'ROLE')) as readonly ReplyValue[];
+  return role === 'master' ? 'leader' : 'follower';
+}
+
+/** Whether a replica has finished its first sync, or a master streams to this many replicas. */
+export async function isReplicating(node: Endpoint, replicasMin: number): Promise<boolean> {
+  const info = String(await ask(node, 'INFO', 'replication'));
+  if (!info.includes('role:master')) return info.includes('master_link_status:up');
+  return (info.match(/state=online/g) ?? []).length >= replicasMin;
+}
