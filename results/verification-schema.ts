@@ -109,4 +109,3 @@ export const verificationSchema = z.object({
   }),
 });
 export type Verification = z.infer<typeof verificationSchema>;
-
