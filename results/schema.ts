@@ -346,6 +346,11 @@ const generatorSchema = z.object({
   /** Share of the measured phase that the busiest load thread spent working, 0 to 1. */
   loadThreadUtilization: z.number(),
   /**
+   * Share of its busiest second that the proxy for `delay` and `reset` faults spent working, 0 to 1. Omitted if
+   * the load did not go through a proxy. The generator's CPU time includes the proxy's.
+   */
+  proxyUtilization: z.number().optional(),
+  /**
    * The delay from when an operation could have started (it was due and a worker was free) to its start. This
    * is what the generator adds to response times. Null in a closed loop.
    */

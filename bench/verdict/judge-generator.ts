@@ -46,13 +46,19 @@ export function generatorReasons(input: VerdictInput): Reason[] {
 }
 
 function healthReasons(input: VerdictInput): Reason[] {
-  return [...busyReasons(input), ...lagReasons(input)];
+  return [...busyReasons(input), ...proxyReasons(input), ...lagReasons(input)];
 }
 
 function busyReasons({ busyShare }: VerdictInput): Reason[] {
   if (busyShare <= busyShareMax) return [];
   const found = `a load thread was busy ${percent(busyShare)} of the time (limit ${percent(busyShareMax)}), so the store may be faster than shown`;
   return [{ advice: 'Use more --threads or fewer --workers', found }];
+}
+
+function proxyReasons({ proxyBusyShare = 0 }: VerdictInput): Reason[] {
+  if (proxyBusyShare <= busyShareMax) return [];
+  const found = `the proxy for delay and reset faults was up to ${percent(proxyBusyShare)} busy (limit ${percent(busyShareMax)}), so the store may be faster than shown`;
+  return [{ advice: 'Use a lower --rate or fewer --workers', found }];
 }
 
 /**

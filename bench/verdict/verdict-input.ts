@@ -34,6 +34,8 @@ export interface VerdictInput {
   warmUpSeconds: number;
   /** The utilization of the busiest load thread, from 0 to 1. */
   busyShare: number;
+  /** The utilization of the fault proxy in its busiest second, if the load went through one. */
+  proxyBusyShare?: number | undefined;
   /** Servers of the bundled cluster that exited unexpectedly. */
   serversLost: readonly string[];
   workers: number;
