@@ -1,8 +1,9 @@
 // The redis driver: GET, SET, DEL and custom commands on any RESP server. It detects a Redis Cluster
-// automatically. A null reply to GET counts as `missing`. An error reply is a failure whose code is its first
+// automatically, and follows Sentinels if it is given the name of their master. A null reply to GET counts as `missing`. An error reply is a failure whose code is its first
 // word; error-effects.ts decides whether it is definite.
 import * as z from 'zod';
 import {
+  type Driver,
   type DriverOptions,
   defineDriver,
   type StoreMaintenance,
@@ -13,7 +14,9 @@ import { readSettings } from './key-value.js';
 import { findCluster } from './redis-cluster/find-cluster.js';
 import { UnreachableMasterError } from './redis-cluster/nodes.js';
 import { openClusterSession } from './redis-cluster/session.js';
-import type { ServerAccess } from './resp/ask-server.js';
+import type { SentinelSettings } from './redis-sentinel/sentinels.js';
+import { openSentinelSession } from './redis-sentinel/session.js';
+import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
 import { isDefiniteRedisError } from './resp/error-effects.js';
 import { openRespSession, respOperations } from './resp/session.js';
 import { placeOf } from './wire/connect-errors.js';
@@ -22,8 +25,14 @@ import { connectionCount } from './wire/session.js';
 
 const redisSettings = loginSettings.extend({
   database: z.number().int().nonnegative().optional(),
-  /** Which nodes of a cluster serve reads. Replicas may lag behind their masters. */
+  /** Which nodes serve reads, in a cluster or under Sentinel. Replicas may lag behind their masters. */
   readFrom: z.enum(['masters', 'replicas']).optional(),
+  /** If set, the endpoints are Sentinels. The credentials in it are for the Sentinels, not for the master. */
+  sentinel: loginSettings
+    .omit({ tls: true })
+    .extend({ master: z.string().min(1) })
+    .optional(),
+  addressMap: addressMapSetting.optional(),
 });
 
 export const redisDriver = defineDriver({
@@ -37,10 +46,11 @@ export const redisDriver = defineDriver({
   ttlLimits: { stepMs: 1 },
   async openTicketed(context) {
     const { endpoints } = context.options;
-    const { database, readFrom, ...access } = await settingsOf(context.options);
+    const { database, readFrom, sentinel, ...access } = await settingsOf(context.options);
     const readsFromReplicas = readFrom === 'replicas';
     if (readsFromReplicas) checkReplicaReads(context);
     const common = { driver: 'redis', context, ...access, database, isDefinite: isDefiniteRedisError };
+    if (sentinel !== undefined) return openSentinelSession({ ...common, sentinel, readsFromReplicas });
     const cluster = await findCluster(endpoints, access);
     if (cluster !== undefined) {
       const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch(
@@ -55,7 +65,7 @@ export const redisDriver = defineDriver({
     }
     if (readsFromReplicas)
       throw new Error(
-        `readFrom: replicas needs a Redis Cluster, and ${placeOf(endpoints[0]!)} is not a cluster node; pass the replica's address with --endpoint`,
+        `readFrom: replicas needs a Redis Cluster or Sentinel, and ${placeOf(endpoints[0]!)} is not a cluster node; pass the replica's address with --endpoint`,
       );
     const count = connectionCount(context);
     return openRespSession({
@@ -66,45 +76,71 @@ export const redisDriver = defineDriver({
     });
   },
   async openMaintenance(options) {
-    const { database = 0, readFrom, ...access } = await settingsOf(options);
-    const cluster = await findCluster(options.endpoints, access);
+    const { database = 0, sentinel, readFrom, ...access } = await settingsOf(options);
+    const { masters, isStandalone } = await findMasters(options, database);
     // Without SCAN, as behind twemproxy, --clean-up deletes the keys one by one.
-    if (cluster === undefined && !(await supportsScan(options, access))) return { close: () => {} };
-    const servers = cluster?.shards.map(({ master }) => master) ?? options.endpoints;
-    const scans = servers.map((server) => {
-      const only = {
-        driver: 'redis',
-        ...access,
-        database,
-        isDefinite: isDefiniteRedisError,
-        endpoints: [server],
-        route: () => 0,
-      };
-      return openKeyScan({
-        openTicketed: (context) => openRespSession({ ...only, context }),
-        options,
-        database,
-      });
-    });
-    return together(await allOrNone(scans));
+    if (isStandalone && !(await supportsScan(options, access))) return { close: () => {} };
+    return together(
+      await allOrNone(masters.map((openTicketed) => openKeyScan({ openTicketed, options, database }))),
+    );
   },
 });
 
-/** Whether the endpoints are nodes of a Redis Cluster. */
-export async function isRedisCluster(options: DriverOptions): Promise<boolean> {
-  const { login, secure } = await settingsOf(options);
-  return (await findCluster(options.endpoints, { login, secure })) !== undefined;
+interface Masters {
+  /** Each function opens a session with one master. */
+  readonly masters: readonly NonNullable<Driver['openTicketed']>[];
+  /** The endpoints are neither cluster nodes nor Sentinels. */
+  readonly isStandalone: boolean;
 }
 
-interface RedisSettings extends ServerAccess {
+/** Finds the servers that hold the data: the masters of a cluster, the Sentinels' master, or the endpoints. */
+export async function findMasters(options: DriverOptions, database = 0): Promise<Masters> {
+  const { sentinel, login, secure, addressMap } = await settingsOf(options);
+  const common = { driver: 'redis', login, secure, addressMap, database, isDefinite: isDefiniteRedisError };
+  if (sentinel !== undefined)
+    return {
+      masters: [(context) => openSentinelSession({ ...common, context, sentinel, readsFromReplicas: false })],
+      isStandalone: false,
+    };
+  const cluster = await findCluster(options.endpoints, { login, secure, addressMap });
+  const servers = cluster?.shards.map(({ master }) => master) ?? options.endpoints;
+  return {
+    masters: servers.map(
+      (server) => (context) => openRespSession({ ...common, context, endpoints: [server], route: () => 0 }),
+    ),
+    isStandalone: cluster === undefined,
+  };
+}
+
+/** Whether the endpoints are nodes of a Redis Cluster. */
+export async function isRedisCluster(options: DriverOptions): Promise<boolean> {
+  const { login, secure, sentinel } = await settingsOf(options);
+  return sentinel === undefined && (await findCluster(options.endpoints, { login, secure })) !== undefined;
+}
+
+interface RedisSettings extends GroupAccess {
   readonly database: number | undefined;
   readonly readFrom: 'masters' | 'replicas' | undefined;
+  readonly sentinel: SentinelSettings | undefined;
 }
 
 async function settingsOf(options: DriverOptions): Promise<RedisSettings> {
-  const { database, readFrom, ...settings } = readSettings('redis', redisSettings, options);
-  const login = await loginOf(settings, { password: 'REDISCLI_AUTH' });
-  return { database, readFrom, login, secure: await secureOptionsOf(settings.tls) };
+  const { database, readFrom, addressMap, sentinel, ...settings } = readSettings(
+    'redis',
+    redisSettings,
+    options,
+  );
+  return {
+    database,
+    readFrom,
+    addressMap,
+    login: await loginOf(settings, { password: 'REDISCLI_AUTH' }),
+    secure: await secureOptionsOf(settings.tls),
+    sentinel: sentinel && {
+      master: sentinel.master,
+      login: await loginOf(sentinel, { password: 'RKV_SENTINEL_PASSWORD' }, 'set sentinel.passwordFile'),
+    },
+  };
 }
 
 /** Opens all stores. If one fails, closes the others and rejects with the first error. */

@@ -41,17 +41,17 @@ export async function commandRoutes(
 ): Promise<(CommandRoute | undefined)[]> {
   const all = operations.flatMap(({ commands = [] }) => commands);
   if (all.length === 0) return operations.map(() => undefined);
-  const replies = await ask([
-    ...all.map((command) => ['COMMAND', 'GETKEYS', ...command.map((word) => sampleOf(word, 0))]),
-    ...all.map(([name = []]) => ['COMMAND', 'INFO', sampleOf(name, 0)]),
-  ]);
+  const replies = await ask(
+    all.map((command) => ['COMMAND', 'GETKEYS', ...command.map((word) => sampleOf(word, 0))]),
+  );
+  const areReadOnly = await readOnlyCommands(operations, ask);
   let at = 0;
-  const parsed = operations.map(({ commands }) => {
+  const parsed = operations.map(({ commands }, index) => {
     const from = at;
     at += commands?.length ?? 0;
     return {
       keys: commands?.flatMap((command, i) => keysOf(command, replies[from + i])) ?? [[ticketKey]],
-      isReadOnly: commands?.every((_, i) => hasFlag(replies[all.length + from + i], 'readonly')) ?? false,
+      isReadOnly: areReadOnly[index] === true,
     };
   });
   return operations.map(({ name, commands }, index) => {
@@ -66,6 +66,19 @@ export async function commandRoutes(
     checkSlots(`the command "${name}" has`, keys);
     return { key: keys[0], isReadOnly, ...reachOf(commands) };
   });
+}
+
+/** For each operation, whether all of its commands can run on a replica. Undefined for a built-in operation. */
+export async function readOnlyCommands(
+  operations: readonly TicketedOperation[],
+  ask: Ask,
+): Promise<(boolean | undefined)[]> {
+  const nameOf = ([name = []]: Commands[number]): string => sampleOf(name, 0);
+  const names = [...new Set(operations.flatMap(({ commands = [] }) => commands.map(nameOf)))];
+  const replies = names.length === 0 ? [] : await ask(names.map((name) => ['COMMAND', 'INFO', name]));
+  return operations.map(({ commands }) =>
+    commands?.every((command) => hasFlag(replies[names.indexOf(nameOf(command))], 'readonly')),
+  );
 }
 
 /** Returns a function that computes the hash slot of a word, using the data generated for worker `ticket`. */

@@ -1,5 +1,7 @@
 // Detects whether a RESP server is a Redis Cluster node. Standalone servers and proxies answer CLUSTER SLOTS
 // with an error or an unexpected reply, stay silent, or close the connection.
+import { masterNamesOf } from '../redis-sentinel/sentinel-replies.js';
+import type { GroupAccess } from '../resp/address-map.js';
 import { askServer, NoAnswerError, type ServerAccess } from '../resp/ask-server.js';
 import { ErrorReply } from '../resp/reply-value.js';
 import { placeOf } from '../wire/connect-errors.js';
@@ -21,7 +23,7 @@ interface FoundCluster {
  */
 export async function findCluster(
   endpoints: readonly NodeEndpoint[],
-  access: ServerAccess,
+  access: GroupAccess,
 ): Promise<FoundCluster | undefined> {
   let unreachable: Error | undefined;
   for (const from of endpoints) {
@@ -34,7 +36,7 @@ export async function findCluster(
       });
       if (reply instanceof ErrorReply && /unknown command/i.test(reply.text))
         await refuseSentinel(from, access);
-      const shards = shardsOf(reply, from);
+      const shards = shardsOf(reply, from, access.addressMap);
       if (shards === undefined) return undefined;
       if (shards.length > 0) return { shards, from };
       throw new Error(
@@ -57,8 +59,11 @@ async function refuseSentinel(endpoint: NodeEndpoint, access: ServerAccess): Pro
     timeoutMs: questionTimeoutMs,
     questions: [['ROLE']],
   });
-  if (Array.isArray(role) && role[0] === 'sentinel')
-    throw new Error(
-      `${placeOf(endpoint)} is a Redis Sentinel, which has no keys; find the master with SENTINEL GET-MASTER-ADDR-BY-NAME and pass it with --endpoint`,
-    );
+  const names = masterNamesOf(role);
+  if (names === undefined) return;
+  const place = placeOf(endpoint);
+  const [name = 'MASTER-NAME', ...others] = names;
+  const url = `${access.secure ? 'rediss' : 'redis'}-sentinel://${place}/${encodeURIComponent(name)}`;
+  const rest = others.length === 0 ? '' : ` (it also monitors ${others.join(', ')})`;
+  throw new Error(`${place} is a Redis Sentinel, which has no keys; use --endpoint ${url}${rest}`);
 }

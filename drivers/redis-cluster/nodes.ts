@@ -1,7 +1,8 @@
 // Tracks the nodes of a Redis Cluster, their connections and their slots. A MOVED reply updates its slot
 // immediately and schedules a reload of the whole map. Concurrent reload requests are merged, and the nodes
 // are asked in turn.
-import { askServer, type ServerAccess } from '../resp/ask-server.js';
+import type { GroupAccess } from '../resp/address-map.js';
+import { askServer } from '../resp/ask-server.js';
 import type { RespConnection } from '../resp/connection.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { noTicket, UnreachableError } from '../wire/connection.js';
@@ -33,7 +34,7 @@ export interface ClusterNode {
   isBusy: boolean;
 }
 
-interface ClusterNodesOptions extends ServerAccess {
+interface ClusterNodesOptions extends GroupAccess {
   /** The number of connections to each node. */
   perNode: number;
   /**
@@ -187,7 +188,7 @@ export class ClusterNodes {
         timeoutMs: readTimeoutMs,
         questions: [['CLUSTER', 'SLOTS']],
       });
-      const shards = shardsOf(reply, endpoint);
+      const shards = shardsOf(reply, endpoint, this.#options.addressMap);
       if (shards !== undefined && shards.length > 0 && !this.#isClosed) this.#apply(shards);
     } catch {
       // Ignore the error. The next reload asks another node.
@@ -258,6 +259,6 @@ function unreachableMaster({ endpoint }: ClusterNode, failure: Error | undefined
   const place = placeOf(endpoint);
   const reason = /\(([^()]*)\)/.exec(failure?.message ?? '')?.[1] ?? 'the connection was lost';
   return new UnreachableMasterError(
-    `the cluster lists ${place} as a master, but rkv cannot connect to it (${reason}); start that node, or set its cluster-announce-ip to an address that is reachable from here`,
+    `the cluster lists ${place} as a master, but rkv cannot connect to it (${reason}); start that node, set its cluster-announce-ip to an address that is reachable from here, or translate the address with the driver option addressMap`,
   );
 }

@@ -1,5 +1,6 @@
 // Parses the errors with which a Redis Cluster node asks the client to try another node, or to try again
 // later.
+import { type AddressMap, mappedAddress } from '../resp/address-map.js';
 import { announcedEndpoint, type NodeEndpoint } from './slot-map.js';
 
 /**
@@ -14,11 +15,19 @@ type Redirection =
 const busy = /^(?:TRYAGAIN|CLUSTERDOWN|LOADING|MASTERDOWN|UNBLOCKED|READONLY)\b/;
 
 /** Parses an error reply from the node `asked`. Returns undefined for an ordinary error. */
-export function redirectionOf(error: string, asked: NodeEndpoint): Redirection | undefined {
+export function redirectionOf(
+  error: string,
+  asked: NodeEndpoint,
+  addressMap?: AddressMap,
+): Redirection | undefined {
   const [, word, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(error.trim()) ?? [];
   if (word !== undefined) {
     const to = announcedEndpoint(host.replace(/^\[|\]$/g, ''), Number(port), asked);
-    return { kind: word === 'MOVED' ? 'moved' : 'ask', slot: Number(slot), to };
+    return {
+      kind: word === 'MOVED' ? 'moved' : 'ask',
+      slot: Number(slot),
+      to: mappedAddress(to, addressMap),
+    };
   }
   return busy.test(error) ? { kind: 'later' } : undefined;
 }

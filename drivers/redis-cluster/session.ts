@@ -3,7 +3,8 @@
 // each resend counts as a retry. A request for an unreachable master waits for a failover. A request in
 // flight on a lost connection fails, because it may have taken effect.
 import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
-import { askServer, type ServerAccess } from '../resp/ask-server.js';
+import type { AddressMap, GroupAccess } from '../resp/address-map.js';
+import { askServer } from '../resp/ask-server.js';
 import { type RespConnection, respConnection } from '../resp/connection.js';
 import { checkConnectionCommands } from '../resp/connection-commands.js';
 import { type CommandError, hadNoEffect, isControlCommand } from '../resp/error-effects.js';
@@ -29,7 +30,7 @@ const questionTimeoutMs = 5000;
 
 interface ClusterSessionOptions
   extends Omit<RespOperationsOptions, 'onErrors' | 'onSuccess' | 'hasVersions'>,
-    ServerAccess {
+    GroupAccess {
   /** The slot map. `from` is the node that returned it. */
   shards: readonly Shard[];
   from: NodeEndpoint;
@@ -100,6 +101,7 @@ class ClusterSession implements TicketedSession {
   readonly nodes: ClusterNodes;
   readonly #context: TicketedContext;
   readonly #operations: RespOperations;
+  readonly #addressMap: AddressMap | undefined;
   readonly #slotOf: Routing['slotOf'];
   readonly #everyOf: Routing['everyOf'];
   /**
@@ -129,9 +131,10 @@ class ClusterSession implements TicketedSession {
   #isFlushing = false;
 
   constructor(options: ClusterSessionOptions, { slotOf, isReadOnly, everyOf }: Routing) {
-    const { context, login, secure, database, readsFromReplicas } = options;
+    const { context, login, secure, database, addressMap, readsFromReplicas } = options;
     const { operations, workers } = context;
     this.#context = context;
+    this.#addressMap = addressMap;
     this.#operations = new RespOperations({
       ...options,
       onErrors: (ticket, errors) => {
@@ -152,6 +155,7 @@ class ClusterSession implements TicketedSession {
     this.nodes = new ClusterNodes({
       login,
       secure,
+      addressMap,
       perNode: connectionsPerNode(context),
       isPooled:
         context.options.connections === 'per-worker' &&
@@ -269,7 +273,7 @@ class ClusterSession implements TicketedSession {
     const { commands, pin } = this.#operations.requests[operation]!;
     const reasons = errors.filter(({ code }) => code !== 'EXECABORT');
     const redirections = reasons.map(({ text, isDefinite }) =>
-      isDefinite ? redirectionOf(text, node.endpoint) : undefined,
+      isDefinite ? redirectionOf(text, node.endpoint, this.#addressMap) : undefined,
     );
     const [first] = redirections;
     // Update the slot map even if this operation is not resent, so that the next operation goes to the right

@@ -1,6 +1,7 @@
 // Parses the reply to CLUSTER SLOTS. Each entry is [first slot, last slot, master, replica, ...], and each
 // node is [address, port, id, ...].
 
+import { type AddressMap, mappedAddress } from '../resp/address-map.js';
 import type { ReplyValue } from '../resp/reply-value.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { slotCount } from './key-slot.js';
@@ -22,13 +23,19 @@ export interface Shard {
  * Returns the shards, which are empty if no slots are assigned, or undefined if the reply is not a slot map.
  * A node that announces no address is assumed to be on the host that was `asked`.
  */
-export function shardsOf(reply: ReplyValue, asked: NodeEndpoint): readonly Shard[] | undefined {
+export function shardsOf(
+  reply: ReplyValue,
+  asked: NodeEndpoint,
+  addressMap?: AddressMap,
+): readonly Shard[] | undefined {
   if (!isList(reply)) return undefined;
   const shards = new Map<string, Shard & { ranges: [number, number][] }>();
   for (const entry of reply) {
     if (!isList(entry)) return undefined;
     const [first, last, ...nodes] = entry;
-    const endpoints = nodes.map((node) => endpointOf(node, asked));
+    const endpoints = nodes
+      .map((node) => endpointOf(node, asked))
+      .map((one) => one && mappedAddress(one, addressMap));
     const [master, ...replicas] = endpoints;
     if (!isSlot(first) || !isSlot(last) || master === undefined || endpoints.includes(undefined))
       return undefined;

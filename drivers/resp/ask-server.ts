@@ -21,6 +21,8 @@ interface AskOptions extends ServerAccess {
   /** The timeout for the replies. Connecting has a separate timeout. */
   timeoutMs: number;
   questions: readonly (readonly string[])[];
+  /** Closes the connection and rejects. */
+  signal?: AbortSignal | undefined;
 }
 
 /** The handshake succeeded, but the server then closed the connection or did not reply. */
@@ -33,7 +35,8 @@ export class NoAnswerError extends Error {
  * server does not reply, and with a message for the user if it is unreachable or rejects the credentials.
  */
 export async function askServer(options: AskOptions): Promise<readonly ReplyValue[]> {
-  const { host, port, secure, questions, timeoutMs } = options;
+  const { host, port, secure, questions, timeoutMs, signal } = options;
+  signal?.throwIfAborted();
   const handshake = handshakeOf(options.login);
   let settle: { resolve(values: ReplyValue[]): void; reject(error: Error): void };
   const replied = new Promise<readonly ReplyValue[]>((resolve, reject) => {
@@ -55,9 +58,11 @@ export async function askServer(options: AskOptions): Promise<readonly ReplyValu
     inFlightMax: handshake.length + questions.length,
   });
   let timer: NodeJS.Timeout | undefined;
+  const cancel = (): void => connection.abandon('it did not reply in time');
+  signal?.addEventListener('abort', cancel);
   try {
     await connection.open();
-    timer = setTimeout(() => connection.abandon('it did not reply in time'), timeoutMs);
+    timer = setTimeout(cancel, timeoutMs);
     for (const question of questions) {
       connection.writer.raw(commandOf(...question));
       connection.expect(questionTicket);
@@ -66,6 +71,7 @@ export async function askServer(options: AskOptions): Promise<readonly ReplyValu
     return await replied;
   } finally {
     clearTimeout(timer);
+    signal?.removeEventListener('abort', cancel);
     await connection.close();
   }
 }

@@ -3,8 +3,9 @@
 import { WireConnection, type WireOptions, type WireProtocol } from '../wire/connection.js';
 import type { Login } from '../wire/login.js';
 import { CommandWriter } from './command-writer.js';
-import { handshakeOf, isRefusal, loginHint } from './handshake.js';
+import { commandOf, handshakeOf, isRefusal, loginHint } from './handshake.js';
 import { ReplyReader, replyError } from './reply-reader.js';
+import { ErrorReply, ReplyValueReader } from './reply-value.js';
 
 export type RespConnection = WireConnection<CommandWriter>;
 
@@ -18,13 +19,16 @@ const silentCommand = -2;
  */
 const firstPart = -3;
 
-interface RespOptions extends Pick<WireOptions<CommandWriter>, 'host' | 'port' | 'secure' | 'context'> {
+interface RespOptions
+  extends Pick<WireOptions<CommandWriter>, 'host' | 'port' | 'secure' | 'context' | 'locate'> {
   /** Undefined if the connection does not authenticate. */
   login: Login | undefined;
   /** The database number. Defaults to 0. */
   database?: number | undefined;
   /** Encoded commands to append to the handshake. */
   greeting?: readonly Buffer[];
+  /** If set, the handshake ends with ROLE. Returns the reason why a server in that role is unusable, if it is. */
+  checkRole?: (role: string) => string | undefined;
   /** The maximum number of commands in one request. Defaults to 1. */
   commandsMax?: number;
   replies: ReplyHandlers;
@@ -51,15 +55,17 @@ export interface ReplyHandlers {
 }
 
 export function respConnection(options: RespOptions): RespConnection {
-  const { host, port, secure, context, commandsMax = 1, greeting = [] } = options;
+  const { host, port, secure, context, locate, commandsMax = 1, greeting = [] } = options;
   const handshake = [...handshakeOf(options.login, options.database), ...greeting];
+  if (options.checkRole !== undefined) handshake.push(commandOf('ROLE'));
   return new WireConnection({
     host,
     port,
     secure,
     context,
+    locate,
     writer: new CommandWriter(),
-    protocol: (connection) => new RespProtocol(connection, handshake, options.replies),
+    protocol: (connection) => new RespProtocol(connection, handshake, options),
     // Each worker may also await the reply to a DISCARD or UNWATCH.
     inFlightMax: context.workers * (commandsMax + 1) + handshake.length,
   });
@@ -87,8 +93,12 @@ class RespProtocol implements WireProtocol {
   readonly #reader: ReplyReader;
   /** The number of handshake replies still expected. */
   #handshakeLeft = 0;
+  readonly #checkRole: RespOptions['checkRole'];
+  /** Parses a handshake that ends with ROLE, because `#reader` does not build values. */
+  #handshakeReader: ReplyValueReader | undefined;
 
-  constructor(connection: RespConnection, handshake: readonly Buffer[], replies: ReplyHandlers) {
+  constructor(connection: RespConnection, handshake: readonly Buffer[], { replies, checkRole }: RespOptions) {
+    this.#checkRole = checkRole;
     this.#connection = connection;
     this.#handshake = handshake;
     this.#replies = replies;
@@ -105,6 +115,7 @@ class RespProtocol implements WireProtocol {
 
   begin(): void {
     this.#reader.reset();
+    this.#handshakeReader = this.#checkRole && new ReplyValueReader();
     for (const command of this.#handshake) {
       this.#connection.writer.raw(command);
       this.#connection.expect(handshakeCommand);
@@ -113,7 +124,25 @@ class RespProtocol implements WireProtocol {
   }
 
   read(bytes: Buffer, length: number): void {
-    this.#reader.push(bytes, length);
+    if (this.#handshakeReader === undefined) this.#reader.push(bytes, length);
+    else this.#readHandshake(this.#handshakeReader, bytes.subarray(0, length));
+  }
+
+  #readHandshake(reader: ReplyValueReader, bytes: Buffer): void {
+    const connection = this.#connection;
+    for (const reply of reader.push(bytes)) {
+      connection.takeTicket();
+      const error = reply instanceof ErrorReply && isRefusal(reply.text) ? reply.text : undefined;
+      // These errors pass during a failover, so they must not count as a rejection of the client.
+      if (error !== undefined && /^(?:LOADING|MASTERDOWN) /.test(error)) connection.drop(error);
+      else if (error !== undefined) connection.refuse(error);
+      else if (--this.#handshakeLeft === 0) {
+        this.#handshakeReader = undefined;
+        const problem = this.#checkRole!(String(Array.isArray(reply) ? reply[0] : 'unknown'));
+        if (problem === undefined) connection.opened();
+        else connection.drop(problem);
+      }
+    }
   }
 
   #onReply(reply: number): void {

@@ -18,10 +18,11 @@ export interface CloseCause {
    * - `refused`: the server rejected the handshake, for example the credentials.
    * - `foreign`: the server sent bytes that are invalid in this protocol.
    * - `abandoned`: the driver gave up on the connection.
+   * - `lookup`: the server's address could not be determined.
    */
-  readonly kind: 'ended' | 'socket' | 'timeout' | 'refused' | 'foreign' | 'abandoned';
+  readonly kind: 'ended' | 'socket' | 'timeout' | 'refused' | 'foreign' | 'abandoned' | 'lookup';
   readonly message: string;
-  /** The Node.js error code of a `socket` error. */
+  /** The Node.js error code of a `socket` error, or the code of a `LookupError`. */
   readonly code?: string | undefined;
   /** The state of the connection when it closed. */
   readonly phase: ConnectionState;
@@ -31,6 +32,7 @@ export interface CloseCause {
  * - `idle`: there is no socket, and the next operation opens one.
  * - `connecting`, `securing`, `handshaking`: the TCP, TLS or protocol handshake is in progress.
  * - `ready`: requests can be written.
+ * - `draining`: no more requests are written, and the socket closes after the last reply.
  * - `closing`: the socket is unusable, but its requests have not been failed yet.
  * - `backoff`: there is no socket, and the next attempt waits for a timer.
  * - `closed`: `close` was called. This state is final.
@@ -41,6 +43,7 @@ export type ConnectionState =
   | 'securing'
   | 'handshaking'
   | 'ready'
+  | 'draining'
   | 'closing'
   | 'backoff'
   | 'closed';
@@ -61,21 +64,53 @@ export interface ProtocolWording {
  */
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError';
+  /** The cause alone, without the address and the advice. */
+  readonly reason: string;
+
+  constructor(message: string, reason = message) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/** The server rejected the handshake. */
+export class RefusedError extends Error {
+  /** The server's own error message. */
+  readonly reply: string;
+
+  constructor(message: string, reply: string) {
+    super(message);
+    this.reply = reply;
+  }
+}
+
+/** The server's address could not be determined. Operations that waited for the connection fail with `code`. */
+export class LookupError extends Error {
+  override readonly name = 'LookupError';
+  readonly code: string;
+
+  constructor(code: string, message: string) {
+    super(message);
+    this.code = code;
+  }
 }
 
 /** Returns the error for a first connection attempt that failed. */
 export function openError(cause: CloseCause, address: SocketAddress, wording: ProtocolWording): Error {
   const { kind, message, code, phase } = cause;
   if (kind === 'refused')
-    return new Error(
+    return new RefusedError(
       `${placeOf(address)} rejected the connection: ${message}${wording.hintFor?.(message) ?? ''}`,
+      message,
     );
   if (kind === 'foreign') return new Error(foreignMessage(address, wording.server, message));
   const isDropped = kind === 'ended' || code === 'ECONNRESET' || code === 'EPIPE';
   if (phase !== 'connecting' && (kind === 'timeout' || isDropped))
     return silenceError(cause, address, wording);
   const tlsProblem = address.secure && tlsMessage(address, message, code);
-  return tlsProblem ? new Error(tlsProblem) : new UnreachableError(unreachableMessage(address, message));
+  return tlsProblem
+    ? new Error(tlsProblem)
+    : new UnreachableError(unreachableMessage(address, message), message);
 }
 
 /**
@@ -89,11 +124,15 @@ function silenceError(cause: CloseCause, address: SocketAddress, wording: Protoc
   else if (!isSilent && address.secure === undefined) hints.unshift('if it requires TLS, add --tls');
   else if (!isSilent) hints.unshift(`if it requires mutual TLS, ${clientCertificateHint}`);
   const behavior = isSilent ? `sends ${cause.message}` : 'closes it without a reply';
-  return new UnreachableError(silenceMessage(address, behavior, wording.server, hints));
+  return new UnreachableError(
+    silenceMessage(address, behavior, wording.server, hints),
+    [cause.message, ...hints].join('; '),
+  );
 }
 
 /** Returns the message for the operations that fail when a connection is lost during a run. */
 export function lossMessage({ kind, message }: CloseCause, address: SocketAddress, server: string): string {
+  if (kind === 'lookup') return message;
   return kind === 'foreign'
     ? `${placeOf(address)} does not respond like ${server}: ${message}`
     : `${placeOf(address)}: ${withMachineLimit(message)}`;

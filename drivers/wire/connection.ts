@@ -12,6 +12,7 @@ import type { ByteWriter } from './byte-writer.js';
 import {
   type CloseCause,
   type ConnectionState,
+  LookupError,
   lossMessage,
   openError,
   type ProtocolWording,
@@ -63,6 +64,8 @@ export interface WireOptions<Writer extends ByteWriter> extends SocketAddress {
   inFlightMax?: number;
   /** Opens the socket instead of `host`, `port` and `secure`, for example through a client library that authenticates. */
   dial?(): Promise<Socket>;
+  /** Looks up the address before every connection attempt. The result replaces `host` and `port`. */
+  locate?: (() => Promise<Pick<SocketAddress, 'host' | 'port'>>) | undefined;
 }
 
 export class WireConnection<Writer extends ByteWriter = ByteWriter> {
@@ -77,6 +80,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   readonly #options: WireOptions<Writer>;
   readonly #context: TicketedContext;
   readonly #protocol: WireProtocol;
+  #address: SocketAddress;
   #state: ConnectionState = 'idle';
   /** Why the current socket is closing. */
   #cause: CloseCause | undefined;
@@ -99,6 +103,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   constructor(options: WireOptions<Writer>) {
     this.#options = options;
+    this.#address = options;
     this.#context = options.context;
     this.writer = options.writer;
     this.#protocol = options.protocol(this);
@@ -108,7 +113,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   get address(): SocketAddress {
-    return this.#options;
+    return this.#address;
   }
 
   /** Whether requests can be written. If not, call `wait` instead. */
@@ -201,6 +206,20 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
     socket.setTimeout(lingerMs, () => socket.destroy());
   }
 
+  /** Reconnects once the requests in flight have been answered, so that none has an unknown outcome. */
+  drain(reason: string): void {
+    if (this.#state !== 'ready') return;
+    this.flush();
+    this.#cause = { kind: 'abandoned', message: reason, phase: this.#state };
+    this.#state = 'draining';
+    this.#closeIfDrained();
+  }
+
+  /** Reconnects now, which fails the requests in flight. */
+  drop(reason: string): void {
+    this.#abort('abandoned', reason);
+  }
+
   flush(): void {
     const { buffer, end } = this.writer;
     this.writer.end = 0;
@@ -213,7 +232,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
 
   /** Drops the socket and fails all of its operations, for example because one of them timed out. */
   abandon(reason: string): void {
-    this.#abort('abandoned', reason);
+    this.drop(reason);
     if (this.#waiting.length === 0) return;
     const failure = this.#lossFailure('unsent', { kind: 'abandoned', message: reason, phase: this.#state });
     for (const ticket of this.#waiting.splice(0)) this.fail(ticket, failure);
@@ -231,12 +250,32 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   }
 
   #connect(): void {
-    const { secure, dial } = this.#options;
+    const { secure, locate } = this.#options;
     this.#state = 'connecting';
     this.#cause = undefined;
     this.generation++;
     this.writer.take();
     this.#sentCount = 0;
+    if (locate === undefined) {
+      this.#openSocket();
+      return;
+    }
+    locate().then(
+      ({ host, port }) => {
+        this.#address = { host, port, secure };
+        if (this.#state === 'closed') this.#onClose();
+        else this.#openSocket();
+      },
+      (error: Error) => {
+        const code = error instanceof LookupError ? error.code : undefined;
+        this.#cause = { kind: 'lookup', message: error.message, code, phase: 'connecting' };
+        this.#onClose(error);
+      },
+    );
+  }
+
+  #openSocket(): void {
+    const { secure, dial } = this.#options;
     this.#limitAttempt();
     if (dial !== undefined) {
       dial().then(
@@ -252,7 +291,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
       );
       return;
     }
-    const socket = openSocket(this.#options, (bytes, length) => this.#onBytes(socket, bytes, length));
+    const socket = openSocket(this.#address, (bytes, length) => this.#onBytes(socket, bytes, length));
     this.#use(socket);
     socket.once('connect', () => {
       if (secure === undefined) this.#begin();
@@ -309,6 +348,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
       this.#protocol.read(bytes, length);
       if (!wasReady) this.#resolveOpening();
       else if (this.#state === 'ready') this.#backoffMs = 0;
+      else this.#closeIfDrained();
     } catch (error) {
       this.#backoffMs ||= backoffMsMin;
       const server = recognizeServer(bytes);
@@ -316,6 +356,10 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
       this.#abort('foreign', isOther ? `it is ${server}` : reasonOf(error));
     }
     context.settled();
+  }
+
+  #closeIfDrained(): void {
+    if (this.#state === 'draining' && this.#count === 0) this.drop(this.#cause!.message);
   }
 
   /** Destroys the socket, if there is one, and records the first cause. `#onClose` follows. */
@@ -348,7 +392,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
       if (this.#opening !== undefined || this.#waiting.length > 0) this.#connect();
     } else if (this.#opening !== undefined) {
       this.#state = 'backoff';
-      this.#opening.reject(dialError ?? openError(cause, this.#options, this.#protocol));
+      this.#opening.reject(dialError ?? openError(cause, this.#address, this.#protocol));
       this.#opening = undefined;
     } else this.#reconnect();
     for (const ticket of lost) context.complete(ticket, this.#lossFailure('sent', cause));
@@ -375,8 +419,9 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** A request that was sent may have taken effect. One that was still waiting definitely did not. */
   #lossFailure(request: 'sent' | 'unsent', cause: CloseCause): number {
     const { lossCodes = defaultLossCodes, server } = this.#protocol;
-    const message = lossMessage(cause, this.#options, server);
-    return this.#context.failure(lossCodes[request], request === 'unsent', message);
+    const message = lossMessage(cause, this.#address, server);
+    const code = (cause.kind === 'lookup' ? cause.code : undefined) ?? lossCodes[request];
+    return this.#context.failure(code, request === 'unsent', message);
   }
 
   #failUnsent(): void {

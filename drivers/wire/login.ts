@@ -54,6 +54,7 @@ export interface SecureOptions {
 export async function loginOf(
   settings: z.output<typeof loginSettings>,
   variables: { readonly user?: string; readonly password: string },
+  fileHint = 'pass --password-file',
 ): Promise<Login | undefined> {
   const user = settings.user ?? variableOf(variables.user);
   const password =
@@ -62,7 +63,7 @@ export async function loginOf(
       : await readPasswordFile(settings.passwordFile);
   if (password !== undefined) return user === undefined ? { password } : { user, password };
   if (settings.user === undefined) return undefined;
-  const hint = `set ${variables.password}, or pass --password-file`;
+  const hint = `set ${variables.password}, or ${fileHint}`;
   throw new Error(`the user ${settings.user} needs a password; ${hint}`);
 }
 
