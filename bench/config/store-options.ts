@@ -26,6 +26,8 @@ export function mergedOptions(
   given: Options,
 ): Record<string, unknown> {
   const options = { ...fromUrl, ...given };
+  if (isOptions(fromUrl.sentinel) && isOptions(given.sentinel))
+    options.sentinel = { ...fromUrl.sentinel, ...given.sentinel };
   const { user, ...others } = options;
   const variable = Object.hasOwn(passwordVariables, driver) ? passwordVariables[driver] : undefined;
   if (logsIn !== true || variable === undefined || user === undefined) return options;
@@ -48,14 +50,19 @@ export function optionsKeptByEndpoint(
 ): OptionLayer {
   if (first === '') return {};
   const address = isStoreUrl(first) ? parseStoreUrl(first) : undefined;
-  const named = typeof address === 'object' ? Object.keys(address.settings) : [];
+  const settings = typeof address === 'object' ? address.settings : undefined;
   // Fallback hosts belong to the replaced endpoint, so they are dropped to keep this run's load from reaching
   // them.
-  const replaced = [...named, 'fallbackHosts', ...(named.includes('password') ? ['passwordFile'] : [])];
-  return {
-    ...(driverOptions && { driverOptions: without(driverOptions, replaced) }),
-    ...(login && { login: without(login, replaced) }),
-  };
+  const replaced = [...namesReplacedBy(settings ?? {}), 'fallbackHosts'];
+  // A URL always says whether its hosts are Sentinels.
+  const kept = driverOptions && without(driverOptions, settings ? [...replaced, 'sentinel'] : replaced);
+  if (isOptions(driverOptions?.sentinel) && isOptions(settings?.sentinel))
+    kept!.sentinel = without(driverOptions.sentinel, namesReplacedBy(settings.sentinel));
+  return { ...(kept && { driverOptions: kept }), ...(login && { login: without(login, replaced) }) };
+}
+
+function namesReplacedBy(settings: Options): string[] {
+  return [...Object.keys(settings), ...('password' in settings ? ['passwordFile'] : [])];
 }
 
 /**
@@ -75,7 +82,13 @@ export function withoutAddress(options: Options): Record<string, unknown> {
     'fallbackHosts',
     'targetSessionAttrs',
     'prepare',
+    'sentinel',
+    'addressMap',
   ]);
+}
+
+function isOptions(value: unknown): value is Options {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function without(options: Options, names: readonly string[]): Record<string, unknown> {

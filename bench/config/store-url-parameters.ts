@@ -88,6 +88,14 @@ export const redisParameters: ParameterTable = {
   ssl_check_hostname: fixed('true'),
 };
 
+/** The credentials of the Sentinels. Those before the @ are for the master and its replicas. */
+export const sentinelParameters: ParameterTable = {
+  ...redisParameters,
+  ...aliases(['sentinelUser', 'sentinelUsername', 'sentinel_username'], text('sentinelUser')),
+  ...aliases(['sentinelPassword', 'sentinel_password'], text('sentinelPassword')),
+  sentinelPasswordFile: text('sentinelPasswordFile'),
+};
+
 /** Only the SQL protocols negotiate TLS, so only they have the modes `allow` and `prefer`. */
 const sqlParameters: ParameterTable = {
   ...aliases(

@@ -14,6 +14,7 @@ import {
   readParameters,
   redisParameters,
   type Settings,
+  sentinelParameters,
   setOnce,
   tlsParameters,
   withTls,
@@ -24,6 +25,8 @@ export interface StoreAddress extends Host {
   readonly driver: string | undefined;
   /** The driver settings from the URL, under the same names as in `driverOptions`. */
   readonly settings: Settings;
+  /** The endpoints after the first, in a URL that lists several Sentinels. */
+  readonly moreEndpoints?: readonly Host[];
 }
 
 interface Host {
@@ -38,12 +41,13 @@ interface Scheme {
   readonly port: number;
   readonly tls?: true;
   /** The setting that the URL's path provides. If this is undefined, a URL with a path is rejected. */
-  readonly path?: 'database' | 'table' | 'bucket';
+  readonly path?: 'database' | 'table' | 'bucket' | 'sentinel';
   /** The query parameters that this scheme accepts in addition to those for credentials and TLS. */
   readonly parameters?: ParameterTable;
 }
 
 const redis: Scheme = { driver: 'redis', port: 6379, path: 'database', parameters: redisParameters };
+const sentinel: Scheme = { driver: 'redis', port: 26_379, path: 'sentinel', parameters: sentinelParameters };
 const postgres: Scheme = { driver: 'postgres', port: 5432, path: 'database', parameters: postgresParameters };
 const mysql: Scheme = { driver: 'mysql', port: 3306, path: 'database', parameters: mysqlParameters };
 const etcd: Scheme = { driver: 'etcd', port: 2379, parameters: etcdParameters };
@@ -53,6 +57,10 @@ const schemes: Readonly<Record<string, Scheme>> = {
   rediss: { ...redis, tls: true },
   valkey: redis,
   valkeys: { ...redis, tls: true },
+  'redis-sentinel': sentinel,
+  'rediss-sentinel': { ...sentinel, tls: true },
+  'valkey-sentinel': sentinel,
+  'valkeys-sentinel': { ...sentinel, tls: true },
   unix: redis,
   postgres,
   postgresql: postgres,
@@ -83,7 +91,8 @@ function withoutClient(text: string): string {
     .replace(/^jdbc:(?=[a-z]+:\D)/i, '')
     .replace(/^(postgres(?:ql)?|mysql|mariadb)\+\w+:/i, '$1:')
     .replace(/^mysql2:\/\//i, 'mysql://')
-    .replace(/^redis[+-](?:unix|socket):\/\//i, 'unix://');
+    .replace(/^redis[+-](?:unix|socket):\/\//i, 'unix://')
+    .replace(/^(rediss?|valkeys?)\+sentinel:/i, '$1-sentinel:');
 }
 
 /** Splits a URL into its lowercase scheme and the rest. `redis:6379` is a host and a port, so it has no scheme. */
@@ -131,7 +140,10 @@ export function redactStoreUrl(text: string): string {
     )
     .replace(/(:\/\/[^/@]*?:).*@/s, '$1(not shown)@')
     .replace(/^(?![^/@]*:\/\/)([^/@:]*:).*@/s, '$1(not shown)@')
-    .replace(/^((?:nats|tls|rediss?|valkeys?|unix|https?):\/\/)[^/@:]*@/i, '$1(not shown)@')
+    .replace(
+      /^((?:nats|tls|(?:rediss?|valkeys?)(?:[+-]sentinel)?|unix|https?):\/\/)[^/@:]*@/i,
+      '$1(not shown)@',
+    )
     .replace(/^([^:/]+:\/\/[^/?#@[\]:]*:)(?!\d*(?:[/?#,]|$)|\(not shown\)).*$/s, '$1(not shown)');
 }
 
@@ -185,7 +197,7 @@ function serverAddress(name: string, rest: string): StoreAddress {
       `has the scheme ${name}, for which rkv has no driver; use one of ${names.join(', ')}, or HOST:PORT with --driver`,
     );
   const { driver } = scheme;
-  const example = `write for example ${name}://127.0.0.1:${scheme.port}`;
+  const example = `write for example ${name}://127.0.0.1:${scheme.port}${scheme.path === 'sentinel' ? '/mymaster' : ''}`;
   const [, login = '', hostList, tail = ''] = /^\/\/([^/?#]*@)?([^/?#]*)(.*)$/s.exec(rest) ?? [];
   if (hostList === undefined) throw new RkvError(`has no // after the scheme; ${example}`);
   // If the password contains a / ? or #, the text after the host may be the rest of that password. This check
@@ -200,6 +212,8 @@ function serverAddress(name: string, rest: string): StoreAddress {
   if (scheme.tls) setOnce(settings, 'tls', true);
   const [first, ...fallbackHosts] = hostsOf(urls, { host, port }, scheme);
   if (first === undefined) throw new RkvError(`has no host; ${example}`);
+  if (scheme.path === 'sentinel')
+    return { driver, ...first, settings: withTls(settings), moreEndpoints: fallbackHosts };
   if (fallbackHosts.length > 0 && driver !== 'postgres')
     throw new RkvError('lists several hosts; write a complete URL for each, separated by commas');
   return {
@@ -267,6 +281,7 @@ function settingsOf(url: URL, { driver, path: setting, parameters }: Scheme): Re
   if (url.hash !== '') throw new RkvError('has a #, which cuts off the rest; write it as %23');
   const known = { ...loginParameters, ...tlsParameters, ...parameters };
   const { schema, searchPath, ...settings } = readParameters(url.searchParams, known);
+  if (setting === 'sentinel') return sentinelSettings(url, settings);
   const path = decode(url.pathname.replace(/^\//, ''));
   if (path !== '') {
     if (setting === undefined) throw new RkvError('has a path, which this store does not use; remove it');
@@ -281,6 +296,23 @@ function settingsOf(url: URL, { driver, path: setting, parameters }: Scheme): Re
   if (wanted === undefined || (schema ?? searchPath) === 'public') return settings;
   const option = `-c search_path=${String(wanted).replace(/[\\\s]/g, '\\$&')}`;
   return { ...settings, options: settings.options === undefined ? option : `${settings.options} ${option}` };
+}
+
+/** The path of a Sentinel URL is the master's name, optionally followed by a database number. */
+function sentinelSettings({ pathname }: URL, parameters: Settings): Record<string, unknown> {
+  const { sentinelUser, sentinelPassword, sentinelPasswordFile, ...settings } = parameters;
+  const [master = '', database = '', ...rest] = pathname
+    .replace(/^\/|\/$/g, '')
+    .split('/')
+    .map(decode);
+  if (master === '' || rest.length > 0)
+    throw new RkvError("needs the master's name as its path; write /mymaster, or /mymaster/2 for database 2");
+  if (database !== '') setOnce(settings, 'database', databaseNumber(database));
+  const own = { master };
+  setOnce(own, 'user', sentinelUser);
+  setOnce(own, 'password', sentinelPassword);
+  setOnce(own, 'passwordFile', sentinelPasswordFile);
+  return { ...settings, sentinel: own };
 }
 
 /**
