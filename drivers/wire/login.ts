@@ -138,6 +138,6 @@ export function serverNameOf(
   { serverName = host }: SecureOptions,
 ): { servername?: string; checkServerIdentity?: typeof checkServerIdentity } {
   if (isIP(serverName) === 0) return { servername: serverName };
-  if (serverName === host) return {};
+  // The check is explicit even for `host` itself, because the socket may be connected to a fault proxy.
   return { checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate) };
 }

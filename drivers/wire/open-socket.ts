@@ -1,6 +1,7 @@
 // Opens the TCP, Unix or TLS socket of a wire connection.
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { routeTo } from '../../bench/proxy/routes.js';
 import { type SecureOptions, serverNameOf } from './login.js';
 
 export interface SocketAddress {
@@ -20,9 +21,10 @@ export function openSocket(
   { host, port, secure }: SocketAddress,
   onBytes: (bytes: Buffer, length: number) => void,
 ): Socket {
+  const route = routeTo({ host, port });
   if (secure !== undefined) {
     const { ca, cert, key } = secure;
-    return connectTls({ host, port, ca, cert, key, minVersion: 'TLSv1.2', ...serverNameOf(host, secure) })
+    return connectTls({ ...route, ca, cert, key, minVersion: 'TLSv1.2', ...serverNameOf(host, secure) })
       .setNoDelay(true)
       .on('data', (chunk: Buffer) => onBytes(chunk, chunk.length));
   }
@@ -30,7 +32,7 @@ export function openSocket(
     onBytes(bytes as Buffer, length);
     return true;
   };
-  const address = host.startsWith('/') ? { path: host } : { host, port, noDelay: true };
+  const address = host.startsWith('/') ? { path: host } : { ...route, noDelay: true };
   readBuffer ??= Buffer.allocUnsafeSlow(readBufferBytes);
   return connect({ ...address, onread: { buffer: readBuffer, callback } });
 }
