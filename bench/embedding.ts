@@ -4,12 +4,10 @@ import { fileURLToPath } from 'node:url';
 import type { Results } from '../results/schema.js';
 import { ConfigurationError } from './configuration-error.js';
 import type { Driver } from './driver.js';
-import { needOwnNetwork } from './faults/index.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
 import type { BenchConfigInput } from './schema.js';
 import type { WindowFigures } from './sinks/index.js';
-import { isInOwnNetwork } from './stores/own-network.js';
 
 /** The same keys as in a configuration file. The driver may also be a module URL or a `Driver` object. */
 export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {
@@ -68,22 +66,14 @@ export async function runBench(
 }
 
 async function prepare(given: EmbeddedConfig | string) {
-  if (typeof given === 'string') return checked(await prepareRun(given, {}));
+  if (typeof given === 'string') return prepareRun(given, {});
   const { driver, ...config } = given;
-  if (driver === undefined) return checked(await prepareRun(config, {}));
-  if (typeof driver === 'string') return checked(await prepareRun({ ...config, driver }, {}));
-  if (driver instanceof URL)
-    return checked(await prepareRun({ ...config, driver: fileURLToPath(driver) }, {}));
+  if (driver === undefined) return prepareRun(config, {});
+  if (typeof driver === 'string') return prepareRun({ ...config, driver }, {});
+  if (driver instanceof URL) return prepareRun({ ...config, driver: fileURLToPath(driver) }, {});
   const prepared = await prepareRun(config, {}, undefined, { driver });
   const { threads, agents } = prepared.plan;
-  if (threads === 1 && agents === undefined) return checked(prepared);
+  if (threads === 1 && agents === undefined) return prepared;
   const message = 'a driver object can only run in the calling thread; pass the path of its module instead';
   throw new ConfigurationError([{ path: agents === undefined ? 'threads' : 'agents', message }]);
-}
-
-function checked(prepared: Awaited<ReturnType<typeof prepareRun>>) {
-  if (!needOwnNetwork(prepared.plan.faults) || isInOwnNetwork()) return prepared;
-  const message =
-    'a partition needs a network namespace, which only `rkv bench run` creates; use a pause instead';
-  throw new ConfigurationError([{ path: 'faults', message }]);
 }

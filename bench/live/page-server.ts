@@ -8,6 +8,7 @@ import { basename, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nanoid } from 'nanoid';
 import type { PageUpdate } from '../../charts/page/page-run.js';
+import { listenOnHost } from '../stores/own-network.js';
 import type { LiveRun } from './live-run.js';
 
 /** The actions behind the page's buttons. */
@@ -71,8 +72,7 @@ const commandBytesMax = 4096;
 /** Rejects if the port is in use. Port 0 picks any free port. */
 export async function openPageServer(port: number, parts: PageParts): Promise<PageServer> {
   const page = new OpenPage(parts);
-  page.server.listen(port, '127.0.0.1');
-  await once(page.server, 'listening');
+  await listenOnHost(page.server, { host: '127.0.0.1', port });
   // The server alone must not keep the process alive.
   page.server.unref();
   return page;

@@ -7,6 +7,7 @@ import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
 import { StoreProbe } from '../probes/store-probe.js';
 import { StoreData } from '../store-data/store-data.js';
+import { checkOwnNetwork } from '../stores/own-network-problems.js';
 import { startStore } from '../stores/start-store.js';
 import type { StartedStore } from '../stores/started-store.js';
 import { storeDataLines } from '../terminal/console-report.js';
@@ -32,6 +33,7 @@ interface RunBenchOptions extends RunOptions {
  */
 export async function runBench(options: RunBenchOptions): Promise<RunOutcome | undefined> {
   const { plan, found, signal, note, onWrites = note } = options;
+  checkOwnNetwork(plan);
   await RunFiles.check(plan);
   const hash = workloadHash(plan, await checkWorkload(plan));
   // Start the first load thread now, so that it loads its code while the store is being prepared.

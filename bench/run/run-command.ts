@@ -9,6 +9,7 @@ import { groups, type RunArguments } from '../config/flags.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { checkHistoryFile } from '../history/write-history.js';
+import { openBrowser } from '../live/open-page.js';
 import { checkJunit, type JunitSuite, writeJunit } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
@@ -69,7 +70,7 @@ export async function runPrepared(
   { found, plan, notes }: PreparedRun,
   given: OneRunArguments,
 ): Promise<number> {
-  if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) return runInOwnNetwork();
+  if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) return runInOwnNetwork(openBrowser);
   endWithOuterProcess();
   if (given.junit !== undefined) await checkJunit(given.junit);
   if (given.history !== undefined) {

@@ -2,6 +2,8 @@
 // page.
 import type { LivePage } from '../live/live-page.js';
 import { openBrowser, openOnPort } from '../live/open-page.js';
+import { hasOuterProcess } from '../stores/own-network.js';
+import { browseOutside } from '../stores/own-network-channel.js';
 import type { RunOutcome } from './measured-run.js';
 
 export interface PageOptions {
@@ -27,7 +29,7 @@ export async function runWithPage(
   const { LivePage } = await import('../live/live-page.js');
   const page = await openOnPort({ port, flag: '--ui', note }, LivePage.open);
   note(`Live page: ${page.url}`);
-  openBrowser(page.url);
+  (hasOuterProcess() ? browseOutside : openBrowser)(page.url);
   try {
     for (;;) {
       const outcome = await run({

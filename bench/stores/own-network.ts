@@ -3,7 +3,12 @@
 // is never changed, and the kernel removes the namespace when its last process exits.
 
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import type { Server } from 'node:net';
 import { ExitCode } from '../../platform/exit-codes.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import { answerRequests, type ListenAddress, listenOutside } from './own-network-channel.js';
 
 /** This environment variable is set in the process inside the namespace. */
 const mark = 'RKV_OWN_NETWORK';
@@ -50,36 +55,61 @@ export function ownNetworkMissing(): string | undefined {
   return `this user or container is not permitted to create a network namespace (${why === '' ? 'unshare failed' : why})`;
 }
 
-/** Re-executes the current command in a new network namespace, and resolves with its exit code. */
-export async function runInOwnNetwork(): Promise<number> {
+/**
+ * Re-executes the current command in a new network namespace, and resolves with its exit code. `onBrowse`
+ * opens the live page.
+ */
+export async function runInOwnNetwork(onBrowse?: (url: string) => void): Promise<number> {
   const [program = '', ...words] = inNamespace([
     process.execPath,
     ...process.execArgv,
     ...process.argv.slice(1),
   ]);
   const child = spawn(program, words, {
-    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    stdio: [...inheritedFiles(words), 'ipc'],
     // Detach the child so that Ctrl-C reaches only this process, which forwards it exactly once.
     detached: true,
     env: { ...process.env, [mark]: '1' },
   });
+  answerRequests(child, onBrowse);
   const pass = (signal: NodeJS.Signals): void => void child.kill(signal);
-  process.on('SIGINT', pass);
-  process.on('SIGTERM', pass);
+  for (const signal of forwardedSignals) process.on(signal, pass);
   try {
-    return await new Promise<number>((resolve, reject) => {
-      child.once('error', reject);
-      child.once('exit', (code) => resolve(code ?? 2));
-    });
+    const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
+    if (code !== null) return code;
+    // The child dies of these signals only before it has installed its handlers, or after it has removed them.
+    if (signal === 'SIGINT' || signal === 'SIGTERM') return ExitCode.interrupted;
+    throw new RkvError(`the run was killed by ${signal}`, { exitCode: ExitCode.incomplete });
   } finally {
-    process.off('SIGINT', pass);
-    process.off('SIGTERM', pass);
+    for (const signal of forwardedSignals) process.off(signal, pass);
   }
+}
+
+const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGWINCH'] as const;
+
+/** Lists the standard streams, and the descriptors that arguments name, as in `--history >(gzip > history.gz)`. */
+function inheritedFiles(words: readonly string[]): (number | 'ignore')[] {
+  const named = words.flatMap((word) => /\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(word)?.[1] ?? []).map(Number);
+  const kept = [0, 1, 2, ...named.filter((fd) => existsSync(`/dev/fd/${fd}`))];
+  return Array.from({ length: Math.max(...kept) + 1 }, (_, fd) => (kept.includes(fd) ? fd : 'ignore'));
+}
+
+/** Whether this process is inside a namespace and connected to the process that started it. */
+export function hasOuterProcess(): boolean {
+  return isInOwnNetwork() && process.send !== undefined;
+}
+
+/** Makes the server listen on an address of the host, even if this process is inside a namespace. */
+export async function listenOnHost(server: Server, address: ListenAddress): Promise<void> {
+  if (hasOuterProcess()) await listenOutside(server, address);
+  else await once(server.listen(address), 'listening');
 }
 
 /** Makes the process inside the namespace exit when the outer process does. */
 export function endWithOuterProcess(): void {
-  if (!isInOwnNetwork() || process.send === undefined) return;
+  if (!hasOuterProcess()) return;
+  // The outer process may have exited while this one was starting.
+  if (!process.connected) process.exit(ExitCode.interrupted);
   process.on('disconnect', () => process.exit(ExitCode.interrupted));
   // The channel must not keep this process running.
   process.channel?.unref();

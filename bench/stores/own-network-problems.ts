@@ -1,0 +1,32 @@
+// Rejects what cannot work in a run with a partition, whose network namespace has no route to the host.
+import type { BenchPlan } from '../config/bench-plan.js';
+import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
+import { needOwnNetwork } from '../faults/index.js';
+import { isInOwnNetwork } from './own-network.js';
+
+const isolated = 'cannot be reached from the network namespace of a run with a partition';
+
+/** Finds the settings that connect to something outside of the run. */
+export function isolationProblems({ faults, sinks, serverMetrics }: BenchPlan): ConfigurationProblem[] {
+  if (!needOwnNetwork(faults)) return [];
+  const problems: ConfigurationProblem[] = [];
+  if (sinks.some(({ kind }) => kind === 'otlp'))
+    problems.push({
+      path: 'sinks',
+      message: `an OTLP collector ${isolated}; use a prometheus or jsonl sink`,
+    });
+  if (serverMetrics.length > 0)
+    problems.push({
+      path: 'serverMetrics',
+      message: `the URL ${isolated}; remove it, or use a pause instead`,
+    });
+  return problems;
+}
+
+/** Throws if the plan has a partition, but the command did not create a network namespace for it. */
+export function checkOwnNetwork({ faults }: BenchPlan): void {
+  if (!needOwnNetwork(faults) || isInOwnNetwork()) return;
+  const message =
+    'a partition needs a network namespace, which only a single `rkv bench run` or a sweep creates; use one of those, or a pause instead';
+  throw new ConfigurationError([{ path: 'faults', message }]);
+}
