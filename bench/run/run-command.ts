@@ -13,6 +13,7 @@ import { openBrowser } from '../live/open-page.js';
 import { checkJunit, type JunitSuite, writeJunit } from '../output/index.js';
 import type { BenchConfigInput } from '../schema.js';
 import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
+import { checkRereadable } from '../stores/own-network-problems.js';
 import { renderReport, unwrittenLines } from '../terminal/console-report.js';
 import { LiveView } from '../terminal/live-view.js';
 import { concludeRun } from './conclude-run.js';
@@ -70,7 +71,10 @@ export async function runPrepared(
   { found, plan, notes }: PreparedRun,
   given: OneRunArguments,
 ): Promise<number> {
-  if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) return runInOwnNetwork(openBrowser);
+  if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) {
+    checkRereadable(plan);
+    return runInOwnNetwork(openBrowser);
+  }
   endWithOuterProcess();
   if (given.junit !== undefined) await checkJunit(given.junit);
   if (given.history !== undefined) {

@@ -1,4 +1,5 @@
 // Rejects what cannot work in a run with a partition, whose network namespace has no route to the host.
+import { statSync } from 'node:fs';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import { needOwnNetwork } from '../faults/index.js';
@@ -21,6 +22,14 @@ export function isolationProblems({ faults, sinks, serverMetrics }: BenchPlan): 
       message: `the URL ${isolated}; remove it, or use a pause instead`,
     });
   return problems;
+}
+
+/** The command is run again inside the namespace, so it must be able to read its input twice. */
+export function checkRereadable({ trace }: BenchPlan): void {
+  if (trace === undefined || statSync(trace.file).isFile()) return;
+  const message =
+    'a run with a partition reads it twice, which a pipe does not allow; save it to a file first';
+  throw new ConfigurationError([{ path: 'trace', message }]);
 }
 
 /** Throws if the plan has a partition, but the command did not create a network namespace for it. */
