@@ -86,6 +86,12 @@ describe.skipIf(postgresMissing !== undefined)(`PostgreSQL ${postgresMissing ?? 
       await server.ask(`INSERT INTO ${table} VALUES (1)`);
       const prepare = (text: string) =>
         openPooled({ one: `${text} FROM ${table} WHERE id = {key}` }, { prepare: true });
+      // Earlier tests may have left one server connection. Three open transactions make the pooler open all three.
+      const connect = await postgresConnector({ table: 'unused' }, 20_000);
+      const clients = await Promise.all([1, 2, 3].map(() => connect(pooled.endpoint())));
+      for (const client of clients) await client.query('BEGIN');
+      for (const client of clients) await client.query('COMMIT');
+      await Promise.all(clients.map((client) => client.close()));
       for (let session = 0; session < 3; session++) await prepare('DELETE');
       const { run } = await prepare('SELECT id');
       const outcomes = [await run('one', 1), await run('one', 1), await run('one', 1)];
