@@ -108,6 +108,7 @@ const definitionSchema = z.strictObject({
       nodesMin: z.number().int().min(1).optional(),
       reservedFlags: z.array(z.string()).optional(),
       failureSettings: callback.optional(),
+      endpoints: callback.optional(),
       form: callback.optional(),
       isFormed: callback.optional(),
       role: callback.optional(),

@@ -59,11 +59,9 @@ export class NodeGroup {
 
   /** The addresses that the driver connects to. */
   get endpoints(): { host: string; port: number }[] {
-    const hasCoordinators = this.#coordinators.length > 0;
-    return this.servers.map(({ options: { host, port, peerPort } }) => ({
-      host,
-      port: hasCoordinators ? peerPort : port,
-    }));
+    const nodes = this.servers.map(({ options }) => options);
+    const chosen = nodes.length > 1 ? this.#request.definition.cluster?.endpoints?.(nodes) : undefined;
+    return (chosen ?? nodes).map(({ host, port }) => ({ host, port }));
   }
 
   pids(): number[] {

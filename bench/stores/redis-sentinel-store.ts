@@ -31,6 +31,7 @@ export function withSentinel(server: StoreDefinition): StoreDefinition {
       reservedFlags: memberReservedFlags,
       failureSettings,
       role: replicationRole,
+      endpoints: (nodes) => nodes.map(({ host, peerPort }) => ({ host, port: peerPort })),
       isFormed: async (node) =>
         (await isReplicating(node, node.nodes.length - 1)) && (await canFailOver(node)),
       coordinator: {

@@ -76,6 +76,8 @@ export interface ClusterDefinition {
    * report shows them. Without this function, `--failure-timeout` is rejected.
    */
   failureSettings?(failureTimeoutMs: number): readonly string[];
+  /** Returns the addresses that the driver gets. The default is the `host` and `port` of every node. */
+  endpoints?(nodes: readonly NodeAddress[]): readonly Pick<NodeAddress, 'host' | 'port'>[];
   /** Runs once after all nodes have started, for example to introduce them to each other. */
   form?(nodes: readonly StoreNodeOptions[]): Promise<void>;
   /**
@@ -90,7 +92,7 @@ export interface ClusterDefinition {
   role?(node: StoreNodeOptions): NodeRole | Promise<NodeRole>;
   /**
    * A second process of the same program on each node, such as a Sentinel. It listens on `peerPort`, has a folder of
-   * its own, and shares the node's faults. The driver connects to these processes instead of the servers.
+   * its own, and shares the node's faults.
    */
   readonly coordinator?: Pick<StoreDefinition, 'initialize' | 'args'>;
 }
