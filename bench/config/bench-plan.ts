@@ -308,7 +308,8 @@ function readEndpoints(
           `"${redactStoreUrl(text)}" differs from the first endpoint in more than its host and port`,
         );
     }
-    return [{ host: address.host, port: address.port }];
+    const more = 'settings' in address ? (address.moreEndpoints ?? []) : [];
+    return [{ host: address.host, port: address.port }, ...more];
   });
   return { endpoints, settings: first?.settings ?? {} };
 }

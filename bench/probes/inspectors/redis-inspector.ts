@@ -1,8 +1,6 @@
-// Inspects Redis and compatible servers with INFO, and once with CONFIG GET. In a cluster it asks every master.
-import { findCluster } from '../../../drivers/redis-cluster/find-cluster.js';
-import { isDefiniteRedisError } from '../../../drivers/resp/error-effects.js';
-import { openRespSession } from '../../../drivers/resp/session.js';
-import { loginOf, loginSettings, secureOptionsOf } from '../../../drivers/wire/login.js';
+// Inspects Redis and compatible servers with INFO, and once with CONFIG GET. It asks every master of a
+// cluster, and the current master under Sentinel.
+import { findMasters } from '../../../drivers/redis.js';
 import { type CommandAsker, openCommandAsker } from './command-asker.js';
 import {
   inspectAll,
@@ -24,25 +22,8 @@ const infoRequestBytes = '*1\r\n$4\r\nINFO\r\n'.length;
 const products = ['Valkey', 'Dragonfly', 'Kvrocks', 'Garnet', 'rkv', 'Redis'];
 
 export const openRedisInspector: OpenInspector = async (options) => {
-  const settings = loginSettings.loose().parse(options.settings);
-  const access = {
-    login: await loginOf(settings, { password: 'REDISCLI_AUTH' }),
-    secure: await secureOptionsOf(settings.tls),
-  };
-  const cluster = await findCluster(options.endpoints, access);
-  const servers = cluster?.shards.map(({ master }) => master) ?? options.endpoints;
-  return inspectAll(servers, async (server) => {
-    const only = {
-      driver: 'redis',
-      ...access,
-      isDefinite: isDefiniteRedisError,
-      endpoints: [server],
-      route: () => 0,
-    };
-    return inspectorOf(
-      await openCommandAsker((context) => openRespSession({ ...only, context }), options, commands),
-    );
-  });
+  const { masters } = await findMasters(options);
+  return inspectAll(masters, async (open) => inspectorOf(await openCommandAsker(open, options, commands)));
 };
 
 /** Only the version is read, because one node's counters do not describe an rkv cluster. */
