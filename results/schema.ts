@@ -31,6 +31,8 @@ const operationStatisticsSchema = z.object({
   ok: z.number().int(),
   /** Successful reads that found no value. They are included in `ok`. */
   missing: z.number().int(),
+  /** Successful `cas` operations whose comparison failed. They are included in `ok`. Omitted if there were none. */
+  mismatched: z.number().int().optional(),
   failed: z.number().int(),
   /** Units of work completed. Equal to `ok` unless the driver reports its own units. */
   units: z.number(),

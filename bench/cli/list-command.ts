@@ -98,8 +98,9 @@ async function driverEntry(driver: string): Promise<Entry> {
 }
 
 async function driverFacts(name: string) {
-  const { description = '', operations = [], defaultEndpoint = null } = (await builtInDriver(name))!;
-  return { name, description, operations, defaultEndpoint };
+  const driver = (await builtInDriver(name))!;
+  const { description = '', operations = [], atomicOperations = [], defaultEndpoint = null } = driver;
+  return { name, description, operations: [...operations, ...atomicOperations], defaultEndpoint };
 }
 
 function lines({ name, about, details }: Entry): string[] {

@@ -13,6 +13,7 @@ import { add, type CollectedOperation } from './collected-window.js';
 
 interface OperationTotals extends CollectedOperation {
   name: string;
+  mismatched: number;
   retried: number;
   dropped: number;
 }
@@ -44,6 +45,7 @@ export class RunTotals {
     measured.operations.forEach((window, index) => {
       const totals = this.#operations[index]!;
       add(totals, window);
+      totals.mismatched += window.mismatched ?? 0;
       totals.retried += window.retried;
       totals.dropped += window.dropped;
     });
@@ -88,6 +90,7 @@ export class RunTotals {
     for (const operation of this.#operations) {
       all.ok += operation.ok;
       all.missing += operation.missing;
+      all.mismatched += operation.mismatched;
       all.failed += operation.failed;
       all.units += operation.units;
       all.retried += operation.retried;
@@ -134,6 +137,7 @@ export class RunTotals {
     return {
       ok: totals.ok,
       missing: totals.missing,
+      ...(totals.mismatched > 0 && { mismatched: totals.mismatched }),
       failed: totals.failed,
       units: totals.units,
       retried: totals.retried,
@@ -182,6 +186,7 @@ function emptyTotals(name: string): OperationTotals {
     name,
     ok: 0,
     missing: 0,
+    mismatched: 0,
     failed: 0,
     units: 0,
     retried: 0,

@@ -15,6 +15,7 @@ import {
   type GeneratorContext,
   type GeneratorSpec,
 } from '../generators/index.js';
+import { counterPrefix } from '../load/atomic-operations.js';
 import { keyName } from '../load/command-fields.js';
 
 const reads = ['get', 'get_own_puts', 'scan'];
@@ -37,8 +38,10 @@ export function describeWrites(plan: BenchPlan, place: string): string | undefin
   if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
     keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each prefixed with ${keyPrefix}`}`);
   const drawn = trace === undefined ? writing : [];
-  for (const { keyGenerator, command } of preload === undefined ? drawn : [preload, ...drawn]) {
-    const names = command === undefined ? [[keySlot]] : namesIn(command);
+  for (const one of preload === undefined ? drawn : [preload, ...drawn]) {
+    const { keyGenerator, command } = one;
+    const own = 'atomic' in one && one.atomic === 'incr' ? [counterPrefix, keySlot] : [keySlot];
+    const names = command === undefined ? [own] : namesIn(command);
     if (names === undefined) sent.add(shownCommand(command!));
     else for (const name of names) keys.add(describeKeys(keyGenerator ?? plan.keyGenerator, keyPrefix, name));
   }
@@ -71,7 +74,9 @@ export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
     `${cannot} rkv cannot tell which keys ${what} writes; remove --clean-up`;
   const own = [...writing, preload].find((one) => one?.command !== undefined)?.command;
   if (own !== undefined) return unknown(shownCommand(own));
-  const custom = writing.flatMap(askedOf).find((name) => ![...reads, ...writes].includes(name));
+  const custom = writing
+    .flatMap((one) => (one.atomic === 'cas' ? [] : askedOf(one)))
+    .find((name) => ![...reads, ...writes].includes(name));
   if (custom !== undefined) return unknown(`the operation "${custom}"`);
   if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
     return unknown(`a replay of ${trace.file}`);
