@@ -3,9 +3,11 @@
 
 import type { RemoteAgents } from '../agents/index.js';
 import { workloadHash } from '../config/workload-hash.js';
+import { needProxy } from '../faults/planned-fault.js';
 import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
 import { StoreProbe } from '../probes/store-probe.js';
+import { FaultProxies } from '../proxy/fault-proxies.js';
 import { StoreData } from '../store-data/store-data.js';
 import { checkOwnNetwork } from '../stores/own-network-problems.js';
 import { startStore } from '../stores/start-store.js';
@@ -74,7 +76,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     const outcome = await withStoreData(data, note, async () => {
       if (!signal.aborted && verification === undefined) await warmUpServers(unmeasured);
       if (signal.aborted) return undefined;
-      return new MeasuredRun({ ...options, plan: served, host, hash, store, storeProbe, verification }).run();
+      return measure({ ...options, plan: served, host, hash, store, storeProbe, verification });
     });
     if (outcome === undefined) return undefined;
     options.onMeasured?.(outcome);
@@ -87,6 +89,21 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     await agents?.dismiss();
     await store?.stop();
     await endSpare?.();
+  }
+}
+
+/** Runs the measured load, through proxies if a fault needs them. */
+async function measure(
+  options: ConstructorParameters<typeof MeasuredRun>[0],
+): Promise<RunOutcome | undefined> {
+  const { plan, store } = options;
+  if (!needProxy(plan.faults)) return new MeasuredRun(options).run();
+  // A store that rkv did not start has a single endpoint, which may be listed more than once.
+  const proxies = await FaultProxies.start(store?.nodes ?? plan.endpoints.slice(0, 1), plan.randomSeed);
+  try {
+    return await new MeasuredRun({ ...options, host: proxies.host, proxies }).run();
+  } finally {
+    await proxies.close();
   }
 }
 
