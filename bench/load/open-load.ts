@@ -79,7 +79,7 @@ export async function openLoad(parts: LoadParts): Promise<OpenLoad> {
     startEpochMs: () => clock.startEpochMs,
     takeSchedule: (nowUs) => meter?.take(nowUs) ?? null,
     takeThread: () => probe.take(waitedUs(), takeSleptMs()),
-    slices: plan.countsSlices === true ? new SliceCounts() : undefined,
+    slices: plan.countsSlices === true ? new SliceCounts({ hasRetries: plan.retries.max > 0 }) : undefined,
   });
   const common = { plan, clock, recorder, workload, dispatch, timer, ownsThread, verifier, recording, onEnd };
   const { loop, begin, close } = await openLoop(driver, { meter, ...common });

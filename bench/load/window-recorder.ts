@@ -115,7 +115,7 @@ export class WindowRecorder {
     if (this.#hasService) phase.service[operation]!.record(serviceUs);
     phase.ok[operation]! += 1;
     phase.units[operation]! += units;
-    if (this.#slices !== undefined) this.#slices.ok(nowUs, responseUs);
+    if (this.#slices !== undefined) this.#slices.ok(nowUs, responseUs, serviceUs, operation);
     if (this.#samples.length > 0) this.#sample(operation, units, responseUs, nowUs);
   }
 
@@ -131,7 +131,7 @@ export class WindowRecorder {
 
   failed(operation: number, failure: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).fail(operation, failure, responseUs);
-    if (this.#slices !== undefined) this.#slices.failed(nowUs, responseUs);
+    if (this.#slices !== undefined) this.#slices.failed(nowUs, responseUs, operation);
   }
 
   /** Records a retry of an operation that was due at `intendedUs`. */
