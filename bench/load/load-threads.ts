@@ -195,8 +195,9 @@ function loadPlanOf(plan: BenchPlan): Omit<LoadPlan, 'driver' | 'workerIds' | 't
     ...shared
   } = plan;
   const isBundled = cluster !== undefined;
-  // The live page can inject a fault into the bundled cluster at any time.
-  return { ...shared, isBundled, countsSlices: isBundled || faults.length > 0 };
+  // The live page can inject a fault into a store that rkv started at any time.
+  const countsSlices = isBundled || plan.store?.launch !== undefined || faults.length > 0;
+  return { ...shared, isBundled, countsSlices };
 }
 
 export const localHost: LoadHost = {
