@@ -1,14 +1,9 @@
-// The redis driver: GET, SET, DEL and custom commands on any RESP server. It detects a Redis Cluster
-// automatically, and follows Sentinels if it is given the name of their master. A null reply to GET counts as `missing`. An error reply is a failure whose code is its first
-// word; error-effects.ts decides whether it is definite.
+// The redis driver: GET, SET, DEL, cas, incr and custom commands on any RESP server. It detects a Redis Cluster
+// automatically, and follows Sentinels if it is given the name of their master. A null reply to GET counts as
+// `missing`. An error reply is a failure whose code is its first word; error-effects.ts decides whether it is
+// definite.
 import * as z from 'zod';
-import {
-  type Driver,
-  type DriverOptions,
-  defineDriver,
-  type StoreMaintenance,
-  type TicketedContext,
-} from '../bench/driver.js';
+import { type Driver, type DriverOptions, defineDriver, type StoreMaintenance } from '../bench/driver.js';
 import { openKeyScan, supportsScan, together } from './key-scan.js';
 import { readSettings } from './key-value.js';
 import { findCluster } from './redis-cluster/find-cluster.js';
@@ -39,6 +34,7 @@ export const redisDriver = defineDriver({
   name: 'redis',
   description: 'GET, SET and DEL on Redis, Redis Cluster or any RESP server',
   operations: respOperations,
+  atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:6379',
   logsIn: true,
   takesCommands: true,
@@ -47,8 +43,7 @@ export const redisDriver = defineDriver({
   async openTicketed(context) {
     const { endpoints } = context.options;
     const { database, readFrom, sentinel, ...access } = await settingsOf(context.options);
-    const readsFromReplicas = readFrom === 'replicas';
-    if (readsFromReplicas) checkReplicaReads(context);
+    const readsFromReplicas = readFrom === 'replicas' && context.options.authoritativeReads !== true;
     const common = { driver: 'redis', context, ...access, database, isDefinite: isDefiniteRedisError };
     if (sentinel !== undefined) return openSentinelSession({ ...common, sentinel, readsFromReplicas });
     const cluster = await findCluster(endpoints, access);
@@ -152,11 +147,4 @@ async function allOrNone(opening: readonly Promise<StoreMaintenance>[]): Promise
       if (one.status === 'fulfilled') await one.value.close();
     throw error;
   }
-}
-
-function checkReplicaReads({ observe }: TicketedContext): void {
-  if (observe === undefined) return;
-  throw new Error(
-    'readFrom: replicas cannot be verified, because replication lag would be reported as lost writes; remove --verify or readFrom',
-  );
 }

@@ -146,7 +146,8 @@ class ClusterSession implements TicketedSession {
     this.#slotOf = slotOf;
     this.#everyOf = everyOf;
     this.#isForReplicas = this.#operations.requests.map(
-      (request, operation) => readsFromReplicas && (isReadOnly[operation] ?? request?.isRead === true),
+      (request, operation) =>
+        readsFromReplicas && request?.needsMaster === false && (isReadOnly[operation] ?? request.isRead),
     );
     this.#nodeOf = Array.from({ length: workers }, () => undefined);
     this.#refusedMs = new Float64Array(workers);

@@ -12,7 +12,6 @@ import type { GroupAccess } from '../resp/address-map.js';
 import { askServer } from '../resp/ask-server.js';
 import { type RespConnection, respConnection } from '../resp/connection.js';
 import { RespOperations, type RespOperationsOptions } from '../resp/operations.js';
-import { unpinned } from '../resp/requests.js';
 import { UnreachableError } from '../wire/close-cause.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { connectionsPerNode, openWireSession } from '../wire/session.js';
@@ -122,7 +121,7 @@ class SentinelSession implements TicketedSession {
       askServer({ ...this.#toMaster[0]!.address, login, secure, questions, timeoutMs: questionTimeoutMs }),
     );
     this.#isForReplicas = this.#operations.requests.map(
-      (request, operation) => request?.pin === unpinned && (areReadOnly[operation] ?? request.isRead),
+      (request, operation) => request?.needsMaster === false && (areReadOnly[operation] ?? request.isRead),
     );
     const noReplica = (reason: string): Error =>
       new Error(

@@ -1,6 +1,6 @@
 // Runs operations on RESP connections: writes the commands of each, and turns their replies into an outcome. The session
 // chooses the connection.
-import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/driver.js';
+import { type TicketedContext, ticketMismatch, ticketMissing, ticketOk } from '../../bench/driver.js';
 import { writeRequest } from '../wire/byte-writer.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { expectNothing, expectPart, type ReplyHandlers, type RespConnection } from './connection.js';
@@ -170,6 +170,7 @@ export class RespOperations implements ReplyHandlers {
       ? this.#hasValue[ticket] === 0
       : reply === replyNull || reply === replyEmpty;
     if (reply === replyZero) this.#context.complete(ticket, this.#zeroResults[operation]!);
+    else if (isNull && request.isCasWrite) this.#context.complete(ticket, ticketMismatch);
     else this.#context.complete(ticket, isNull && request.isRead ? ticketMissing : ticketOk);
   }
 
@@ -224,9 +225,11 @@ export class RespOperations implements ReplyHandlers {
 
   #noteError(ticket: number, reply: number, text: string): void {
     const command = this.#position(ticket);
-    const { line } = this.#requestOf(ticket).commands[command]!;
+    const { commands, isCasWrite } = this.#requestOf(ticket);
+    // The script of a `cas` ends with its only write, so an error in it means the same as from SET itself.
+    const error = isCasWrite ? text.replace(/ script: .*/, '') : text;
     // An error inside an array comes from a transaction or script that has run.
-    const isDefinite = reply === replyError && this.#options.isDefinite(text, line);
+    const isDefinite = reply === replyError && this.#options.isDefinite(error, commands[command]!.line);
     this.#addError(ticket, { command, code: /^[A-Z]+/.exec(text)?.[0] ?? 'error', text, isDefinite });
   }
 

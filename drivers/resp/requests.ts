@@ -1,6 +1,6 @@
-// The RESP request of each operation: GET, SET or DEL for a built-in one, or the user's own commands.
+// The RESP request of each operation: a fixed command for a built-in one, or the user's own commands.
 import { writtenWords } from '../../bench/commands/written-words.js';
-import type { TicketedContext } from '../../bench/driver.js';
+import type { TicketedContext, TicketedOperation } from '../../bench/driver.js';
 import type { TextHead, TextRequest } from '../wire/byte-writer.js';
 import { headOfCommand } from './command-writer.js';
 import { type ConnectionUse, checkConnectionCommands, commandLine } from './connection-commands.js';
@@ -30,6 +30,10 @@ export interface RespRequest extends BuiltInCommand {
    */
   readonly pin: typeof unpinned | typeof startsPin | typeof continuesPin;
   readonly use: ConnectionUse;
+  /** The request is the write of a `cas`, so a null reply is a mismatch. */
+  readonly isCasWrite: boolean;
+  /** The request must go to a master, even if it only reads. */
+  readonly needsMaster: boolean;
 }
 
 export const unpinned = 0;
@@ -65,6 +69,27 @@ const versioned = new Map([
   ['get_own_puts', versionedGet],
 ]);
 
+/** For `cas-replace`, this entry only describes the effect. The command that is sent is `replaceIfEqual`. */
+const atomicCommands: Record<NonNullable<TicketedOperation['atomic']>, BuiltInCommand> = {
+  'cas-read': get,
+  'cas-replace': builtIn('SET', { hasValue: true }),
+  'cas-create': builtIn('SET', { hasValue: true, words: ['NX'] }),
+  incr: builtIn('INCR'),
+};
+
+/**
+ * The numbers are the key, the expected value and the new value. The script is sent every time, because a
+ * server that has restarted or was promoted would not know its hash.
+ */
+const replaceIfEqual = [
+  ['EVAL'],
+  ["if redis.call('GET',KEYS[1])==ARGV[1] then return redis.call('SET',KEYS[1],ARGV[2]) end"],
+  ['1'],
+  [0],
+  [1],
+  [2],
+];
+
 /** The built-in operations of the RESP drivers. */
 export const operationNames: readonly string[] = [...plain.keys()];
 
@@ -81,20 +106,25 @@ export function respRequests(
   const { ttlMs } = context.options;
   if (ttlMs !== undefined)
     builtIns.set('put', builtIn('SET', { hasValue: true, words: ['PX', String(ttlMs)] }));
-  const requests = context.operations.map(({ name, commands }, index): RespRequest | undefined => {
+  const requests = context.operations.map(({ name, commands, atomic }, index): RespRequest | undefined => {
     const use = uses[index]!;
-    const command = commands === undefined ? builtIns.get(name) : get;
+    const command = atomic ? atomicCommands[atomic] : commands === undefined ? builtIns.get(name) : get;
     if (command === undefined || use.problem !== undefined) return undefined;
     const { pinnedSteps } = use;
     return {
       ...command,
-      written: commands?.map((words) => writtenCommand(words, context.slots!)),
+      written:
+        atomic === 'cas-replace'
+          ? [writtenCommand(replaceIfEqual, [context.keys, context.expected!, context.values])]
+          : commands?.map((words) => writtenCommand(words, context.slots!)),
       commands: commands?.map((words) => ({
         line: commandLine(words),
         isReadOnly: writtenWords(words)?.length === 0,
       })) ?? [{ line: command.name, isReadOnly: command.isRead }],
       pin: pinnedSteps.length === 1 ? unpinned : pinnedSteps[0] === index ? startsPin : continuesPin,
       use,
+      isCasWrite: atomic === 'cas-replace' || atomic === 'cas-create',
+      needsMaster: atomic !== undefined || pinnedSteps.length > 1,
     };
   });
   return { requests, uses };
