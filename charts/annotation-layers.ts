@@ -51,7 +51,7 @@ export function annotationLabels(
   axis: TimeAxis,
   abovePx = 0,
 ): AnnotationLabels {
-  const placed = placeLabels(visible(annotations, axis), axis);
+  const placed = fittedLabels(visible(annotations, axis), axis);
   const lanes = Math.max(0, ...placed.map(({ lane }) => lane + 1));
   const values = placed.map(({ annotation, text, xPx, edgePx, lane }) => ({
     text,
@@ -106,6 +106,22 @@ interface PlacedLabel {
   /** The left edge of the band. It differs from `xPx` if the label had to move to fit. */
   edgePx: number;
   lane: number;
+}
+
+/** Labels are shortened if they need more lanes than this. */
+const tidyLanesMax = 4;
+
+/**
+ * Labels every band if there is room. With many faults, labels only the faults, then only with their first word.
+ * The report has the details.
+ */
+function fittedLabels(annotations: readonly Annotation[], axis: TimeAxis): PlacedLabel[] {
+  const main = annotations.filter(({ kind }) => kind !== 'starting' && kind !== 'recovery');
+  const short = main.map((one) => ({ ...one, label: one.label.split(' ')[0]! }));
+  const tidy = [annotations, main]
+    .map((shown) => placeLabels(shown, axis))
+    .find((placed) => placed.every(({ lane }) => lane < tidyLanesMax));
+  return tidy ?? placeLabels(short, axis);
 }
 
 /**

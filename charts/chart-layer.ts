@@ -60,7 +60,7 @@ const pixels = { type: 'quantitative', scale: null, axis: null } as const;
 const ownColor = { field: 'color', type: 'nominal', scale: null } as const;
 
 /** A filled rectangle at a pixel position relative to the top left corner of the plot. */
-interface PlacedBox {
+export interface PlacedBox {
   xPx: number;
   yPx: number;
   widthPx: number;

@@ -1,9 +1,13 @@
 // Describes a run for a chart's header: a one-line summary, and a warning if the results are not reliable.
 import type { Conclusion } from '../results/checks.js';
 import type { Results } from '../results/schema.js';
+import { describeFailover } from './describe-failover.js';
+import type { PageFact } from './page/page-run.js';
 
 export interface RunDescription {
   line: string;
+  /** What the run's faults did to the store. */
+  facts?: readonly PageFact[];
   /** Null if the verdict is VALID and no required check failed or was inconclusive. */
   warning: { verdict: string; reasons: string } | null;
 }
@@ -26,6 +30,7 @@ export function describeRun(results: Results | null): RunDescription | null {
   ];
   return {
     line: parts.join('  ·  '),
+    facts: describeFailover(results),
     warning: isValid
       ? conclusionWarning(results.conclusion)
       : { verdict: verdict.kind, reasons: verdict.reasons.join('; ') },

@@ -4,6 +4,7 @@ import type { TopLevelSpec } from 'vega-lite';
 import { boxLayer, type ChartLayer, type PlacedText, textLayer } from './chart-layer.js';
 import type { RunDescription } from './describe-run.js';
 import { fitText, printable, textWidth, wrapText } from './font.js';
+import type { PageFact } from './page/page-run.js';
 import { chartSize, inkColors, theme } from './theme.js';
 
 interface Frame {
@@ -15,6 +16,8 @@ interface Frame {
   leftPx?: number;
   rightPx?: number;
   heightPx?: number;
+  /** The part of `lanesPx` that makes the image taller instead of the plot lower. */
+  addedPx?: number;
 }
 
 export interface FrameArea {
@@ -39,7 +42,8 @@ export function framedChart(frame: Frame, plot: (area: FrameArea) => FramedPlot)
   const widthPx = chartSize.widthPx - leftPx - rightPx;
   const head = header(frame.title, frame.run, chartSize.widthPx);
   const topPx = head.heightPx + axisTitleHeightPx + frame.lanesPx;
-  const heightPx = (frame.heightPx ?? chartSize.heightPx) - topPx - chartSize.bottomPx;
+  const addedPx = (frame.addedPx ?? 0) + head.factsPx;
+  const heightPx = (frame.heightPx ?? chartSize.heightPx) + addedPx - topPx - chartSize.bottomPx;
   const { layers, isEmpty } = plot({
     widthPx,
     heightPx,
@@ -71,6 +75,8 @@ export function noSamples(widthPx: number, heightPx: number): ChartLayer {
 
 interface Header {
   heightPx: number;
+  /** The part of `heightPx` that the facts about faults take. */
+  factsPx: number;
   /** Returns the layers, given the image's top left corner in plot coordinates. */
   layers(leftPx: number, topPx: number): ChartLayer[];
 }
@@ -93,6 +99,8 @@ export function header(title: string, run: RunDescription | null, widthPx: numbe
     warning === null || warning.reasons === ''
       ? []
       : wrapText(warning.reasons, roomPx, reasonLinesMax, { sizePx: lineSizePx });
+  const facts = factLines(run?.facts ?? [], roomPx);
+  const factsPx = facts.length * factLinePx + (facts.length > 0 ? 4 : 0);
   const titleRoomPx = roomPx - (badgeWidthPx === 0 ? 0 : badgeWidthPx + 16);
   const fittedTitle = fitText(title, titleRoomPx, { sizePx: titleSizePx, face: 'bold' });
 
@@ -107,6 +115,8 @@ export function header(title: string, run: RunDescription | null, widthPx: numbe
     }
     for (const [i, text] of reasons.entries())
       texts.push({ text, xPx, yPx: topPx + 72 + i * 17, sizePx: lineSizePx, color: inkColors.warning });
+    for (const [i, fact] of facts.entries())
+      texts.push({ ...fact, xPx, yPx: topPx + 76 + reasons.length * 17 + i * factLinePx });
     if (warning === null) return [textLayer(...texts)];
     const badge = {
       xPx: leftPx + widthPx - marginPx - badgeWidthPx,
@@ -128,5 +138,23 @@ export function header(title: string, run: RunDescription | null, widthPx: numbe
     return [boxLayer(badge), textLayer(...texts)];
   }
 
-  return { heightPx: (run === null ? 44 : 66) + reasons.length * 17, layers };
+  return { heightPx: (run === null ? 44 : 66) + reasons.length * 17 + factsPx, factsPx, layers };
+}
+
+const factLinePx = 19;
+
+/** Puts the main facts first and in bold. A fact that does not fit on the current line starts a new one. */
+function factLines(facts: readonly PageFact[], roomPx: number): Omit<PlacedText, 'xPx' | 'yPx'>[] {
+  return [true, false].flatMap((bold) => {
+    const style = bold ? ({ sizePx: 13, face: 'bold' } as const) : { sizePx: lineSizePx };
+    const lines: string[] = [];
+    for (const { name, text } of facts.filter(({ isMain = false }) => isMain === bold)) {
+      const joined = `${lines.at(-1)}  ·  ${name}: ${text}`;
+      const fits = lines.length > 0 && textWidth(joined, style.sizePx, style.face) <= roomPx;
+      if (fits) lines[lines.length - 1] = joined;
+      else lines.push(`${name}: ${text}`);
+    }
+    const color = bold ? inkColors.title : inkColors.text;
+    return lines.map((line) => ({ text: fitText(line, roomPx, style), sizePx: style.sizePx, color, bold }));
+  });
 }

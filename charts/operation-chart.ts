@@ -17,6 +17,8 @@ import {
 } from './axes.js';
 import { describeRun } from './describe-run.js';
 import { type EndLabel, endLabelLayers } from './end-labels.js';
+import { eventRowLayers } from './event-row-layers.js';
+import { eventRows } from './event-rows.js';
 import { type FrameArea, type FramedPlot, framedChart } from './framed-chart.js';
 import {
   errorMarks,
@@ -71,11 +73,13 @@ export function operationChart(
     hasTitle: true,
   };
   const lane = violationMarks(subject.violations ?? [], time, subject.results);
-  const labels = annotationLabels(annotations, time, lane.heightPx);
+  const rows = eventRowLayers(eventRows(subject.results), time, lane.heightPx);
+  const labels = annotationLabels(annotations, time, lane.heightPx + rows.heightPx);
   const frame = {
     title: `${subject.operation} ${what}`,
     run: describeRun(subject.results),
-    lanesPx: labels.heightPx + lane.heightPx,
+    lanesPx: labels.heightPx + rows.heightPx + lane.heightPx,
+    addedPx: rows.heightPx,
   };
   return framedChart(frame, (area) => {
     const { layers, isEmpty } = plot({ ...area, time });
@@ -85,6 +89,7 @@ export function operationChart(
         ...violationRules(subject.violations ?? [], time),
         ...layers,
         ...labels.layers,
+        ...rows.layers,
         ...lane.layers,
       ],
       isEmpty,

@@ -2,6 +2,8 @@
 import type { HistogramWindow } from '../results/histogram-windows.js';
 import type { RunTables } from '../results/read-run.js';
 import type { LatencyRow } from '../results/tables.js';
+import { describeFailover } from './describe-failover.js';
+import { eventRows } from './event-rows.js';
 import { type HeatColumn, mergedHeat, type PageRun, type PageWindow } from './page/page-run.js';
 
 /** `histograms` is keyed by the operation's label as used in file names. */
@@ -25,6 +27,7 @@ export function storedPageRun(
     heat: mergedHeat(heatOf(tables, histograms)),
     annotations: results?.annotations ?? [],
     violations: (tables.violations ?? []).map(({ seconds, kind, key }) => ({ seconds, kind, key })),
+    ...(results !== null && { failover: { facts: describeFailover(results), rows: eventRows(results) } }),
     log: [],
     verdict: results?.verdict ?? null,
     cluster: null,

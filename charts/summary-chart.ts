@@ -17,6 +17,8 @@ import {
 } from './chart-layer.js';
 import { describeRun } from './describe-run.js';
 import { endLabelLayers } from './end-labels.js';
+import { eventRowLayers } from './event-row-layers.js';
+import { eventRows } from './event-rows.js';
 import { fitText, textWidth } from './font.js';
 import { header, noSamples } from './framed-chart.js';
 import { errorMarks, type Sample, seriesLayers, seriesPoints, windowSamples } from './line-series.js';
@@ -45,8 +47,9 @@ export function summaryChart(run: RunTables): TopLevelSpec {
   const head = header(`Summary of ${which}`, describeRun(run.results), layout.widthPx);
   const time = { endSeconds, widthPx: layout.plotWidthPx, hasTitle: false };
   const lane = violationMarks(violations, time, run.results);
-  const labels = annotationLabels(annotations, time, lane.heightPx);
-  const lanesPx = labels.heightPx + lane.heightPx;
+  const rows = eventRowLayers(eventRows(run.results), time, lane.heightPx);
+  const labels = annotationLabels(annotations, time, lane.heightPx + rows.heightPx);
+  const lanesPx = labels.heightPx + rows.heightPx + lane.heightPx;
   const titleYPx = -lanesPx - 18;
   const topPx = head.heightPx + lanesPx + 40;
   // This invisible box fixes the width of the image regardless of its content.
@@ -68,7 +71,12 @@ export function summaryChart(run: RunTables): TopLevelSpec {
       throughputPanel(run, around, {
         titleYPx,
         before: [paper],
-        after: [...labels.layers, ...lane.layers, ...head.layers(-summarySize.leftPx, -topPx)],
+        after: [
+          ...labels.layers,
+          ...rows.layers,
+          ...lane.layers,
+          ...head.layers(-summarySize.leftPx, -topPx),
+        ],
       }),
       ...latencyPanels.map((panel, i) =>
         latencyPanel(run.operations, { ...panel, isLast: i === latencyPanels.length - 1 }, around),

@@ -57,6 +57,16 @@ export const annotationColors = {
   'cool-down': { fill: '#6b7280', text: '#4b5563' },
 } as const;
 
+/** The bars in the rows above a plot. `text` is the colour of a label on the bar. */
+export const eventColors = {
+  leader: { fill: '#0072b2', text: '#ffffff' },
+  'two-leaders': { fill: '#742575', text: '#ffffff' },
+  fault: { fill: '#f0a35e', text: '#3d1a00' },
+  full: { fill: '#111827', text: '#ffffff' },
+  partial: { fill: '#9ca3af', text: '#111827' },
+  lost: { fill: '#d42020', text: '#ffffff' },
+} as const;
+
 export const inkColors = {
   title: '#111827',
   text: '#374151',

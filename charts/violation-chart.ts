@@ -21,7 +21,12 @@ const faultsMax = 3;
 /** The height of the header and of the margins that `framedChart` adds. */
 const framePx = 78 + chartSize.bottomPx;
 const faultFill = '#fae9de';
-const barColors = { read: inkColors.quiet, write: latencySeries.median.color, delete: inkColors.title };
+const barColors = {
+  ...{ read: inkColors.quiet, 'failed cas': inkColors.quiet, delete: inkColors.title },
+  ...{ write: latencySeries.median.color, cas: latencySeries.median.color, incr: latencySeries.median.color },
+};
+/** What an operation without a value acts on. */
+const objects: Readonly<Record<string, string>> = { delete: 'the key', incr: 'by 1' };
 
 interface EventAxis {
   readonly times: readonly number[];
@@ -155,7 +160,7 @@ function barLayers(
     };
   });
   const labels = bars.flatMap(({ operation: { f, value, returnSeconds }, xPx: atPx, yPx, widthPx, color }) =>
-    [returnSeconds === null ? `${f} (no reply)` : f, f === 'delete' ? 'the key' : (value ?? 'nothing')].map(
+    [returnSeconds === null ? `${f} (no reply)` : f, objects[f] ?? value ?? 'nothing'].map(
       (text, row): PlacedText => ({
         ...{ yPx: yPx + 11 + row * 14, sizePx: 11 },
         ...(widthPx < 20

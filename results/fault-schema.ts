@@ -14,6 +14,27 @@ export const annotationSchema = z.object({
 });
 export type Annotation = z.infer<typeof annotationSchema>;
 
+/** In a full outage, no operation succeeds. In a partial outage, some do. */
+const outagePeriodSchema = z.object({ fromSeconds: z.number(), toSeconds: z.number(), isFull: z.boolean() });
+export type OutagePeriod = z.infer<typeof outagePeriodSchema>;
+
+/** The time during which an operation was in flight that failed or got no reply for 0.5 s. */
+const outageSchema = z.object({
+  /** The length of all periods together. */
+  seconds: z.number(),
+  /** The part of `seconds` in which no operation succeeded. */
+  fullSeconds: z.number(),
+  /** In time order, and empty if there was no outage. Periods that touch each other form one outage. */
+  periods: z.array(outagePeriodSchema),
+  /** The operations that failed or stalled. Omitted if all of them did. */
+  onlyOperations: z.array(z.string()).optional(),
+  /** Set if the outage had not ended when the load did, so that `seconds` is a lower bound. */
+  ongoing: z.literal(true).optional(),
+  /** Why the run may have missed an outage or misjudged its length. */
+  uncertain: z.string().optional(),
+});
+export type Outage = z.infer<typeof outageSchema>;
+
 /** A fault and its effect on the load. A field is null if it was not observed. */
 export const faultReportSchema = z.object({
   label: z.string(),
@@ -59,6 +80,8 @@ export const faultReportSchema = z.object({
       backSeconds: z.number().nullable(),
       /** Why the run cannot tell whether the load recovered. Omitted when it can. */
       inconclusive: z.string().optional(),
+      /** Faults that overlap share an outage. Older versions did not measure it. */
+      outage: outageSchema.optional(),
     })
     .nullable(),
 });

@@ -1,6 +1,7 @@
 // Measures the effect of a fault on the load: throughput before and during the fault, errors, worst latency
 // and recovery time. Rates are computed over a one-second window that slides in steps of one slice (100 ms),
 // because shorter windows are too noisy.
+import type { Outage } from '../../results/schema.js';
 import { type SliceTimeline, sliceMs } from './slice-timeline.js';
 
 /** The definition of recovery, as the report prints it. */
@@ -45,6 +46,8 @@ export interface FaultSpan {
    * which is where the baseline ends.
    */
   groupFromMs?: number;
+  /** The start of the fault's last outage. A healthy period before it is not the recovery. */
+  lastOutageMs?: number;
 }
 
 export interface FaultEffect {
@@ -64,6 +67,7 @@ export interface FaultEffect {
   backSeconds: number | null;
   /** Why the run cannot tell whether the load recovered. Omitted when it can. */
   inconclusive?: string;
+  outage?: Outage;
 }
 
 export interface LoadShape {
@@ -143,9 +147,10 @@ function findRecovery(
   const isHealthy = healthTest(timeline, baseline, isOpen);
   const over = overSlice(span);
   const limit = Math.floor(span.limitMs / sliceMs);
+  const earliest = Math.floor((span.lastOutageMs ?? 0) / sliceMs);
   let first = -1;
   for (let start = Math.ceil(span.fromMs / sliceMs); start + spanSlices <= limit; start++) {
-    if (!isHealthy(start)) first = -1;
+    if (start < earliest || !isHealthy(start)) first = -1;
     else if (first < 0) first = start;
     if (first >= 0 && start - Math.max(first, over) >= heldSlices) return firstServed(timeline, first);
   }

@@ -3,6 +3,7 @@ import { percent } from '../../results/format.js';
 import type { Annotation, FaultReport } from '../../results/schema.js';
 import { formatCount, formatLatencyMs } from '../formats.js';
 import { recoveryRule } from './fault-effect.js';
+import { outagePhrase, outageRule, outageValue, secondsText } from './outage-text.js';
 import { recoveryOf } from './recovery-checks.js';
 
 /** A server restart that takes less than this is not shaded separately in charts. */
@@ -66,9 +67,41 @@ export function explainsSilence(
   return fromMs + reportIntervalMs > fromSeconds * 1000 && fromMs < overSeconds * 1000;
 }
 
+/** The definitions that a report prints with its faults. */
+export const faultRules = `Outage: ${outageRule}. Recovered: ${recoveryRule}.`;
+
 export function faultLines(faults: readonly FaultReport[] = []): string[] {
-  if (faults.length === 0) return [];
-  return [`Faults (recovered: ${recoveryRule}):`, ...faults.map(lineOf)];
+  return faults.length === 0 ? [] : ['Faults:', ...faults.map(lineOf)];
+}
+
+/** Returns a header and one short row per fault. */
+export function faultTable(faults: readonly FaultReport[]): string[][] {
+  const rows = faults.map((fault) => {
+    const { label, state, fromSeconds, effect, measuredWith } = fault;
+    const { outcome, reason } = recoveryOf(fault);
+    const start = [`${fromSeconds.toFixed(1)} s`, label];
+    if (effect === null || state === 'failed') return [...start, '–', '–', '–', reason];
+    const { outage, errors, worstLatencyMs, backSeconds } = effect;
+    const back =
+      outcome === 'passed' ? secondsText(backSeconds!) : outcome === 'failed' ? 'not recovered' : outcome;
+    return [
+      ...start,
+      outage === undefined ? '–' : outageValue(outage),
+      formatCount(errors),
+      worstLatencyMs === null ? '–' : formatLatencyMs(worstLatencyMs),
+      measuredWith === undefined ? back : `${back} †`,
+    ];
+  });
+  return [['at', 'fault', 'outage', 'errors', 'worst latency', 'recovery'], ...rows];
+}
+
+/** Explains the mark that `faultTable` uses, if it does. */
+export function faultTableNotes(faults: readonly FaultReport[]): string[] {
+  return faults.some(({ measuredWith }) => measuredWith !== undefined)
+    ? [
+        '† Faults followed each other before the load recovered, so errors, latency and recovery include the later ones.',
+      ]
+    : [];
 }
 
 function lineOf(fault: FaultReport): string {
@@ -91,6 +124,7 @@ function effectTexts(effect: NonNullable<FaultReport['effect']>): string[] {
   const { beforePerSecond, depth, errors, firstErrorSeconds, worstLatencyMs } = effect;
   const first = firstErrorSeconds === null ? '' : `, the first after ${firstErrorSeconds.toFixed(2)} s`;
   const texts = [
+    ...(effect.outage === undefined ? [] : [outagePhrase(effect.outage)]),
     errors === 0 ? 'no errors' : `${formatCount(errors)} ${errors === 1 ? 'error' : 'errors'}${first}`,
   ];
   if (worstLatencyMs !== null) texts.push(`worst latency ${formatLatencyMs(worstLatencyMs)}`);

@@ -1,12 +1,13 @@
 // Turns the faults of a run into the reports in results.json. If a fault starts before the load has recovered
 // from the previous fault, the two are measured as a group. A group shares one baseline and one recovery,
 // because the effects of its faults cannot be separated.
-import type { FaultReport } from '../../results/schema.js';
+import type { FaultReport, Outage } from '../../results/schema.js';
 import { isConstant, type LoadMode } from '../schedule/index.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
 import type { FaultOutcome } from './fault-runner.js';
+import { Outages, type Span } from './outage.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
-import type { SliceTimeline } from './slice-timeline.js';
+import { type SliceTimeline, stallMs } from './slice-timeline.js';
 
 interface FaultedRun {
   timeline: SliceTimeline;
@@ -16,12 +17,20 @@ interface FaultedRun {
   durationMs: number;
   coolDownMs: number;
   mode: LoadMode;
+  operations: readonly { name: string }[];
 }
 
 type Measured = Pick<FaultReport, 'effect' | 'measuredWith'>;
 
 /** Without a baseline, the load is assumed to have settled this long after a fault. */
 const settleMs = 2000;
+/**
+ * An outage that begins this soon after a fault delays the recovery, for example when a former leader is
+ * demoted. A later one does not, or a single error could turn a recovery of seconds into minutes.
+ */
+const aftermathMs = 15_000;
+/** A `delay` explains the wait of an operation with up to this many round trips, such as a handshake and a transaction. */
+const roundTripsMax = 8;
 
 /** Reports the faults in the order of their start times. */
 export function faultReports(outcomes: readonly FaultOutcome[], run: FaultedRun): FaultReport[] {
@@ -34,6 +43,7 @@ export function faultReports(outcomes: readonly FaultOutcome[], run: FaultedRun)
       label: fault.label,
       kind: fault.kind,
       target: fault.nodes.map(nodeText),
+      ...(fault.role && { role: fault.role }),
       fromSeconds: fromMs / 1000,
       ...(undoneFromMs === null ? {} : { undoneFromSeconds: undoneFromMs / 1000 }),
       toSeconds: toMs === null ? null : toMs / 1000,
@@ -54,6 +64,7 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
   };
   const endMs = Math.min(run.endMs, warmUpMs + run.durationMs + run.coolDownMs);
   const begun = inOrder.filter(({ state, fromMs }) => state !== 'not-begun' && fromMs < endMs);
+  const outages = outagesOf(begun, { ...run, endMs }, load);
   const measured = new Map<FaultOutcome, Measured>();
   let disturbedUntilMs = 0;
   let group: FaultOutcome[] = [];
@@ -63,7 +74,11 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     const groupFromMs = group[0]!.fromMs;
     const toMs = Math.max(...group.map(overMs));
     const comparableFromMs = Math.max(warmUpMs, disturbedUntilMs);
-    const span = { toMs, disturbedUntilMs, comparableFromMs, limitMs: next?.fromMs ?? endMs, groupFromMs };
+    const limitMs = next?.fromMs ?? endMs;
+    const lastOutageMs = Math.max(
+      ...group.map((member) => lastPeriodMs(outages.get(member)!, { toMs, limitMs })),
+    );
+    const span = { toMs, disturbedUntilMs, comparableFromMs, limitMs, groupFromMs, lastOutageMs };
     const { backSeconds, beforePerSecond } = faultEffect(timeline, { ...span, fromMs: groupFromMs }, load);
     const hasSettled = isJudgeable(beforePerSecond)
       ? backSeconds !== null
@@ -72,13 +87,56 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     for (const member of group) {
       const effect = judged(faultEffect(timeline, { ...span, fromMs: member.fromMs }, load), member, group);
       const others = group.filter((other) => other !== member).map(({ fault }) => fault.label);
-      measured.set(member, { ...(others.length > 0 && { measuredWith: others }), effect });
+      measured.set(member, {
+        ...(others.length > 0 && { measuredWith: others }),
+        effect: { ...effect, outage: outages.get(member)! },
+      });
     }
     disturbedUntilMs =
       backSeconds === null ? toMs + settleMs : Math.max(toMs, groupFromMs + backSeconds * 1000);
     group = [];
   }
   return measured;
+}
+
+/** A fault's outage can begin until the next fault does, or for as long as the fault itself lasts. */
+function outagesOf(
+  begun: readonly FaultOutcome[],
+  { timeline, warmUpMs, endMs, operations }: FaultedRun,
+  { isConstant }: LoadShape,
+): Map<FaultOutcome, Outage> {
+  const firstMs = begun[0]?.fromMs;
+  if (firstMs === undefined) return new Map();
+  const isDelayed = ({ fromMs, toMs }: Span): boolean => {
+    const active = begun.filter((one) => one.fromMs <= toMs && (one.toMs ?? endMs) >= fromMs);
+    const addedMs = active.map(({ fault }) =>
+      fault.kind === 'delay' ? fault.latencyMs + fault.jitterMs : 0,
+    );
+    if (addedMs.length === 0 || addedMs.includes(0)) return false;
+    return toMs - fromMs < stallMs + roundTripsMax * Math.max(...addedMs);
+  };
+  const outages = new Outages({
+    ...{ timeline, endMs, isConstant, isDelayed },
+    baseline: { fromMs: Math.min(warmUpMs, firstMs), toMs: firstMs },
+    operations: operations.map(({ name }) => name),
+  });
+  return new Map(
+    begun.map((outcome) => {
+      const toMs = overMs(outcome);
+      const limitMs = begun.find(({ fromMs }) => fromMs > toMs)?.fromMs ?? endMs;
+      return [outcome, outages.of({ fromMs: outcome.fromMs, toMs, limitMs })];
+    }),
+  );
+}
+
+/** Returns the start of the last period that follows a fault closely and began before `limitMs`, or 0. */
+function lastPeriodMs({ periods }: Outage, { toMs, limitMs }: { toMs: number; limitMs: number }): number {
+  let last = { fromSeconds: 0, toSeconds: 0 };
+  for (const period of periods) {
+    const reachMs = Math.max(toMs, last.toSeconds * 1000) + aftermathMs;
+    if (period.fromSeconds * 1000 < Math.min(limitMs, reachMs)) last = period;
+  }
+  return last.fromSeconds * 1000;
 }
 
 /**

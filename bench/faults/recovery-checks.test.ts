@@ -26,7 +26,12 @@ function run(outcomes: FaultOutcome[], store: Store, perSecond = 100) {
   const timeline = new SliceTimeline();
   timeline.add(counts.take());
   const phases = { warmUpMs: 0, durationMs: 20_000, coolDownMs: 0, endMs: ends.at(-1)!.atUs / 1000 };
-  const reports = faultReports(outcomes, { timeline, ...phases, mode: { kind: 'max', thinkTime: null } });
+  const reports = faultReports(outcomes, {
+    timeline,
+    ...phases,
+    operations: [{ name: 'get' }],
+    mode: { kind: 'max', thinkTime: null },
+  });
   const checks = recoveryChecks(reports);
   const effects = reports.map(({ effect }) => effect);
   return { reports, effects, checks, outcomes: checks.map(({ outcome }) => outcome) };

@@ -4,13 +4,10 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { PageActivity, PageRun } from '../../charts/page/page-run.js';
 import type { Topology } from '../../results/fault-schema.js';
 import type { Verdict } from '../../results/schema.js';
-import { readLayer } from '../config/config-layer.js';
 import { describeLoad } from '../config/describe-load.js';
-import { faultContext } from '../config/plan-cluster.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
-import { planFaults } from '../faults/plan-faults.js';
 import { LiveRun } from './live-run.js';
+import { pageChoices, planPageFault } from './page-faults.js';
 import { openPageServer, type PageServer } from './page-server.js';
 import type { RunWatch, WatchedRun, WatchedWindow } from './run-watch.js';
 import { readLastRun, readPageRun } from './stored-run.js';
@@ -79,6 +76,7 @@ export class LivePage implements RunWatch {
       activity: 'running',
       ...{ windows: [], heat: [], violations: [], log: [], verdict: null, cluster: null, files: [] },
       annotations: phaseSpans(plan),
+      ...(watched.addFault && { faultChoices: pageChoices(plan) }),
     });
     if (plan.cluster !== undefined) void this.#followCluster(plan.endpoints);
     if (plan.name !== undefined) void this.#showLast(plan.testDir, plan.name, id);
@@ -94,7 +92,7 @@ export class LivePage implements RunWatch {
   }
 
   topology(topology: Topology): void {
-    this.#live.change({ topology: structuredClone(topology) });
+    this.#live.topology(topology);
   }
 
   verdict(verdict: Verdict | null): void {
@@ -151,29 +149,13 @@ export class LivePage implements RunWatch {
     if (last !== undefined && this.#live.run?.id === id) this.#live.change({ last });
   }
 
-  /**
-   * Takes the syntax of `--fault` without the time, such as `kill node2 2s`. Returns an error message on
-   * failure.
-   */
+  /** Returns an error message on failure. */
   #addFault(text: string): string | undefined {
     const { plan, addFault } = this.#watched ?? {};
-    if (plan?.cluster === undefined || addFault === undefined || this.#live.run?.activity !== 'running')
-      return 'Faults can be injected only during a run on the bundled cluster.';
-    const problems: ConfigurationProblem[] = [];
-    const { config, problems: mistakes } = readLayer({ fault: [`1ms ${text}`] }, '');
-    const context = { ...faultContext(plan), plannedMs: Number.POSITIVE_INFINITY };
-    const [fault] = mistakes.length > 0 ? [] : planFaults(config.faults ?? [], context, problems);
-    const [problem] = [...mistakes, ...problems];
-    if (problem !== undefined || fault === undefined) return problem?.message ?? `"${text}" is not a fault`;
-    if (fault.kind === 'command' || fault.kind === 'partition')
-      return `${fault.kind} faults must be planned with --fault; this page supports kill, pause, restart, join and leave`;
-    const busy = this.#outcomes.find(
-      (one) =>
-        one.state !== 'not-begun' &&
-        one.toMs === null &&
-        one.fault.nodes.some((node) => fault.nodes.includes(node)),
-    );
-    if (busy !== undefined && fault.kind !== 'restart') return `"${busy.fault.label}" is still in progress`;
+    if (plan === undefined || addFault === undefined || this.#live.run?.activity !== 'running')
+      return 'Faults can be injected only during a run on a store that rkv started.';
+    const fault = planPageFault(text, plan, this.#outcomes);
+    if (typeof fault === 'string') return fault;
     addFault(fault);
     return undefined;
   }

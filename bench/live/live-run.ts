@@ -1,6 +1,9 @@
 // Holds the state of a live run and broadcasts updates to every open page. Metrics are updated once per
 // reporting window, never per operation.
 
+import { describeLeaders } from '../../charts/describe-failover.js';
+import { nodeRows } from '../../charts/event-rows.js';
+import type { NodeFault } from '../../charts/leader-spans.js';
 import {
   applyUpdate,
   type HeatColumn,
@@ -9,14 +12,17 @@ import {
   type PageUpdate,
   untilNow,
 } from '../../charts/page/page-run.js';
-import type { Annotation } from '../../results/schema.js';
+import type { Annotation, Topology } from '../../results/schema.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
+import { nodeText } from '../faults/planned-fault.js';
 import type { WatchedWindow } from './run-watch.js';
 
 export class LiveRun {
   #run: PageRun | undefined;
   /** The latest progress message from before the run starts, such as starting servers or preloading. */
   #preparation: PageUpdate | undefined;
+  #topology: Topology | undefined;
+  #faults: readonly NodeFault[] = [];
   readonly #listeners = new Set<(update: PageUpdate) => void>();
 
   get run(): PageRun | undefined {
@@ -24,6 +30,8 @@ export class LiveRun {
   }
 
   begin(run: PageRun): void {
+    this.#topology = undefined;
+    this.#faults = [];
     this.#apply({ kind: 'run', run });
   }
 
@@ -57,6 +65,17 @@ export class LiveRun {
 
   faults(outcomes: readonly FaultOutcome[]): void {
     this.change({ annotations: [...phaseSpans(this.#run), ...outcomes.flatMap(faultSpans)] });
+    this.#faults = outcomes.map(({ fault, state, fromMs, toMs }) => ({
+      ...{ kind: fault.kind, target: fault.nodes.map(nodeText), state },
+      ...{ fromSeconds: fromMs / 1000, toSeconds: toMs === null ? null : toMs / 1000 },
+    }));
+    if (this.#topology !== undefined) this.topology(this.#topology);
+  }
+
+  topology(topology: Topology): void {
+    this.#topology = topology;
+    const facts = describeLeaders(topology, this.#faults, untilNow);
+    this.change({ failover: { facts, rows: nodeRows(topology, this.#faults, untilNow) } });
   }
 
   /** Sends the current state, then every update. Returns an unsubscribe function. */

@@ -359,8 +359,18 @@ export function writeFaultsFile(folder: string, faults: readonly FaultReport[]):
     fixed(effect?.worstLatencyMs, 3),
     fixed(effect?.backSeconds, 3),
     recoveryOf(faults[index]!).outcome,
+    ...outageCells(faults[index]!),
   ]);
   writeFileSync(join(folder, 'faults.csv'), quotedRows([faultColumns, ...rows]));
+}
+
+/** The lengths are empty unless the run found an outage or had the evidence to rule one out. */
+function outageCells({ state, effect }: FaultReport): string[] {
+  const { seconds, fullSeconds, periods = [], ongoing, uncertain } = effect?.outage ?? {};
+  if (periods.length === 0 && (seconds === undefined || uncertain !== undefined || state === 'failed'))
+    return ['', '', 'inconclusive'];
+  const bound = ongoing ? 'at-least' : uncertain === undefined ? 'measured' : 'approximate';
+  return [fixed(seconds, 3), fixed(fullSeconds, 3), bound];
 }
 
 function fixed(value: number | null | undefined, digits: number): string {

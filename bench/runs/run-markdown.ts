@@ -2,11 +2,13 @@
 // operations, and how to reproduce the run. Text from users and stores is escaped, so it cannot inject
 // markup.
 
+import { describeFailover } from '../../charts/describe-failover.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
 import { unansweredNotes } from '../../results/unanswered.js';
 import { describeMode } from '../config/describe-load.js';
+import { faultRules, faultTable, faultTableNotes } from '../faults/fault-report.js';
 import { formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { describeSpec, type GeneratorSpec } from '../generators/index.js';
 import { codeSpan, markdownTable, markdownText } from '../markdown.js';
@@ -25,6 +27,7 @@ export function runMarkdown(results: Results): string {
     ...reasons.map((reason) => `> ${markdownText(reason)}  `),
     ...(reasons.length > 0 ? [''] : []),
     ...(run.note === undefined ? [] : [markdownText(run.note), '']),
+    ...failoverLines(results),
     ...markdownTable([
       ['operation', ...columns.map(([heading]) => heading)],
       ...[...Object.entries(results.operations), ['all', results.total] as const].map(
@@ -37,7 +40,7 @@ export function runMarkdown(results: Results): string {
     '',
     ...facts(results).map(([name, value]) => `- ${name}: ${value}`),
     ...notableChecks(conclusion)
-      .filter(({ kind }) => kind !== 'verdict')
+      .filter(({ kind, required }) => kind !== 'verdict' && (kind !== 'recovery' || required))
       .map(
         (check) => `- ${codeSpan(check.name)}: **${outcomeLabel(check)}** (${markdownText(check.reason)})`,
       ),
@@ -47,6 +50,24 @@ export function runMarkdown(results: Results): string {
         `- ${formatCount(count)} × ${codeSpan(operation)} failed: ${codeSpan(reason)}`,
     ),
   ].join('\n');
+}
+
+function failoverLines(results: Results): string[] {
+  const { faults = [] } = results;
+  const bullets = describeFailover(results).map(({ name, text, isMain }) =>
+    isMain ? `- **${name}: ${markdownText(text)}**` : `- ${name}: ${markdownText(text)}`,
+  );
+  const table = markdownTable(faultTable(faults).map((row) => row.map(markdownCell)));
+  const notes = [...faultTableNotes(faults), faultRules].map(markdownText).join(' ');
+  return [
+    ...(bullets.length > 0 ? [...bullets, ''] : []),
+    ...(faults.length > 0 ? [...table, '', notes, ''] : []),
+  ];
+}
+
+/** `markdownTable` escapes `|` itself. */
+function markdownCell(text: string): string {
+  return text.split('|').map(markdownText).join('|');
 }
 
 function headline(results: Results): string {

@@ -1,5 +1,6 @@
 // Renders the report that a run prints when it ends.
 
+import { describeFailover } from '../../charts/describe-failover.js';
 import { type Conclusion, notableChecks } from '../../results/checks.js';
 import { counted, formatRate, isSupported, oneLine, type Percentile, percent } from '../../results/format.js';
 import type {
@@ -10,7 +11,7 @@ import type {
   Verdict,
 } from '../../results/schema.js';
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
-import { faultLines } from '../faults/fault-report.js';
+import { faultLines, faultRules, faultTable, faultTableNotes } from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { formatMetric, metricValue, parseMetric } from '../statistics/index.js';
 import { missAdvice } from '../verdict/judge-store.js';
@@ -76,7 +77,8 @@ export function renderReport(results: Results, folder: string): string {
     `${pc.bold(`${formatRate(total.opsPerSecond)} ops/s`)}   ${pc.bold(percentileText(total.responseTimeMs, 'p99'))}${isLowerBound(total, { time: 'response', statistic: 'p99' }) ? ' (successful operations only)' : ''}`,
     (verdict.kind === 'VALID' ? pc.green : pc.yellow)(`Verdict: ${verdict.kind}`),
     ...verdict.reasons.map(indented),
-    ...faultLines(results.faults).map((line) => (line.startsWith(' ') ? indented(line) : line)),
+    ...failoverLines(results),
+    ...faultSection(results),
     ...verificationLines(results),
     ...proofLines(results),
     ...(conclusion === undefined ? [] : checkSection(conclusion)),
@@ -184,6 +186,29 @@ function retryLines({ total: { retried = 0 } }: Results): string[] {
   ];
 }
 
+function failoverLines(results: Results): string[] {
+  return describeFailover(results).map(({ name, text, isBad, isMain }) => {
+    const line = `${name}: ${oneLine(text, 1000)}`;
+    return (isBad ? pc.red : String)(isMain ? pc.bold(line) : line);
+  });
+}
+
+/** More faults than this are easier to read as a table than as sentences. */
+const faultLinesMax = 4;
+
+function faultSection({ faults = [] }: Results): string[] {
+  if (faults.length === 0) return [];
+  const rows = faultTable(faults).map((row) => row.map((cell) => oneLine(cell)));
+  const lines =
+    faults.length <= faultLinesMax
+      ? faultLines(faults).map((line) => (line.startsWith(' ') ? indented(line) : line))
+      : [
+          'Faults:',
+          ...[...textTable(rows, [1, 2, 5]), ...faultTableNotes(faults)].map((line) => `  ${line}`),
+        ];
+  return [...lines, pc.dim(`  ${faultRules}`)];
+}
+
 /** The verdict and the recovery from faults have their own sections. */
 function checkSection(conclusion: Conclusion): string[] {
   const checks = notableChecks(conclusion).filter(
@@ -199,7 +224,7 @@ function verificationLines({ verification }: Results): string[] {
   const history = `Verification: ${counted(reads, 'read')} and ${counted(writes, 'write')} of ${counted(keys, 'key')}`;
   if (ageMs === null || versionsBehind === null)
     return [reads === 0 ? history : `${history}; no stale reads`];
-  const age = `median age ${formatLatencyMs(ageMs.p50)}, maximum ${formatLatencyMs(ageMs.max)}`;
+  const age = `age p50 ${formatLatencyMs(ageMs.p50)}, p99 ${formatLatencyMs(ageMs.p99)}, max ${formatLatencyMs(ageMs.max)}`;
   return [
     `${history}; ${counted(staleReads, 'stale read')} (${percent(share)}), ${age}, up to ${counted(versionsBehind.max, 'version')} behind`,
   ];

@@ -2,7 +2,6 @@
 // apply the same updates, so a page that is opened late misses nothing. This file must work in both Node.js
 // and the browser. Times are in seconds since the start of the run, and latencies in microseconds.
 import type { Conclusion } from '../../results/checks.js';
-import type { Topology } from '../../results/fault-schema.js';
 import type { Annotation } from '../../results/schema.js';
 
 export interface PageRun {
@@ -29,8 +28,10 @@ export interface PageRun {
   readonly summary?: RunSummary;
   /** The state of rkv's own cluster server, or null for other stores. */
   readonly cluster: PageCluster | null;
-  /** The nodes and their role changes. Omitted unless rkv started a cluster. */
-  readonly topology?: Topology;
+  /** The outage, the lost writes and the leader changes, as text and as rows above the top panel. */
+  readonly failover?: { readonly facts: readonly PageFact[]; readonly rows: readonly EventRow[] };
+  /** The faults that the page can inject. Omitted unless the run is live on a store that rkv started. */
+  readonly faultChoices?: FaultChoices;
   /** The previous run with the same name. */
   readonly last?: PageRun;
   /** The result files that the page can link to. Empty until the run has ended. */
@@ -76,6 +77,38 @@ export interface HeatColumn {
    * count.
    */
   readonly counts: readonly (readonly number[])[];
+}
+
+export interface FaultChoices {
+  /** `template` is the fault in the syntax of `--fault`, with the placeholders `{target}` and `{duration}`. */
+  readonly kinds: readonly { readonly kind: string; readonly template: string }[];
+  readonly targets: readonly string[];
+}
+
+export interface PageFact {
+  readonly name: string;
+  readonly text: string;
+  readonly isBad?: boolean;
+  /** Marks the facts that a reader looks for first. */
+  readonly isMain?: boolean;
+}
+
+/** A row of bars along the time axis. */
+export interface EventRow {
+  readonly name: string;
+  /** The row's total, or why it has no bars. */
+  readonly note: string;
+  /** Later bars are drawn on top. */
+  readonly bars: readonly EventBar[];
+}
+
+export interface EventBar {
+  readonly kind: 'leader' | 'two-leaders' | 'fault' | 'full' | 'partial' | 'lost';
+  readonly label: string;
+  readonly fromSeconds: number;
+  readonly toSeconds: number;
+  /** The bar's height as a share of the row's. A bar that has one is too low to show its label. */
+  readonly share?: number;
 }
 
 export interface PageViolation {

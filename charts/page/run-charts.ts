@@ -68,7 +68,14 @@ export class RunCharts implements PanelSource {
     const annotations = this.run.annotations.map((one) =>
       one.toSeconds === untilNow ? { ...one, toSeconds: Math.max(now, one.fromSeconds) } : one,
     );
-    return { lines, annotations, violations };
+    const rows = (this.run.failover?.rows ?? []).map((row) => ({
+      ...row,
+      bars: row.bars.map((bar) => ({
+        ...bar,
+        toSeconds: Math.min(bar.toSeconds, Math.max(now, bar.fromSeconds)),
+      })),
+    }));
+    return { lines, annotations, violations, rows };
   }
 
   #throughput(chosen: number | undefined): Line[] {

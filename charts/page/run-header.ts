@@ -2,6 +2,7 @@
 // run.
 import { formatLatency } from '../axes.js';
 import { element } from './dom.js';
+import { FaultControls } from './fault-controls.js';
 import { formatDuration, formatRate } from './ink.js';
 import { filePath } from './links.js';
 import type { PageRun, PageWindow } from './page-run.js';
@@ -21,10 +22,8 @@ export class RunHeader {
   readonly #problem = element('p', { className: 'problem', role: 'alert' });
   readonly #stop: HTMLButtonElement;
   readonly #again: HTMLButtonElement;
-  readonly #fault: HTMLFormElement;
-  readonly #faultText = element('input', {
-    ...{ placeholder: 'kill node2 2s', size: 18, 'aria-label': 'Fault: kind, node and duration' },
-  });
+  readonly #faults: FaultControls;
+  readonly #failover = element('dl', { className: 'failover' });
   readonly #canControl: boolean;
 
   constructor(command: Command | undefined) {
@@ -34,20 +33,18 @@ export class RunHeader {
     };
     this.#stop = element('button', { onclick: () => void send('stop') }, 'Stop');
     this.#again = element('button', { onclick: () => void send('again') }, 'Run again');
-    this.#fault = element('form', {}, this.#faultText, element('button', {}, 'Inject fault'));
-    this.#fault.onsubmit = (event) => {
-      event.preventDefault();
-      void send('fault', this.#faultText.value.trim() || this.#faultText.placeholder);
-    };
+    this.#faults = new FaultControls((text) => void send('fault', text));
     this.element = element(
       'header',
       {},
       element('div', { className: 'title' }, this.#title, this.#load, this.#links),
-      element('div', { className: 'controls' }, this.#fault, this.#stop, this.#again),
+      element('div', { className: 'controls' }, this.#stop, this.#again),
       this.#progress,
       this.#conclusion,
       this.#metrics,
+      this.#failover,
       this.#verdict,
+      this.#faults.element,
       this.#problem,
     );
   }
@@ -72,7 +69,13 @@ export class RunHeader {
     this.#showVerdict(run);
     this.#stop.hidden = !this.#canControl || hasEnded;
     this.#again.hidden = !this.#canControl || !hasEnded;
-    this.#fault.hidden = !this.#canControl || run.cluster === null || run.activity !== 'running';
+    this.#faults.update(this.#canControl && run.activity === 'running' ? run.faultChoices : undefined);
+    this.#failover.replaceChildren(
+      ...(run.failover?.facts ?? []).flatMap(({ name, text, isMain, isBad }) => [
+        element('dt', {}, name),
+        element('dd', { className: `${isMain ? 'main' : ''} ${isBad ? 'bad' : ''}` }, text),
+      ]),
+    );
   }
 
   #showProgress(run: PageRun): void {

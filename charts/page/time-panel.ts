@@ -5,8 +5,9 @@ import uPlot from 'uplot';
 import type { Annotation } from '../../results/schema.js';
 import { countAxis, formatLatency, latencyAxis } from '../axes.js';
 import { annotationColors } from '../theme.js';
+import { eventStrip } from './event-strip.js';
 import { formatRate, ink } from './ink.js';
-import type { PageViolation } from './page-run.js';
+import type { EventRow, PageViolation } from './page-run.js';
 
 export interface Line {
   readonly name: string;
@@ -21,6 +22,8 @@ export interface PanelContent {
   readonly lines: readonly Line[];
   readonly annotations: readonly Annotation[];
   readonly violations: readonly PageViolation[];
+  /** Only the top panel shows these. */
+  readonly rows?: readonly EventRow[];
 }
 
 export interface PanelOptions {
@@ -80,6 +83,7 @@ export class PanelGroup {
 
 export class TimePanel {
   readonly element = document.createElement('section');
+  readonly #events = document.createElement('div');
   readonly #options: PanelOptions;
   readonly #group: PanelGroup;
   #content: PanelContent;
@@ -93,6 +97,8 @@ export class TimePanel {
     this.#axis = valueAxis(content.lines, options.unit);
     this.element.className = 'panel';
     this.#plot = this.#create();
+    this.#events.className = 'events';
+    if (options.isTop) this.#plot.root.querySelector('.u-wrap')?.before(this.#events);
     if (options.key !== undefined) this.element.append(options.key);
     group.add(this);
   }
@@ -107,6 +113,8 @@ export class TimePanel {
 
   showTime({ min, max }: { min: number; max: number }): void {
     this.#plot.setScale('x', { min, max });
+    if (this.#options.isTop)
+      this.#events.replaceChildren(...eventStrip(this.#content.rows ?? [], { min, max }));
   }
 
   resize(): void {
@@ -269,7 +277,9 @@ function shade(plot: uPlot, annotations: readonly Annotation[], isNamed: boolean
   ctx.font = `${11 * devicePixelRatio}px system-ui, sans-serif`;
   ctx.textAlign = 'left';
   ctx.textBaseline = 'alphabetic';
-  for (const [index, { kind, label, fromSeconds, toSeconds }] of annotations.entries()) {
+  const isCrowded = annotations.length > 2 * labelLanes;
+  const laneEnds = Array.from({ length: labelLanes }, () => Number.NEGATIVE_INFINITY);
+  for (const { kind, label, fromSeconds, toSeconds } of annotations) {
     const from = plot.valToPos(fromSeconds, 'x', true);
     const until = Math.min(toSeconds, plot.scales.x?.max ?? toSeconds);
     const width = Math.max(1, plot.valToPos(until, 'x', true) - from);
@@ -278,11 +288,13 @@ function shade(plot: uPlot, annotations: readonly Annotation[], isNamed: boolean
     ctx.fillRect(from, bbox.top, width, bbox.height);
     ctx.globalAlpha = 0.6;
     ctx.fillRect(from, bbox.top, 1, bbox.height);
-    if (!isNamed) continue;
+    // A label that would cover another one is left out. Zooming in makes room for it.
+    const lane = laneEnds.findIndex((end) => end <= from);
+    if (!isNamed || lane < 0 || (isCrowded && (kind === 'starting' || kind === 'recovery'))) continue;
+    laneEnds[lane] = from + ctx.measureText(label).width + 8 * devicePixelRatio;
     ctx.globalAlpha = 1;
     ctx.fillStyle = ink().text;
-    const lane = 1 + (index % labelLanes);
-    ctx.fillText(label, from + 4, bbox.top + lane * labelHeightPx * devicePixelRatio);
+    ctx.fillText(label, from + 4, bbox.top + (lane + 1) * labelHeightPx * devicePixelRatio);
   }
   ctx.restore();
 }

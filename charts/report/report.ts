@@ -14,6 +14,7 @@ import { machineCurvesSection } from './machine-curves.js';
 import {
   annotationsSection,
   checksSection,
+  clusterSection,
   configurationSection,
   errorsSection,
   faultsSection,
@@ -60,7 +61,7 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
     ...[of(verdictSection), of(checksSection), of(operationsSection), of(storeSection)],
     ...[of(scheduleSection), of(errorsSection), annotationsSection(run)],
-    ...[of(faultsSection), of(verificationSection)],
+    ...[of(faultsSection), of(clusterSection), of(verificationSection)],
     figures.proofs?.length ? section('First violations', html`${figures.proofs.map(figure)}`) : nothing,
     violationsSection(run),
     ...figures.operations.map((one) =>

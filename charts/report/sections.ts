@@ -1,5 +1,7 @@
 // The report's tables and lists, built from results.json. Sections that do not apply to a run are omitted.
 
+import { faultRules } from '../../bench/faults/fault-report.js';
+import { outageValue } from '../../bench/faults/outage-text.js';
 import { recoveryOf } from '../../bench/faults/recovery-checks.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { counted, formatRate, isSupported, type Percentile } from '../../results/format.js';
@@ -7,11 +9,13 @@ import type { RunTables } from '../../results/read-run.js';
 import type { FaultReport, LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { formatLatency } from '../axes.js';
+import { describeFailover } from '../describe-failover.js';
 import { toneOf } from '../page/page-run.js';
 import { facts, type Html, html, nothing, section, table } from './html.js';
 
 /** The summary above the chart: the conclusion, then throughput, p99 and the kind of verdict. */
-export function summarySection({ verdict, total, conclusion }: Results): Html {
+export function summarySection(results: Results): Html {
+  const { verdict, total, conclusion } = results;
   const p99 = total.responseTimeMs;
   const hasP99 =
     p99 !== null &&
@@ -23,7 +27,15 @@ export function summarySection({ verdict, total, conclusion }: Results): Html {
 ${hasP99 ? html`<span><strong>${formatMs(p99.p99)}</strong> p99 latency</span>` : nothing}
 ${total.failed === 0 ? nothing : html`<span class="bad"><strong class="bad">${count(total.failed)}</strong> failed</span>`}
 <span><strong class="${verdict.kind === 'VALID' ? '' : 'bad'}">${verdict.kind}</strong> <a href="#verdict">measurement verdict</a></span>
-</div>`;
+</div>${failoverFacts(results)}`;
+}
+
+function failoverFacts(results: Results): Html {
+  const items = describeFailover(results).map(
+    ({ name, text, isMain, isBad }) =>
+      html`<dt>${name}</dt><dd class="${isMain ? 'main' : ''} ${isBad ? 'bad' : ''}">${text}</dd>`,
+  );
+  return items.length === 0 ? nothing : html`<dl class="failover">${items}</dl>`;
 }
 
 export function verdictSection({ verdict, steadyState }: Results): Html {
@@ -96,7 +108,8 @@ export function checksSection({ conclusion, thresholds = [] }: Results): Html {
           measured,
         ])
       : notableChecks(conclusion)
-          .filter(({ kind }) => kind !== 'verdict')
+          // The section on faults covers their recovery.
+          .filter(({ kind, required }) => kind !== 'verdict' && (kind !== 'recovery' || required))
           .map((check) => [check.name, outcomeLabel(check), check.reason]);
   return rows.length === 0 ? nothing : section('Checks', table(['check', 'outcome', 'reason'], rows));
 }
@@ -134,7 +147,10 @@ export function errorsSection({ errors }: Results): Html {
 }
 
 export function annotationsSection({ results }: RunTables): Html {
-  const annotations = results?.annotations ?? [];
+  // The section on faults has the times of the other annotations.
+  const annotations = (results?.annotations ?? []).filter(
+    ({ kind }) => results?.faults === undefined || kind === 'warm-up' || kind === 'cool-down',
+  );
   if (annotations.length === 0) return nothing;
   const rows = annotations.map(({ kind, label, fromSeconds, toSeconds }) => [
     kind,
@@ -159,6 +175,7 @@ export function faultsSection({ faults = [] }: Results): Html {
       message === null || state === 'failed' ? state : `${state}: ${message}`,
       seconds(fromSeconds),
       seconds(toSeconds),
+      effect?.outage === undefined || state === 'failed' ? '–' : outageValue(effect.outage),
       rate(effect?.beforePerSecond),
       rate(effect?.lowestPerSecond),
       rate(effect?.errors),
@@ -168,10 +185,27 @@ export function faultsSection({ faults = [] }: Results): Html {
     ];
   });
   const headings = [
-    ...['fault', 'target', 'state', 'from', 'to', 'ops/s before', 'worst second', 'errors'],
+    ...['fault', 'target', 'state', 'from', 'to', 'outage', 'ops/s before', 'worst second', 'errors'],
     ...['first error after', 'worst latency', 'recovery'],
   ];
-  return section('Faults', table(headings, rows));
+  return section('Faults', table(headings, rows), html`<p>${faultRules}</p>`);
+}
+
+export function clusterSection({ topology }: Results): Html {
+  if (topology === undefined) return nothing;
+  const nodes = topology.nodes.map(({ name, address, role }) => [name, address, role ?? 'unknown']);
+  const changes = topology.roleChanges.map(({ atSeconds, node, role }) => [
+    `${atSeconds.toFixed(1)} s`,
+    node,
+    role,
+  ]);
+  return section(
+    'Cluster',
+    table(['node', 'address', 'role at the start'], nodes),
+    changes.length === 0
+      ? nothing
+      : html`<h3>Role changes</h3>${table(['at', 'node', 'new role'], changes)}<p>Each node reports its own role, so a leader that is cut off from the others may still claim to lead.</p>`,
+  );
 }
 
 function recoveryText(fault: FaultReport): string {

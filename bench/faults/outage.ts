@@ -1,0 +1,251 @@
+// Finds the outages of a run. An outage lasts as long as some operation is in flight that fails or stalls. It is
+// full while no operation succeeds, and partial otherwise. The definition looks at operations instead of at
+// throughput, because a few stuck clients hardly change the throughput, and a slow network changes it a lot.
+import type { Outage, OutagePeriod } from '../../results/schema.js';
+import { outageSeconds } from './outage-text.js';
+import { type SliceTimeline, sliceMs, stallMs, type Unserved } from './slice-timeline.js';
+
+const secondSlices = 1000 / sliceMs;
+const sliceUs = sliceMs * 1000;
+/**
+ * Two failures belong to one outage if they are less than a second apart. If only a rare operation fails, the
+ * gaps are longer, so a gap of up to `gapMsMax` also needs this many successes to end the outage.
+ */
+const gapSuccessesMin = 30;
+const gapMsMin = 1000;
+const gapMsMax = 5000;
+/** Below this rate, an outage can fall between two operations, and its length is only approximate. */
+const perSecondMin = 10;
+/** A healthy store has no success in a period with a probability of e^-n, if n successes are expected in it. */
+const fullExpectedMin = 7;
+const silenceExpectedMin = 20;
+
+export interface Span {
+  fromMs: number;
+  toMs: number;
+}
+
+export interface OutageRun {
+  timeline: SliceTimeline;
+  /** The undisturbed load before the first fault. */
+  baseline: Span;
+  endMs: number;
+  /** The rate was planned to stay the same. */
+  isConstant: boolean;
+  /** Whether an operation in flight during the span was slow only because a fault added latency on purpose. */
+  isDelayed(span: Span): boolean;
+  operations: readonly string[];
+}
+
+/** An uninterrupted outage. */
+interface Stretch extends Span {
+  /** The operations that failed or stalled. */
+  operations: Set<number>;
+  /** Set if failures were so far apart that the first and the last one do not show the edges of the outage. */
+  isSparse?: boolean;
+}
+
+export class Outages {
+  readonly #run: OutageRun;
+  readonly #hasBaseline: boolean;
+  /** Successes per second of the undisturbed load. */
+  readonly #perSecond: number;
+  readonly #stretches: Stretch[];
+
+  constructor(run: OutageRun) {
+    const { timeline, baseline, endMs, isDelayed } = run;
+    this.#run = run;
+    this.#hasBaseline = baseline.toMs - baseline.fromMs >= 1000;
+    this.#perSecond = this.#rateOf(
+      this.#hasBaseline && run.isConstant ? baseline : { fromMs: 0, toMs: endMs },
+    );
+    const unserved = timeline.unserved.filter((one) => one.hasFailed || !isDelayed(spanOf(one)));
+    // Stalls are judged apart from quick failures, so that a steady stream of errors cannot hide a stuck client.
+    const isLong = ({ fromUs, toUs }: Unserved): boolean => toUs - fromUs >= stallMs * 1000;
+    const found = [unserved.filter(isLong), unserved.filter((one) => !isLong(one))]
+      .flatMap((own) => this.#aboveBaseline(own))
+      .map((one) => ({ ...spanOf(one), operations: new Set([one.operation]) }));
+    this.#stretches = this.#join([...found, ...this.#silences()]);
+  }
+
+  /** Returns the outage of a fault: every stretch that was in progress at `fromMs` or began before `limitMs`. */
+  of({ fromMs, toMs, limitMs }: Span & { limitMs: number }): Outage {
+    const own: Stretch[] = [];
+    for (const stretch of this.#stretches) {
+      if (stretch.toMs <= fromMs) continue;
+      // The next fault hits operations that were sent just before it.
+      const isNext =
+        limitMs < this.#run.endMs && stretch.toMs > limitMs && stretch.fromMs > limitMs - 2 * sliceMs;
+      if (stretch.fromMs >= limitMs || (isNext && stretch.fromMs > fromMs)) break;
+      own.push({ ...stretch, fromMs: Math.max(fromMs, stretch.fromMs) });
+    }
+    const periods = own.flatMap((stretch) => this.#periodsOf(stretch));
+    const { endMs, operations } = this.#run;
+    const hit = operations.filter((_, index) => own.some((stretch) => stretch.operations.has(index)));
+    const last = own.at(-1);
+    const sparse = own.some(({ isSparse }) => isSparse) ? 'few operations failed' : undefined;
+    const doubt = this.#doubt({ fromMs, toMs }) ?? sparse;
+    return {
+      ...outageSeconds(periods),
+      periods,
+      ...(hit.length > 0 && hit.length < operations.length && { onlyOperations: hit }),
+      ...(last !== undefined && this.#isBridged(last.toMs, endMs) && { ongoing: true }),
+      ...(doubt !== undefined && { uncertain: doubt }),
+    };
+  }
+
+  #doubt({ fromMs, toMs }: Span): string | undefined {
+    const { timeline, baseline, endMs, isConstant } = this.#run;
+    if (endMs - fromMs < 2 * stallMs) return 'the load ended less than 1 s after the fault began';
+    const before = timeline.unserved.filter(
+      (one) => one.toUs <= baseline.toMs * 1000 && one.toUs > baseline.fromMs * 1000,
+    );
+    const [from, to] = slicesOf(baseline);
+    const ended = timeline.okBetween(from, to) + timeline.failedBetween(from, to);
+    if (this.#hasBaseline && 2 * before.reduce((sum, { count }) => sum + count, 0) > ended)
+      return 'most operations failed or stalled even before the fault';
+    const [first, last] = slicesOf({ fromMs, toMs: Math.min(endMs, Math.max(toMs, fromMs + 1000)) });
+    const attempts =
+      timeline.okBetween(first, last) + timeline.failedDuring({ from: first, to: last, begunFrom: 0 });
+    const perSecond = isConstant ? this.#perSecond : (attempts * secondSlices) / Math.max(1, last - first);
+    return perSecond < perSecondMin ? `fewer than ${perSecondMin} operations per second` : undefined;
+  }
+
+  #rateOf(span: Span): number {
+    const [from, to] = slicesOf(span);
+    return to > from ? (this.#run.timeline.okBetween(from, to) * secondSlices) / (to - from) : 0;
+  }
+
+  /**
+   * If operations failed or stalled even before the first fault, keeps only those with clearly more than that
+   * in both the second before and the second after them. The limit allows for four standard deviations of a
+   * Poisson count, and grows with the throughput.
+   */
+  #aboveBaseline(unserved: readonly Unserved[]): Unserved[] {
+    const { timeline, baseline } = this.#run;
+    const later = unserved.filter(({ toUs }) => toUs > baseline.toMs * 1000);
+    const earlier = unserved.filter(
+      ({ toUs }) => toUs > baseline.fromMs * 1000 && toUs <= baseline.toMs * 1000,
+    );
+    if (!this.#hasBaseline || earlier.length === 0) return later;
+    // The mean number that is in flight at some time in a second.
+    const usual =
+      earlier.reduce((sum, { count, fromUs, toUs }) => sum + count * (1000 + (toUs - fromUs) / 1000), 0) /
+      (baseline.toMs - baseline.fromMs);
+    const usualOk = Math.max(1, this.#rateOf(baseline));
+    const inFlight = inFlightCounter(unserved);
+    const isExcess = (from: number): boolean => {
+      const expected = usual * Math.max(1, timeline.okBetween(from, from + secondSlices) / usualOk);
+      return inFlight(from, from + secondSlices) > 1.1 * expected + 4 * Math.sqrt(expected) + 1;
+    };
+    return later.filter(({ fromUs, toUs }) => {
+      const middle = Math.floor((fromUs + toUs) / 2 / sliceUs);
+      return isExcess(middle) && isExcess(middle - secondSlices + 1);
+    });
+  }
+
+  /**
+   * Returns the long periods without a success. They cover the outages in which no operation is recorded, such as
+   * when a driver never returns. A load that is silent in bursts before the first fault has none.
+   */
+  #silences(): Stretch[] {
+    const { baseline, endMs, isConstant, isDelayed, operations } = this.#run;
+    if (!isConstant || !this.#hasBaseline) return [];
+    const lengthMsMin = Math.max(stallMs, (1000 * silenceExpectedMin) / this.#perSecond);
+    // The first connections may take a while.
+    if (this.#silentRuns(baseline, lengthMsMin / 2).some(({ fromMs }) => fromMs > baseline.fromMs)) return [];
+    return this.#silentRuns({ fromMs: baseline.toMs, toMs: endMs }, lengthMsMin)
+      .filter((span) => !isDelayed(span))
+      .map((span) => ({ ...span, operations: new Set(operations.keys()) }));
+  }
+
+  /** Returns the runs of whole slices without a success that last at least `lengthMsMin`. */
+  #silentRuns(span: Span, lengthMsMin: number): Span[] {
+    const [from, to] = slicesOf(span);
+    const runs: Span[] = [];
+    let start = from;
+    for (let slice = from; slice <= to; slice++) {
+      if (slice < to && this.#run.timeline.okBetween(slice, slice + 1) === 0) continue;
+      if (slice > start && (slice - start) * sliceMs >= lengthMsMin)
+        runs.push({ fromMs: start * sliceMs, toMs: slice * sliceMs });
+      start = slice + 1;
+    }
+    return runs;
+  }
+
+  #join(found: readonly Stretch[]): Stretch[] {
+    const { timeline, endMs } = this.#run;
+    const joined: Stretch[] = [];
+    for (const one of found.filter(({ fromMs }) => fromMs < endMs).sort((a, b) => a.fromMs - b.fromMs)) {
+      let last = joined.at(-1);
+      if (last === undefined || !this.#isBridged(last.toMs, one.fromMs)) {
+        last = { ...one, operations: new Set() };
+        joined.push(last);
+      }
+      for (const operation of one.operations) last.operations.add(operation);
+      if (one.fromMs - last.toMs >= gapMsMin) last.isSparse = true;
+      last.toMs = Math.max(last.toMs, one.toMs);
+      // An outage is not over until an operation succeeds.
+      let slice = Math.floor(last.toMs / sliceMs);
+      while (slice * sliceMs < endMs && timeline.okBetween(slice, slice + 1) === 0) slice++;
+      last.toMs = Math.min(endMs, Math.max(last.toMs, slice * sliceMs));
+    }
+    return joined;
+  }
+
+  /** Whether the time between two failures is too short to show that the store was available. */
+  #isBridged(fromMs: number, toMs: number): boolean {
+    if (toMs - fromMs < gapMsMin) return true;
+    return (
+      toMs - fromMs < gapMsMax &&
+      this.#run.timeline.okBetween(...slicesOf({ fromMs, toMs })) < gapSuccessesMin
+    );
+  }
+
+  /** Splits a stretch into full and partial periods. */
+  #periodsOf(stretch: Span): OutagePeriod[] {
+    const { fromMs, toMs } = stretch;
+    // The first and last slices hold successes from before and after the outage.
+    const edgeMs = 1.5 * sliceMs;
+    const full = this.#silentRuns(stretch, 0)
+      .map((run) => ({
+        fromMs: run.fromMs - fromMs <= edgeMs ? fromMs : run.fromMs,
+        toMs: toMs - run.toMs <= edgeMs ? toMs : run.toMs,
+      }))
+      .filter((run) => {
+        const lengthMs = run.toMs - run.fromMs;
+        const isWhole = lengthMs === toMs - fromMs && lengthMs >= stallMs;
+        return isWhole || (lengthMs / 1000) * this.#perSecond >= fullExpectedMin;
+      });
+    const edges = [fromMs, ...full.flatMap((run) => [run.fromMs, run.toMs]), toMs];
+    const periods = edges.slice(1).map((endMs, i) => ({
+      fromSeconds: edges[i]! / 1000,
+      toSeconds: endMs / 1000,
+      isFull: i % 2 === 1,
+    }));
+    const lasting = periods.filter(({ fromSeconds, toSeconds }) => toSeconds > fromSeconds);
+    return lasting.length > 0 ? lasting : periods.slice(0, 1);
+  }
+}
+
+function spanOf({ fromUs, toUs }: Unserved): Span {
+  return { fromMs: fromUs / 1000, toMs: toUs / 1000 };
+}
+
+/** Returns the range of the slices that lie entirely within the span. */
+function slicesOf({ fromMs, toMs }: Span): [from: number, to: number] {
+  return [Math.ceil(fromMs / sliceMs), Math.floor(toMs / sliceMs)];
+}
+
+/** Returns a function that counts the operations that were in flight at some time in a range of slices. */
+function inFlightCounter(unserved: readonly Unserved[]): (from: number, to: number) => number {
+  const slices = 2 + Math.floor(unserved.reduce((most, { toUs }) => Math.max(most, toUs), 0) / sliceUs);
+  const countBefore = (time: 'fromUs' | 'toUs'): ((slice: number) => number) => {
+    const sums = new Float64Array(slices);
+    for (const one of unserved) sums[Math.max(0, Math.floor(one[time] / sliceUs)) + 1]! += one.count;
+    for (let slice = 1; slice < slices; slice++) sums[slice]! += sums[slice - 1]!;
+    return (slice) => sums[Math.min(Math.max(0, slice), slices - 1)]!;
+  };
+  const [begun, ended] = [countBefore('fromUs'), countBefore('toUs')];
+  return (from, to) => begun(to) - ended(from);
+}

@@ -1,0 +1,112 @@
+// Describes what the faults of a run did to the store: the outage, the lost writes and the leader changes. The
+// terminal, Markdown, charts and pages all show these facts.
+import { combinedOutage, outageValue, secondsText } from '../bench/faults/outage-text.js';
+import { gapsIn } from '../bench/verify/guarantee-checks.js';
+import { counted } from '../results/format.js';
+import type { Results, Topology, Verification } from '../results/schema.js';
+import { extraLeaders, hasHappened, leaderSpans, type NodeFault, usualLeaders } from './leader-spans.js';
+import type { PageFact } from './page/page-run.js';
+
+/** Longer lists end with a count of the rest. */
+const listedMax = 4;
+
+/** Returns nothing for a run without faults, lost writes and a cluster. */
+export function describeFailover(results: Results): PageFact[] {
+  const { faults = [], topology, verification } = results;
+  const outage = combinedOutage(faults);
+  const hasLoss = (verification?.lostWrites?.count ?? 0) > 0;
+  return [
+    ...(outage === undefined
+      ? []
+      : [{ name: 'Outage', text: outageValue(outage), isBad: outage.periods.length > 0, isMain: true }]),
+    ...(outage !== undefined || hasLoss
+      ? [{ name: 'Lost writes', text: lostWritesText(verification), isBad: hasLoss, isMain: true }]
+      : []),
+    ...(topology === undefined ? [] : describeLeaders(topology, faults, loadEndSeconds(results))),
+  ];
+}
+
+export function loadEndSeconds({ run, annotations }: Pick<Results, 'run' | 'annotations'>): number {
+  const outside = annotations.filter(({ kind }) => kind === 'warm-up' || kind === 'cool-down');
+  return outside.reduce((sum, one) => sum + one.toSeconds - one.fromSeconds, run.measuredSeconds);
+}
+
+/** Returns the number of lost writes. Zero needs evidence: every written key must have been read back. */
+export function lostWritesOf(
+  verification: Verification | undefined,
+): number | 'not checked' | 'inconclusive' {
+  if (verification === undefined) return 'not checked';
+  const count = verification.lostWrites?.count ?? 0;
+  return count > 0 ? count : lossDoubt(verification) === undefined ? 0 : 'inconclusive';
+}
+
+function lossDoubt(verification: Verification): string | undefined {
+  const { lostWrites, audit, violations } = verification;
+  // Older versions counted only the reads that revealed a loss.
+  if ((violations['lost-write'] ?? 0) > 0 && !lostWrites?.count) return 'writes were lost, but not counted';
+  const [gap] = gapsIn('no-lost-writes', verification);
+  return gap ?? (audit.keys > audit.unread ? undefined : (audit.skipped ?? 'no write was acknowledged'));
+}
+
+function lostWritesText(verification: Verification | undefined): string {
+  if (verification === undefined) return 'not checked (add --verify)';
+  const { count = 0, keys = 0, overwritten = 0 } = verification.lostWrites ?? {};
+  const doubt = lossDoubt(verification);
+  if (count === 0 && doubt !== undefined) return `inconclusive (${doubt})`;
+  const hidden = `a loss would not show for ${counted(overwritten, 'overwritten write')}`;
+  const caveat = overwritten > 0 ? ` (${hidden})` : '';
+  if (count === 0) return `none found on ${counted(verification.audit.keys, 'key')}${caveat}`;
+  const isLowerBound = overwritten > 0 || doubt !== undefined;
+  return `${isLowerBound ? 'at least ' : ''}${counted(count, 'acknowledged write')} on ${counted(keys, 'key')}${caveat}`;
+}
+
+export function describeLeaders(
+  topology: Topology,
+  faults: readonly NodeFault[],
+  endSeconds: number,
+): PageFact[] {
+  const { nodes, roleChanges, failureTimeoutMs, failureSettings } = topology;
+  const first = nodes.filter(({ role }) => role === 'leader').map(({ name }) => name);
+  const usual = usualLeaders(topology);
+  const promotions = roleChanges.filter(({ role }) => role === 'leader');
+  const promoted = promotions.map(({ node, atSeconds }) => {
+    const cause = faults.filter((fault) => hasHappened(fault) && fault.fromSeconds <= atSeconds);
+    const after =
+      cause.length === 1 ? ` (${secondsText(atSeconds - cause[0]!.fromSeconds)} after the fault began)` : '';
+    return `${node} at ${atSeconds.toFixed(1)} s${promotions.length === 1 ? after : ''}`;
+  });
+  const changes =
+    promoted.length === 0 ? 'no other node was promoted' : `promoted ${shortList(promoted, ', ')}`;
+  const extras = extraLeaders(leaderSpans(topology, faults, endSeconds), usual).map(
+    ({ nodes, fromSeconds, toSeconds }) =>
+      `${nodes.join(usual === 1 ? ' and ' : ', ')} from ${fromSeconds.toFixed(1)} s ${toSeconds >= endSeconds ? 'on' : `to ${toSeconds.toFixed(1)} s`}`,
+  );
+  const settings = failureSettings.length === 0 ? '' : ` (${failureSettings.join(', ')})`;
+  return [
+    ...(first.length + promoted.length === 0
+      ? []
+      : [
+          {
+            name: usual === 1 ? 'Leader' : 'Leaders',
+            text: `${first.join(', ') || 'unknown'} at the start; ${changes}`,
+          },
+        ]),
+    ...(extras.length === 0
+      ? []
+      : [
+          {
+            name: usual === 1 ? 'Two leaders at once' : `More than ${usual} leaders`,
+            text: shortList(extras, '; '),
+            isBad: true,
+          },
+        ]),
+    ...(failureTimeoutMs === null
+      ? []
+      : [{ name: 'Failure timeout', text: `${Number((failureTimeoutMs / 1000).toFixed(3))} s${settings}` }]),
+  ];
+}
+
+function shortList(items: readonly string[], separator: string): string {
+  if (items.length <= listedMax) return items.join(separator);
+  return `${items.slice(0, listedMax - 1).join(separator)} and ${items.length - listedMax + 1} more`;
+}

@@ -1,0 +1,107 @@
+// Builds the rows that charts and pages draw above a time axis: one per node, with its time as a leader and the
+// faults that hit it, then the outage and the lost writes.
+import { combinedOutage, secondsText } from '../bench/faults/outage-text.js';
+import { counted } from '../results/format.js';
+import type { Results, Topology } from '../results/schema.js';
+import { loadEndSeconds, lostWritesOf } from './describe-failover.js';
+import { extraLeaders, hasHappened, leaderSpans, type NodeFault, usualLeaders } from './leader-spans.js';
+import type { EventBar, EventRow } from './page/page-run.js';
+
+/** In a larger cluster, only the first nodes that led or were hit get a row. */
+const nodeRowsMax = 12;
+/** Lost writes are drawn as at most this many columns across the run. */
+const lostColumnsMax = 200;
+
+export function eventRows(results: Results | null): EventRow[] {
+  if (results === null) return [];
+  const { topology, faults = [] } = results;
+  const nodes = topology === undefined ? [] : nodeRows(topology, faults, loadEndSeconds(results));
+  return [...nodes, ...outageRow(results), ...lostWritesRow(results)];
+}
+
+/** Returns nothing if neither a fault nor a role change took place. */
+export function nodeRows(topology: Topology, faults: readonly NodeFault[], endSeconds: number): EventRow[] {
+  const hits = faults.filter(hasHappened);
+  if (hits.length + topology.roleChanges.length === 0) return [];
+  const spans = leaderSpans(topology, faults, endSeconds);
+  const usual = usualLeaders(topology);
+  // With several shards, the roles do not show which two nodes claim the same keys.
+  const extras = usual === 1 ? extraLeaders(spans, usual) : [];
+  const rows = topology.nodes.map(({ name }): EventRow => {
+    const led = spans.filter(({ node }) => node === name);
+    const shared = led.flatMap((span) =>
+      extras
+        .map((extra) => ({
+          fromSeconds: Math.max(span.fromSeconds, extra.fromSeconds),
+          toSeconds: Math.min(span.toSeconds, extra.toSeconds),
+        }))
+        .filter(({ fromSeconds, toSeconds }) => toSeconds > fromSeconds),
+    );
+    const alone = led.flatMap((span) => {
+      const inside = shared.filter(
+        (one) => one.fromSeconds >= span.fromSeconds && one.toSeconds <= span.toSeconds,
+      );
+      const edges = [
+        span.fromSeconds,
+        ...inside.flatMap((one) => [one.fromSeconds, one.toSeconds]),
+        span.toSeconds,
+      ];
+      return edges.flatMap((fromSeconds, i) =>
+        i % 2 === 0 && edges[i + 1]! > fromSeconds ? [{ fromSeconds, toSeconds: edges[i + 1]! }] : [],
+      );
+    });
+    const own = hits.filter(({ target }) => target.includes(name));
+    const bars: EventBar[] = [
+      ...alone.map((span) => ({ ...span, kind: 'leader', label: 'leader' }) as const),
+      ...shared.map((span) => ({ ...span, kind: 'two-leaders', label: 'two leaders' }) as const),
+      ...own.map(({ kind, fromSeconds, toSeconds }): EventBar => {
+        const span = { fromSeconds, toSeconds: toSeconds ?? endSeconds };
+        const isLeading = led.some((one) => one.fromSeconds < span.toSeconds && one.toSeconds > fromSeconds);
+        return { ...span, kind: 'fault', label: kind, ...(isLeading && { share: 0.25 }) };
+      }),
+    ];
+    return { name, note: '', bars };
+  });
+  return rows.length > nodeRowsMax ? rows.filter(({ bars }) => bars.length > 0).slice(0, nodeRowsMax) : rows;
+}
+
+function outageRow({ faults }: Results): EventRow[] {
+  const outage = combinedOutage(faults);
+  if (outage === undefined) return [];
+  const { periods, seconds, ongoing, uncertain } = outage;
+  const bars = periods.map(({ fromSeconds, toSeconds, isFull }): EventBar => {
+    const kind = isFull ? 'full' : 'partial';
+    return { fromSeconds, toSeconds, kind, label: kind };
+  });
+  const none = uncertain === undefined ? 'none' : 'inconclusive';
+  const bound = ongoing ? '≥ ' : uncertain === undefined ? '' : '≈ ';
+  return [{ name: 'outage', note: bars.length === 0 ? none : bound + secondsText(seconds), bars }];
+}
+
+/** Draws the lost writes at the times at which the store acknowledged them. */
+function lostWritesRow(results: Results): EventRow[] {
+  const { verification, faults } = results;
+  const lost = lostWritesOf(verification);
+  const hasLoss = typeof lost === 'number' && lost > 0;
+  if (!hasLoss && (verification === undefined || combinedOutage(faults) === undefined)) return [];
+  const { bucketMs = 100, acknowledged = [] } = verification?.lostWrites ?? {};
+  const columnMs = bucketMs * Math.ceil((loadEndSeconds(results) * 1000 || 1) / lostColumnsMax / bucketMs);
+  const columns = new Map<number, number>();
+  for (const [atMs, count] of acknowledged) {
+    const column = Math.floor(atMs / columnMs);
+    columns.set(column, (columns.get(column) ?? 0) + count);
+  }
+  const most = Math.max(...columns.values());
+  const bars = [...columns].map(
+    ([column, count]): EventBar => ({
+      fromSeconds: (column * columnMs) / 1000,
+      toSeconds: ((column + 1) * columnMs) / 1000,
+      kind: 'lost',
+      label: counted(count, 'lost write'),
+      // A single lost write must be visible next to thousands.
+      share: Math.max(0.25, count / most),
+    }),
+  );
+  const note = typeof lost === 'string' ? lost : lost === 0 ? 'none found' : lost.toLocaleString('en-US');
+  return [{ name: 'lost writes', note, bars }];
+}
