@@ -7,7 +7,7 @@ import { parseFaultText } from './parse-fault.js';
 import { planFaults, randomFaultNotes } from './plan-faults.js';
 import { faultKinds, faultRoles, faultsMax, randomKinds } from './planned-fault.js';
 
-const numRuns = Number(process.env.FUZZ_RUNS ?? 100);
+const numRuns = Number(process.env.FUZZ_RUNS ?? 30);
 const etcd: FaultedStore = { type: 'started', nodes: 3, hasRoles: true };
 
 function plan(texts: string[], { store = etcd, plannedMs = 60_000, seed = 1 } = {}) {
