@@ -12,6 +12,7 @@ import { drawComparison, drawFindings } from '../run/draw-charts.js';
 import { untilInterrupted } from '../run/interruption.js';
 import { prepareRun } from '../run/prepare-run.js';
 import { ArgumentReader } from '../runs/read-arguments.js';
+import { checkOwnNetwork } from '../stores/own-network-problems.js';
 import { compareFolders } from './compare-folders.js';
 import { compareSides, ratioMetrics, tooFewText } from './compare-sides.js';
 import type { Comparison } from './comparison.js';
@@ -129,6 +130,7 @@ async function compareConfigurations(given: CompareArguments, settings: Settings
       label: labels[index]!,
     })),
   );
+  for (const { plan } of planned) checkOwnNetwork(plan);
   const folder = join(base, `compare-${newRunId()}`);
   await mkdir(folder, { recursive: true });
   const note = given.quiet ? () => {} : (line: string) => void process.stderr.write(`${line}\n`);

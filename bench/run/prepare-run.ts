@@ -15,10 +15,12 @@ import { exhausted, GeneratorError } from '../generators/index.js';
 import { type FoundDriver, findDriver } from '../load/find-driver.js';
 import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resources.js';
 import { Workload } from '../load/workload.js';
+import { proxyProblems } from '../proxy/proxy-problems.js';
 import type { BenchConfigInput } from '../schema.js';
 import { clusterArgumentProblems } from '../stores/find-store.js';
 import { nodeNetworkMissing } from '../stores/node-network.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
+import { isolationProblems } from '../stores/own-network-problems.js';
 import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
 
@@ -64,8 +66,13 @@ export async function prepareRun(
     problems,
   );
   if (plan !== undefined)
-    problems.push(...networkProblems(plan), ...(await clusterArgumentProblems(plan.store?.launch)));
-  if (found !== undefined && plan !== undefined) problems.push(...endpointProblems(plan, found));
+    problems.push(
+      ...networkProblems(plan),
+      ...isolationProblems(plan),
+      ...(await clusterArgumentProblems(plan.store?.launch)),
+    );
+  if (found !== undefined && plan !== undefined)
+    problems.push(...endpointProblems(plan, found), ...proxyProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
     throw new ConfigurationError(problems);
   const notes = [

@@ -17,6 +17,7 @@ import { drawFindings } from '../run/draw-charts.js';
 import { untilInterrupted } from '../run/interruption.js';
 import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import { runBench } from '../run/run-bench.js';
+import { checkOwnNetwork } from '../stores/own-network-problems.js';
 import { runSearch, trialMs } from './run-search.js';
 import { searchText, trialLine } from './search-text.js';
 
@@ -92,7 +93,9 @@ async function search(given: SearchArguments): Promise<number> {
   const settings = readSettings(given);
   const { resume, junit, results: base = runFlags.results.default, slo } = given;
   const prepareAt = trialPlanner(await ResolvedConfig.from(given.config), given);
-  const workload = hashOf((await prepareAt(settings.from, base)).plan);
+  const { plan: first } = await prepareAt(settings.from, base);
+  checkOwnNetwork(first);
+  const workload = hashOf(first);
   if (resume !== undefined && !existsSync(join(resume, 'search.json')))
     throw new ConfigurationError([
       { path: '--resume', message: `"${resume}" has no search.json; give the folder of an earlier search` },
