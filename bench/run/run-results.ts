@@ -189,6 +189,7 @@ function generatorFacts({ plan, collector, ends, resources, agents }: ResultsInp
     cpuCores: resources.cpuCores,
     machineCpuShare: resources.machineCpuShare,
     loadThreadUtilization: health.busyShares.max,
+    ...(resources.proxyUtilization === undefined ? {} : { proxyUtilization: resources.proxyUtilization }),
     scheduleLagMs: lagsOf({ plan, collector }),
     ...(wakes.length === 0 ? {} : { wakeLateMs: Math.max(...wakes) }),
     eventLoopDelayMs: { p99: health.loopDelays.p99Ms, max: health.loopDelays.maxMs },
@@ -211,6 +212,7 @@ interface JudgedFacts extends MeasuredFacts {
   > & {
     eventLoopDelayMs: { p99: number };
     wakeLateMs?: number;
+    proxyUtilization?: number;
   };
   faults: readonly FaultReport[];
 }
@@ -240,6 +242,7 @@ function verdictInput(
     measuredSeconds: collector.measuredMs / 1000,
     warmUpSeconds: plan.warmUpMs / 1000,
     busyShare: generator.loadThreadUtilization,
+    proxyBusyShare: generator.proxyUtilization,
     serversLost,
     workers: plan.concurrentWorkers,
     keylessWorkers: ends.reduce((sum, { keylessWorkers = 0 }) => sum + keylessWorkers, 0),
