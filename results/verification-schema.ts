@@ -13,8 +13,9 @@ const proofSchema = z.object({
     z.object({
       /** Such as `client 3`, `preload` or `final read`. */
       client: z.string(),
-      f: z.enum(['read', 'write', 'delete']),
-      /** Null for a delete, and for a read that found nothing. */
+      /** A `failed cas` is one whose comparison failed. */
+      f: z.enum(['read', 'write', 'delete', 'cas', 'failed cas', 'incr']),
+      /** Null for a delete or an increment, and for a read that found nothing. A `cas` has `OLD to NEW`. */
       value: z.string().nullable(),
       callSeconds: z.number(),
       /** Null if the outcome is unknown. */
@@ -51,12 +52,15 @@ const lostWritesSchema = z.object({
 export const verificationSchema = z.object({
   keys: z.number().int(),
   reads: z.number().int(),
+  /** Puts, deletes, increments and `cas` operations that took effect or may have. */
   writes: z.number().int(),
+  /** `cas` operations whose comparison failed. Omitted if there were none. */
+  mismatches: z.number().int().optional(),
   /** Reads whose values the driver did not report. */
   unseenReads: z.number().int(),
   /** One in this many keys was checked, with all of its operations. */
   sampledOneIn: z.number().int(),
-  /** Keys whose linearizability was not decided. Only results of version 0.1 have any. */
+  /** Keys whose linearizability was not decided, because a search reached its limit. */
   undecidedKeys: z.number().int(),
   /**
    * The reads after the load, which check for lost writes. A checked key is read once if it had an
@@ -83,6 +87,20 @@ export const verificationSchema = z.object({
       unexplainedKeys: z.number().int(),
       /** Keys that share their hash with another key. */
       collidingKeys: z.number().int(),
+    })
+    .optional(),
+  /** The counters of `incr`, which `keys`, `reads`, `writes` and `audit` include. Omitted if none was incremented. */
+  counters: z
+    .object({
+      keys: z.number().int(),
+      /** Counters that were read both before and after the run. */
+      checked: z.number().int(),
+      /** Increments that succeeded, and those with an unknown outcome. */
+      acknowledged: z.number().int(),
+      unknown: z.number().int(),
+      /** The fewest lost and duplicated increments that explain the final values. */
+      lost: z.number().int(),
+      duplicated: z.number().int(),
     })
     .optional(),
   /** The number of violations of each kind. */

@@ -3,10 +3,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Outcomes } from '../commands/outcomes.js';
 import type { ConfigurationProblem } from '../configuration-error.js';
 import type { Driver } from '../driver.js';
-import { type GeneratorSpec, keysAre } from '../generators/index.js';
+import { describeSpec, type GeneratorSpec, keysAre } from '../generators/index.js';
 import type { BenchConfig } from '../schema.js';
 import type { Expectation, ValueScope } from '../verify/index.js';
-import { everyKeyOf } from './key-range.js';
+import { everyKeyOf, keyRangeOf } from './key-range.js';
 import type { PlannedPreload } from './plan-data.js';
 import { askedOf, type PlannedOperation } from './plan-operations.js';
 
@@ -46,6 +46,8 @@ const operationsKnown = ['get', 'put', 'delete', 'get_own_puts'];
  * Worker IDs have 16 bits, and the highest ID is reserved for the reads that check the keys after the run.
  */
 const workersMax = 65_535;
+/** Every counter that the run may increment is read before the run. */
+const countersMax = 1_000_000;
 
 export function planVerification(
   given: BenchConfig['verify'],
@@ -57,7 +59,7 @@ export function planVerification(
   return {
     operationsMax,
     bodyShare,
-    keysAreBytes: areBytes(plan),
+    keysAreBytes: areBytes(plan) || counterGenerators(plan).length > 0,
     hasDeletes: plan.operations.some((one) => askedOf(one).includes('delete')),
     expect: [expect ?? (forgetsAtClose === true ? 'integrity' : expectDefault)].flat(),
   };
@@ -75,15 +77,37 @@ function areBytes({ operations, keyGenerator, preload }: KeysOfPlan): boolean {
   return kinds.includes('bytes') || (kinds.includes('encoded') && (own.length > 0 || hasOwnPreload));
 }
 
+/** Returns the key generators of the `incr` operations. */
+export function counterGenerators({
+  operations,
+  keyGenerator,
+}: Omit<KeysOfPlan, 'preload'>): GeneratorSpec[] {
+  return operations.filter(({ atomic }) => atomic === 'incr').map((one) => one.keyGenerator ?? keyGenerator);
+}
+
+function uncheckable(name: string, { operations }: VerifiedPlan, driver: Driver): string {
+  const isCommand = operations.some((one) => one.name === name && one.command !== undefined);
+  if ((name === 'cas' || name === 'incr') && !isCommand)
+    return `cannot check the operation "${name}" unless driver "${driver.name}" lists it in atomicOperations`;
+  const known = [...operationsKnown, ...(driver.atomicOperations ?? [])];
+  return `cannot check the operation "${name}", only the driver's ${known.join(', ')}`;
+}
+
 /** Rejects operations and settings that cannot be verified. */
 export function verificationProblems(plan: VerifiedPlan, driver: Driver): ConfigurationProblem[] {
   if (plan.verify === undefined) return [];
   const isOwn = ({ command }: PlannedOperation): boolean => command !== undefined;
   const messages = plan.operations
+    .filter(({ atomic }) => atomic === undefined)
     .flatMap((one) =>
       isOwn(one) ? [one.name] : askedOf(one).filter((name) => !operationsKnown.includes(name)),
     )
-    .map((name) => `cannot check the operation "${name}", only the driver's ${operationsKnown.join(', ')}`);
+    .map((name) => uncheckable(name, plan, driver));
+  for (const spec of counterGenerators(plan))
+    if (spec[0] !== 'constant' && (keyRangeOf(spec)?.count ?? Infinity) > countersMax)
+      messages.push(
+        `reads every counter of incr before the run, so it needs a range of at most ${countersMax.toLocaleString('en-US')} keys, unlike ${describeSpec(spec)}; use for example uniform_int:100`,
+      );
   if ([plan, ...plan.operations].some(({ outcomes = {} }) => Object.keys(outcomes).length > 0))
     messages.push(
       'cannot be combined with outcomes, which could hide a lost write; remove --outcome, or --verify',

@@ -1,5 +1,14 @@
 // Formats the history of a verified run as JSON Lines with Jepsen's fields. See docs/reference/history-format.md.
-import { clientName, type History, isEarlierValue, isNothing, kindRead, valueName } from '../verify/index.js';
+import {
+  clientName,
+  type History,
+  isEarlierValue,
+  isNothing,
+  kindCas,
+  kindMismatch,
+  kindRead,
+  valueName,
+} from '../verify/index.js';
 
 export interface RecordedRun {
   readonly history: History;
@@ -14,19 +23,22 @@ export interface RecordedRun {
 /** Yields the events in time order, without line endings. */
 export function* historyLines(run: RecordedRun): Generator<string> {
   const { history, auditor, nameOf, incomplete } = run;
-  const { count, kind, worker, key, value, callUs, returnUs } = history;
+  const { count, kind, worker, key, value, expected, callUs, returnUs } = history;
   const calls = Int32Array.from({ length: count }, (_, at) => at).sort((a, b) => callUs[a]! - callUs[b]!);
   const returns = calls.filter((at) => returnUs[at]! < Infinity).sort((a, b) => returnUs[a]! - returnUs[b]!);
   const processes = new Processes();
   const processOf = new Int32Array(count);
   const eventAt = (at: number, type: string, us: number): string => {
     const isRead = kind[at] === kindRead;
-    const hasValue = !isNothing(value[at]!) && !(isRead && type === 'invoke');
+    const isCas = kind[at]! >= kindCas;
+    const isMismatch = kind[at] === kindMismatch && type === 'ok';
+    const name = isRead && type === 'invoke' ? null : nameOfValue(value[at]!);
     return JSON.stringify({
       process: processOf[at],
-      type,
-      f: isRead ? 'read' : 'write',
-      value: hasValue ? valueName(value[at]!) : null,
+      type: isMismatch ? 'fail' : type,
+      f: isRead ? 'read' : isCas ? 'cas' : 'write',
+      value: isCas ? [nameOfValue(expected[at]!), name] : name,
+      ...(isMismatch && { mismatch: true }),
       key: nameOf(key[at]!),
       time: Math.round(us * 1000),
       client: clientName(worker[at]!, kind[at]!, auditor),
@@ -53,6 +65,10 @@ export function* historyLines(run: RecordedRun): Generator<string> {
       processes.release(worker[at]!, processOf[at]!);
     }
   }
+}
+
+function nameOfValue(id: number): string | null {
+  return isNothing(id) ? null : valueName(id);
 }
 
 /**

@@ -18,13 +18,13 @@ const keptLengthMax = 64;
 export type Token = string | number | boolean | { readonly text: string } | undefined;
 
 export interface ParsedHistory {
-  /** Failed operations, and reads without a result, are left out. */
+  /** Failed operations other than mismatches, and reads without a result, are left out. */
   readonly keys: ReadonlyMap<Token, readonly RegisterOperation<Token>[]>;
   /** If the history is marked as incomplete, the reason that it gives for the missing operations. */
   readonly incomplete: string | undefined;
 }
 
-type Fields = Partial<Record<'process' | 'type' | 'f' | 'value' | 'key' | 'time', unknown>>;
+type Fields = Partial<Record<'process' | 'type' | 'f' | 'value' | 'key' | 'time' | 'mismatch', unknown>>;
 
 interface Invocation extends Omit<RegisterOperation<Token>, 'return'> {
   readonly key: Token;
@@ -127,7 +127,7 @@ export class HistoryParser {
     this.#time = time;
   }
 
-  #invoke(event: Fields, kind: Invocation['kind']): void {
+  #invoke(event: Fields, kind: (typeof functions)[number]): void {
     const earlier = this.#inFlight.get(event.process);
     if (earlier !== undefined)
       this.#reject(
@@ -147,7 +147,7 @@ export class HistoryParser {
     this.#inFlight.set(event.process, { kind, key, expected, value, call: this.#line });
   }
 
-  #complete(event: Fields, kind: Invocation['kind'], type: 'ok' | 'fail' | 'info'): void {
+  #complete(event: Fields, kind: (typeof functions)[number], type: 'ok' | 'fail' | 'info'): void {
     const invocation =
       this.#inFlight.get(event.process) ??
       this.#reject(
@@ -159,6 +159,8 @@ export class HistoryParser {
     if (kind !== invocation.kind) mismatch('f');
     if ((this.#tokenOf(event.key) ?? invocation.key) !== invocation.key) mismatch('key');
     if (type === 'info') this.#add(invocation, invocation.value, Infinity);
+    if (type === 'fail' && kind === 'cas' && event.mismatch === true)
+      this.#add({ ...invocation, kind: 'mismatch' }, invocation.value, this.#line);
     if (type !== 'ok') return;
     if (kind === 'read' && event.value === undefined)
       this.#reject('this read has no "value"; use null if it found nothing');

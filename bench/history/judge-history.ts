@@ -1,19 +1,14 @@
 // Checks each key of a parsed history for linearizability, and combines the results into one check.
 import type { Check } from '../../results/checks.js';
 import { counted } from '../../results/format.js';
-import { checkRegister, type RegisterOperation, searchStepsMax } from '../verify/index.js';
+import {
+  checkRegister,
+  type RegisterOperation,
+  searchStepsMax,
+  stepsPerOperation,
+  undecidedKeysMax,
+} from '../verify/index.js';
 import { type ParsedHistory, type Token, tokenText } from './history-parser.js';
-
-/**
- * Each operation raises its key's limit on search steps by this amount, because a long history takes many
- * steps even when it is easy to check.
- */
-const stepsPerOperation = 100;
-/**
- * Once this many keys have reached the search limit, the remaining keys get only 1% of that limit. This keeps
- * a history that is too hard to check from taking very long.
- */
-const undecidedKeysMax = 5;
 
 export interface JudgedHistory {
   readonly check: Check;
@@ -69,6 +64,6 @@ function onKey(key: Token): string {
 }
 
 function describe({ kind, value, expected, call, return: returned }: RegisterOperation<Token>): string {
-  const what = kind === 'cas' ? `from ${tokenText(expected)} to` : 'of';
-  return `the ${kind} ${what} ${tokenText(value)} on line ${returned} (invoked on line ${call})`;
+  const what = kind === 'cas' || kind === 'mismatch' ? `from ${tokenText(expected)} to` : 'of';
+  return `the ${kind === 'mismatch' ? 'failed cas' : kind} ${what} ${tokenText(value)} on line ${returned} (invoked on line ${call})`;
 }

@@ -55,7 +55,7 @@ export class ExpectedValues implements ByteSlots {
 export const counterPrefix = 'counter:';
 
 /** Returns a generator of the counters that belong to the keys of `keys`. */
-export function counterKeys(keys: KeyGenerator): KeyGenerator {
+export function counterKeys(keys: KeyGenerator): Extract<KeyGenerator, { kind: 'bytes' }> {
   const prefix = Buffer.from(counterPrefix);
   return {
     kind: 'bytes',

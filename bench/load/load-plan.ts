@@ -235,10 +235,10 @@ export interface OperationsReport {
 export const keyLengthBytes = 4;
 
 /**
- * Each record in an `operations` message has six numbers: kind, worker, key, value, call time and return
- * time.
+ * Each record in an `operations` message has seven numbers: kind, worker, key, value, call time, return
+ * time, and the value that a `cas` expected.
  */
-export const operationNumbers = 6;
+export const operationNumbers = 7;
 
 /** The kinds of corrupt value. A record refers to one by its index. */
 export const valueDefects: readonly ValueDefect[] = [

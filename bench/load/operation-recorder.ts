@@ -2,16 +2,20 @@
 // that identifies it, so a read can tell which write it saw. Times are on the machine's monotonic clock, so
 // that they can be compared across threads.
 import { crc32 } from 'node:zlib';
+import type { TicketedOperation } from '../driver.js';
 import { spreadInteger } from '../random/index.js';
 import {
   earlierValueId,
   foreignValueId,
   hashKey,
   headerBytes,
+  kindCas,
   kindDelete,
+  kindMismatch,
   kindPut,
   kindRead,
   namedDeleteId,
+  parseCounter,
   revisionId,
   runNumber,
   sawNothing,
@@ -31,6 +35,9 @@ import type { Workload } from './workload.js';
 
 /** Marks a record of a corrupt value. Its value field is an index into `valueDefects`. */
 export const kindBadValue = 3;
+/** Mark an increment, and a read of a counter. The value field of such a read is the count, or NaN if it is no integer. */
+export const kindIncrement = 6;
+export const kindCount = 7;
 /** The worker number for the final reads after a verified run (the audit). No real worker has this number. */
 export const auditorNumber = 0xffff;
 
@@ -60,6 +67,11 @@ export class OperationRecorder {
   readonly #seen: Float64Array;
   /** For each worker: the ID of the delete that the driver reported, or `sawNothing`. */
   readonly #deletion: Float64Array;
+  /** For each worker: the value of its last read, which a `cas` expects. It is NaN if that value was corrupt. */
+  readonly #expected: Float64Array;
+  readonly #readsCounters: boolean;
+  /** For each worker: the count that it read, or NaN. */
+  readonly #counts: Float64Array;
   readonly #mistake: Int8Array;
   readonly #buffers: (Buffer | undefined)[];
   readonly #shared: { buffer: Buffer; slotBytes: number } | undefined;
@@ -79,9 +91,10 @@ export class OperationRecorder {
     const workers = plan.workerIds.length;
     this.#options = options;
     this.#codec = new ValueCodec(workload.bodyPool(), crc32);
-    this.#kinds = Uint8Array.from(workload.operations, ({ kind }) =>
-      kind === 'put' ? kindPut : kind === 'delete' ? kindDelete : kindRead,
-    );
+    this.#kinds = Uint8Array.from(workload.operations, kindOf);
+    this.#readsCounters = plan.audit?.areCounters === true;
+    this.#expected = new Float64Array(workers);
+    this.#counts = new Float64Array(workers);
     const isAudit = plan.audit !== undefined;
     this.#numbers = Uint16Array.from(plan.workerIds, (id) => (isAudit ? auditorNumber : id - 1));
     this.#sequences = new Float64Array(workers).fill(plan.verify?.scope?.firstSequence ?? 0);
@@ -106,7 +119,7 @@ export class OperationRecorder {
     this.#seen[worker] = Number.NaN;
     this.#deletion[worker] = sawNothing;
     this.#mistake[worker] = -1;
-    if (this.#kinds[operation] !== kindPut) return;
+    if (this.#kinds[operation] !== kindPut && this.#kinds[operation] !== kindCas) return;
     const { values } = this.#options.workload;
     const length = Math.max(headerBytes, values.end[worker]! - values.start[worker]!);
     const sequence = ++this.#sequences[worker]!;
@@ -139,6 +152,11 @@ export class OperationRecorder {
 
   /** Records the value that the driver read for `worker`. */
   saw(worker: number, source: Buffer, start: number, end: number): void {
+    if (this.#readsCounters) {
+      this.#counts[worker] = parseCounter(source, start, end);
+      this.#seen[worker] = 0;
+      return;
+    }
     const codec = this.#codec;
     const mistake = codec.decode(source, start, end, keyHashOf(this.#key[worker]!));
     if (mistake === 'foreign') {
@@ -178,17 +196,37 @@ export class OperationRecorder {
     const kind = this.#kinds[operation]!;
     if (end === 'no effect' || !Number.isFinite(times.callUs)) return;
     if (kind !== kindRead) {
-      const returnUs = end === 'unknown' ? Number.POSITIVE_INFINITY : times.returnUs;
-      const value = kind === kindPut ? this.#written[worker]! : this.#deletion[worker]!;
-      this.#add(kind, worker, value, times.callUs, returnUs);
+      this.#wrote(worker, kind, times, end);
       return;
     }
     if (end === 'unknown') return;
     const mistake = this.#mistake[worker]!;
     const seen = end === 'missing' ? this.#deletion[worker]! : this.#seen[worker]!;
+    this.#expected[worker] = end === 'missing' ? sawNothing : seen;
     if (mistake >= 0) this.#add(kindBadValue, worker, mistake, times.callUs, times.returnUs);
     else if (Number.isNaN(seen)) this.#unseenReads++;
-    else this.#add(kindRead, worker, seen, times.callUs, times.returnUs);
+    else if (!this.#readsCounters) this.#add(kindRead, worker, seen, times.callUs, times.returnUs);
+    else
+      this.#add(
+        kindCount,
+        worker,
+        end === 'missing' ? 0 : this.#counts[worker]!,
+        times.callUs,
+        times.returnUs,
+      );
+  }
+
+  #wrote(worker: number, kind: number, times: { callUs: number; returnUs: number }, end: AttemptEnd): void {
+    const value = kind === kindDelete ? this.#deletion[worker]! : this.#written[worker]!;
+    // A `cas` from a corrupt value has no expected value that the history could name, so it counts as a put.
+    const recorded = kind === kindCas && Number.isNaN(this.#expected[worker]) ? kindPut : kind;
+    if (kind === kindCas && end === 'mismatch') {
+      if (recorded === kindCas) this.#add(kindMismatch, worker, value, times.callUs, times.returnUs);
+      return;
+    }
+    const isUnknown =
+      end === 'unknown' || end === 'mismatch' || (end === 'missing' && kind === kindIncrement);
+    this.#add(recorded, worker, value, times.callUs, isUnknown ? Number.POSITIVE_INFINITY : times.returnUs);
   }
 
   flush(): void {
@@ -259,10 +297,17 @@ export class OperationRecorder {
     records[at++] = value;
     records[at++] = monotonicStartUs + callUs;
     records[at++] = monotonicStartUs + returnUs;
+    records[at++] = this.#expected[worker]!;
     this.#end = at;
     if (this.#keysAreBytes) this.#noteKeyBytes(worker);
     if (at === records.length) this.flush();
   }
+}
+
+function kindOf({ kind, atomic }: TicketedOperation): number {
+  if (atomic === 'incr') return kindIncrement;
+  if (kind === 'put') return atomic === undefined ? kindPut : kindCas;
+  return kind === 'delete' ? kindDelete : kindRead;
 }
 
 function keyHashOf(key: number): number {

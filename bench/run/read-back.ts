@@ -22,6 +22,7 @@ export interface FinalReadsContext extends LoadContext {
 interface Keys {
   /** Returns the keys that have not been read yet. */
   pending(): AuditPlan['keys'];
+  areCounters?: boolean;
   onOperations(report: OperationsReport): void;
 }
 
@@ -45,7 +46,7 @@ export async function readBack(context: FinalReadsContext, keys: Keys): Promise<
       if (round > 0 && failure === undefined) return 'the driver did not report their values';
       if (round === 1) note(`Some reads failed; retrying for up to ${formatDurationMs(patienceMs)} ...`);
       if (round > 0) await sleep(pauseMs);
-      const audit = { keys: pending, runStartMs: 0 };
+      const audit = { keys: pending, areCounters: keys.areCounters === true, runStartMs: 0 };
       const found = await runUnmeasured(
         { ...context, signal: stop, onOperations, audit },
         readsOf(plan),

@@ -1,5 +1,6 @@
 // Verifies a run: collects the history that the load threads record, reads every written key back at the end (the audit),
 // and turns the findings into the `verification` of results.json.
+import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
@@ -7,15 +8,17 @@ import { writeHistory } from '../history/write-history.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
 import { keyLengthBytes, type OperationsReport, operationNumbers, valueDefects } from '../load/load-plan.js';
-import { auditorNumber, kindBadValue } from '../load/operation-recorder.js';
+import { auditorNumber, kindBadValue, kindCount, kindIncrement } from '../load/operation-recorder.js';
 import type { LoadContext } from '../load/unmeasured-load.js';
 import {
+  Counters,
   checkHistory,
   corruptReadProof,
   corruptValueId,
   gapsIn,
   History,
   type HistoryOperation,
+  hashKey,
   isEarlierValue,
   KeyNames,
   kindRead,
@@ -27,12 +30,15 @@ import {
   ViolationList,
   violationsOf,
 } from '../verify/index.js';
+import { countersOf } from './counters-of.js';
 import { type FinalReadsContext, readBack } from './read-back.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 
 /** A violation with a printable key. */
 type NamedViolation = Omit<Violation, 'key'> & { readonly key: string };
+
+type AuditContext = Omit<FinalReadsContext, 'driver'> & { found: FoundDriver };
 
 const interrupted = 'the run was interrupted';
 /**
@@ -44,10 +50,15 @@ const corruptReadsMax = 1000;
 export class RunVerification {
   readonly #plan: PlannedVerification;
   readonly #history: History;
+  /** The violations that are found outside the history: corrupt reads, and those of counters. */
   readonly #mistakes = new ViolationList();
   readonly #corruptReads: HistoryOperation[] = [];
   /** Set only when keys are identified by their bytes. */
   readonly #names: KeyNames | undefined;
+  readonly #counters = new Counters();
+  readonly #counterNames = new KeyNames();
+  /** Why some counters could not be read before the run. */
+  #initialProblem: string | undefined;
   readonly #run = runNumber(performance.timeOrigin + performance.now());
   #sampledOneIn = 1;
   #unseenReads = 0;
@@ -95,12 +106,24 @@ export class RunVerification {
       const value = records[at + 3]!;
       const callUs = records[at + 4]! - this.#startUs;
       const returnUs = records[at + 5]! - this.#startUs;
-      const operation = { kind, worker: records[at + 1]!, key, value, callUs, returnUs };
+      const operation = {
+        kind,
+        worker: records[at + 1]!,
+        key,
+        value,
+        expected: records[at + 6]!,
+        callUs,
+        returnUs,
+      };
       if (kind === kindBadValue) this.#noteCorruptRead(operation);
+      else if (kind === kindIncrement) this.#counters.addIncrement(operation);
+      else if (kind === kindCount) this.#counters.addRead(operation);
       else this.#history.add(operation);
       if (names === undefined) continue;
       const nameEnd = nameAt + keyLengthBytes + names.readUInt32BE(nameAt);
-      if (this.#history.isRecorded(key))
+      if (kind === kindIncrement)
+        this.#counterNames.note(key, names.subarray(nameAt + keyLengthBytes, nameEnd));
+      else if (kind !== kindCount && this.#history.isRecorded(key))
         this.#names!.note(key, names.subarray(nameAt + keyLengthBytes, nameEnd));
       nameAt = nameEnd;
     }
@@ -110,32 +133,63 @@ export class RunVerification {
     this.#names?.keepOnly((key) => this.#history.isRecorded(key));
   }
 
+  /** Reads the initial values of the counters that the run may increment. Never rejects. */
+  async readCounters(context: AuditContext): Promise<void> {
+    if (context.found.driver.forgetsAtClose === true) return;
+    const names = new Map<number, Buffer>();
+    for (const name of countersOf(context.plan)) names.set(hashKey(name, 0, name.length), name);
+    if (names.size === 0) return;
+    context.note(`Verifying: reading the initial values of ${counted(names.size, 'counter')} ...`);
+    this.#initialProblem = await this.#read(context, new Set(names.keys()), (key) => names.get(key)!);
+  }
+
   /** Reads each written key back through the driver. Never rejects: keys that cannot be read are counted. */
-  async audit({
-    found,
-    unsettled,
-    ...context
-  }: Omit<FinalReadsContext, 'driver'> & {
-    found: FoundDriver;
-    unsettled?: string | undefined;
-  }): Promise<void> {
-    if (unsettled !== undefined) {
-      this.#audit = { keys: 0, unread: 0, skipped: `the final values are unknown, because ${unsettled}` };
-      return;
-    }
-    const { driver, reference } = found;
+  async audit({ unsettled, ...context }: AuditContext & { unsettled?: string | undefined }): Promise<void> {
+    const { driver } = context.found;
     if (driver.forgetsAtClose === true) {
       const skipped = `driver "${driver.name}" discards its records when it closes, so they cannot be read back`;
       this.#audit = { keys: 0, unread: 0, skipped, unsupported: true };
       return;
     }
-    const unread = this.#keysToAudit();
-    const keys = unread.size;
+    const registers = this.#keysToAudit();
+    const incremented = this.#counters.keys;
+    const counters = new Set(incremented.filter((key) => this.#counters.hasInitial(key)));
+    const keys = registers.size + incremented.length;
+    if (unsettled !== undefined) {
+      this.#audit = { keys, unread: keys, skipped: `the final values are unknown, because ${unsettled}` };
+      return;
+    }
+    const withoutInitial = incremented.length - counters.size;
+    // The counters are tried even if some other key stays unread, because they may be on another server.
+    const problems = [
+      await this.#read(context, registers),
+      await this.#read(context, counters, (key) => this.#counterNames.nameOf(key)!),
+      withoutInitial > 0
+        ? `no initial count is known (${this.#initialProblem ?? 'it was not an integer, or was not read'})`
+        : undefined,
+    ];
+    const problem = problems.find((one) => one !== undefined);
+    const unread = registers.size + counters.size + withoutInitial;
+    const skipped = keys > 0 && unread === keys ? (problem ?? null) : null;
+    this.#audit = { keys, unread, skipped, ...(problem !== undefined && { problem }) };
+  }
+
+  /**
+   * Reads keys and removes them from `unread`. Resolves with the reason why some remain. `counterName` is given if the keys
+   * are counters.
+   */
+  #read(
+    { found, ...context }: AuditContext,
+    unread: Set<number>,
+    counterName?: (key: number) => Buffer,
+  ): Promise<string | undefined> {
     const names = this.#names;
-    const problem = await readBack(
-      { ...context, plan: this.scoped(context.plan), driver: reference },
+    return readBack(
+      { ...context, plan: this.scoped(context.plan), driver: found.reference },
       {
+        areCounters: counterName !== undefined,
         pending: () => {
+          if (counterName !== undefined) return [...unread].map(counterName);
           // The history may have dropped keys since the last round.
           for (const key of unread) if (!this.#history.isRecorded(key)) unread.delete(key);
           return names === undefined ? [...unread] : [...unread].map((key) => names.nameOf(key)!);
@@ -147,31 +201,42 @@ export class RunVerification {
         },
       },
     );
-    const skipped = keys > 0 && unread.size === keys ? (problem ?? null) : null;
-    this.#audit = { keys, unread: unread.size, skipped, ...(problem !== undefined && { problem }) };
   }
 
   /** Checks the recorded history. */
   finish(): { verification: VerificationResult; violations: NamedViolation[] } {
-    const skip = this.#names?.mixed ?? new Set<number>();
-    const found = checkHistory(this.#history, { auditor: auditorNumber, skip });
-    const corrupt = this.#mistakes.counts.corrupt + found.counts.corrupt;
-    const counts: Record<ViolationKind, number> = { ...found.counts, corrupt };
-    const { staleness, reads, writes, keys, sampledOneIn, evidence } = found;
+    // A key that is used both as a counter and by other operations cannot be checked as either.
+    for (const key of this.#counters.keys)
+      if (this.#names!.nameOf(key) !== undefined || this.#counterNames.mixed.has(key))
+        this.#names!.mixed.add(key);
+    const options = { auditor: auditorNumber, skip: this.#names?.mixed ?? new Set<number>() };
+    const found = checkHistory(this.#history, options);
+    const counters = this.#counters.check(this.#mistakes, options);
+    const counts = { ...found.counts };
+    for (const kind of Object.keys(counts) as ViolationKind[]) counts[kind] += this.#mistakes.counts[kind];
+    const { staleness, reads, mismatches, sampledOneIn, undecidedKeys, evidence } = found;
+    const lostWrites = {
+      ...found.lostWrites,
+      count: found.lostWrites.count + counters.lost,
+      keys: found.lostWrites.keys + counts['lost-update'],
+    };
     const proofs = [...found.proofs, ...this.#mistakes.proofs]
       .sort((a, b) => a.atSeconds - b.atSeconds)
       .filter(({ kind }, i, all) => all.findIndex((one) => one.kind === kind) === i)
       .map(({ kind, key, sentence, operations }) => ({ kind, key: this.#nameOf(key), sentence, operations }));
     const verification: VerificationResult = {
-      keys,
-      reads,
-      writes,
+      keys: found.keys + counters.keys,
+      reads: reads + counters.checked,
+      writes: found.writes + counters.acknowledged + counters.unknown,
+      ...(mismatches > 0 && { mismatches }),
       unseenReads: this.#unseenReads,
       sampledOneIn,
-      undecidedKeys: 0,
-      evidence: { ...evidence, collidingKeys: skip.size },
+      undecidedKeys,
+      evidence: { ...evidence, collidingKeys: options.skip.size },
       audit: this.#audit,
+      ...(counters.keys > 0 && { counters }),
       violations: counts,
+      ...((lostWrites.count > 0 || this.#audit.unread < this.#audit.keys) && { lostWrites }),
       ...(proofs.length > 0 && { proofs }),
       expected: [...this.#plan.expect],
       broken: this.#plan.expect.filter((one) => violationsOf(one, counts).length > 0),
@@ -186,7 +251,10 @@ export class RunVerification {
     const history = this.#history;
     for (const read of this.#corruptReads.splice(0)) history.add(read);
     const { skipped } = verification.audit;
-    const gaps = gapsIn('linearizable', verification);
+    // The file's own check decides the keys that the run left undecided.
+    const gaps = gapsIn('linearizable', { ...verification, undecidedKeys: 0 });
+    if (verification.counters !== undefined)
+      gaps.push('the format has no increments, so counters are left out');
     if (skipped === interrupted) gaps.unshift(skipped);
     writeHistory(path, {
       history,
@@ -199,7 +267,7 @@ export class RunVerification {
   /** Formats a key, escaping unprintable bytes as \xNN. */
   #nameOf(key: number): string {
     if (this.#names === undefined) return String(key);
-    const bytes = this.#names.nameOf(key) ?? Buffer.alloc(0);
+    const bytes = this.#names.nameOf(key) ?? this.#counterNames.nameOf(key) ?? Buffer.alloc(0);
     return [...bytes]
       .map((byte) =>
         byte > 31 && byte < 127 && byte !== 92

@@ -1,6 +1,8 @@
 // Checks a verified run's history key by key for phantom reads (of values that nobody had written), session
 // guarantees, stale reads, linearizability and lost writes. The check reports no false violations, because
 // each one follows from call and return times on a single clock.
+import { CasChains } from './cas-chains.js';
+import { checkCas } from './check-cas.js';
 import {
   foreignValueId,
   groupByKey,
@@ -9,19 +11,29 @@ import {
   isForeignValue,
   isNothing,
   KeyOperations,
+  kindCas,
+  kindMismatch,
   kindPut,
   kindRead,
 } from './history.js';
 import { initialValue, KeyWrites } from './key-writes.js';
 import { firstUnplaceable } from './linearize.js';
+import { type KeyLoss, LostWrites } from './lost-writes.js';
 import { type ProofBody, Prover } from './proof.js';
+import { searchStepsMax, stepsPerOperation, undecidedKeysMax } from './search-order.js';
 import { type CheckedHistory, type ViolationKind, ViolationList } from './verification.js';
 import { zoneConflict } from './zone-conflict.js';
 
 /** The count of how many versions a read is behind is capped at this number. */
 const versionsBehindMax = 1000;
-/** The maximum number of stale reads whose age and version distance are kept. */
-const stalenessMax = 100_000;
+/** The maximum number of stale reads whose version distance is computed. */
+const versionsKeptMax = 100_000;
+
+const casDetails: Partial<Record<ViolationKind, string>> = {
+  'conflicting-cas': 'two compare-and-sets replaced the same value',
+  'false-mismatch': 'a comparison failed although the key held the expected value',
+  'not-linearizable': 'no order of its operations explains their results',
+};
 
 export interface CheckOptions {
   /** The worker number of the preload's writes and of the final reads; -1 if there were none. */
@@ -63,6 +75,12 @@ class Check {
   readonly #suspected = new ViolationList();
   #reads = 0;
   #writeCount = 0;
+  #mismatches = 0;
+  #undecidedKeys = 0;
+  readonly #lostWrites = new LostWrites();
+  /** The index of the current key's final read and the number of its value, or -1. */
+  #finalAt = -1;
+  #final = -1;
   readonly #operations = new KeyOperations();
   readonly #prover: Prover;
 
@@ -82,6 +100,9 @@ class Check {
     return {
       reads: this.#reads,
       writes: this.#writeCount,
+      mismatches: this.#mismatches,
+      undecidedKeys: this.#undecidedKeys,
+      lostWrites: this.#lostWrites.result,
       evidence: { ...this.#evidence, unexplainedKeys: this.#unexplained.length },
       counts: this.#violations.counts,
       examples: this.#violations.kept,
@@ -104,11 +125,20 @@ class Check {
       });
     });
     this.#reads += operations.reads;
-    this.#writeCount += operations.count - operations.reads;
+    this.#mismatches += operations.mismatches;
+    this.#writeCount += operations.count - operations.reads - operations.mismatches;
+    const chains = operations.hasCas ? new CasChains(operations, writes) : undefined;
     this.#newer.load(writes);
     this.#sessions();
+    const loss = this.#lostWrites.addKey(writes, chains, this.#final);
+    if (loss !== undefined) this.#lost(loss);
+    else if (this.#final >= 0 && this.#final === writes.absent) this.#vanished(this.#finalAt);
     if (hasPhantom) return;
     this.#noteUnexplainedValue();
+    if (chains !== undefined) {
+      if (!this.#hasConflict() || chains.fork !== undefined) this.#checkCas(chains);
+      return;
+    }
     // `zoneConflict` is not sufficient if a miss may have seen any of several deletes, so run
     // `firstUnplaceable` in that case.
     const stuck = this.#hasConflict() || writes.isExact ? undefined : firstUnplaceable(operations);
@@ -116,6 +146,18 @@ class Check {
     this.#violation('not-linearizable', stuck, 'no order of its operations explains its reads', () =>
       this.#prover.unexplained(stuck, 'which no order of the writes and deletes explains'),
     );
+  }
+
+  #checkCas(chains: CasChains): void {
+    const operations = this.#operations;
+    const limit = this.#undecidedKeys < undecidedKeysMax ? searchStepsMax : searchStepsMax / 100;
+    const found = checkCas(
+      { operations, writes: this.#writes, chains },
+      limit + stepsPerOperation * operations.count,
+    );
+    if (found === 'undecided') this.#undecidedKeys++;
+    else if (found !== undefined)
+      this.#violation(found.kind, found.at, casDetails[found.kind]!, () => found.prove(this.#prover));
   }
 
   #hasConflict(): boolean {
@@ -147,7 +189,8 @@ class Check {
     const { count, kind, key, value, callUs, returnUs } = this.#operations;
     let acknowledgedUs = Number.POSITIVE_INFINITY;
     for (let at = 0; at < count; at++) {
-      if (kind[at] === kindPut) acknowledgedUs = Math.min(acknowledgedUs, returnUs[at]!);
+      if (kind[at] === kindPut || kind[at] === kindCas)
+        acknowledgedUs = Math.min(acknowledgedUs, returnUs[at]!);
       if (!isForeignValue(value[at]!)) continue;
       if (callUs[at]! <= acknowledgedUs) return;
       if (value[at] === foreignValueId(0))
@@ -170,10 +213,11 @@ class Check {
     this.#seen.clear();
     this.#written.clear();
     this.#readers.clear();
+    this.#final = -1;
     const { count, kind } = this.#operations;
     for (let at = 0; at < count; at++) {
       if (kind[at] === kindRead) this.#read(at);
-      else this.#noteWrite(at);
+      else if (kind[at] !== kindMismatch) this.#noteWrite(at);
     }
   }
 
@@ -217,34 +261,35 @@ class Check {
       this.#seen.set(session, seen);
       this.#seenAt[session] = at;
     }
-    const overtakenUs = this.#newer.overtakenAtUs(seen);
-    if (overtakenUs >= callUs[at]!) {
-      if (seen === writes.absent && session === this.#auditor) this.#vanished(at);
-      return;
-    }
     if (session === this.#auditor) {
-      this.#lost(at, seen, overtakenUs);
+      this.#finalAt = at;
+      this.#final = seen;
       return;
     }
-    this.#stale(seen, callUs[at]!, overtakenUs);
+    const overtakenUs = this.#newer.overtakenAtUs(this.#writtenByUs(seen));
+    if (overtakenUs < callUs[at]!) this.#stale(seen, callUs[at]!, overtakenUs);
   }
 
   /**
-   * Reports a lost write. The violation gets the time at which the write was acknowledged, because the final
-   * reads that reveal the loss all happen after the run.
+   * Reports a key's lost writes. The violation gets the time at which the first of them was acknowledged, because
+   * the final reads that reveal the loss all happen after the run.
    */
-  #lost(at: number, seen: number, overtakenUs: number): void {
-    const { key, callUs } = this.#operations;
-    const detail = (): string => {
-      const lost = this.#newer.countBefore(seen, callUs[at]!, versionsBehindMax);
-      return `at the end the key held something older than ${lost} acknowledged ${lost === 1 ? 'write' : 'writes'}`;
-    };
+  #lost({ count, earliest, origin, branch }: KeyLoss): void {
+    const { key } = this.#operations;
+    const { writeAt, firstAt, return: returnUs } = this.#writes;
+    const atSeconds = returnUs[earliest]! / 1e6;
+    const lost = `${count} acknowledged ${count === 1 ? 'write' : 'writes'}`;
+    const isOutdated = origin === this.#final && branch === undefined;
     // Preloaded records were acknowledged before the run started.
-    this.#violations.add('lost-write', key, Math.max(0, overtakenUs) / 1e6, detail);
-    this.#violations.prove('lost-write', key, overtakenUs / 1e6, () => {
-      const writes = this.#writes;
-      const newer = writes.return.findIndex((us, value) => us === overtakenUs && this.#isOlder(seen, value));
-      return this.#outdated(at, seen, newer, writes.writeAt[newer]!);
+    this.#violations.add('lost-write', key, Math.max(0, atSeconds), () =>
+      isOutdated ? `at the end the key held something older than ${lost}` : `a cas bypassed ${lost}`,
+    );
+    this.#violations.prove('lost-write', key, atSeconds, () => {
+      if (branch !== undefined)
+        return this.#prover.conflicting({ at: writeAt[branch.kept]!, otherAt: writeAt[branch.lost]! });
+      if (!isOutdated)
+        return this.#prover.bypassed(this.#finalAt, { origin: firstAt[origin]!, lost: writeAt[earliest]! });
+      return this.#outdated(this.#finalAt, origin, earliest, writeAt[earliest]!);
     });
   }
 
@@ -267,16 +312,20 @@ class Check {
 
   /** Proves that the read `at` returned the value `older` after the operation `newerAt` had shown the value `newer`. */
   #outdated(at: number, older: number, newer: number, newerAt: number): ProofBody {
-    const { writeAt } = this.#writes;
-    return this.#prover.outdated(at, newerAt, [writeAt[older]!, writeAt[newer]!]);
+    const { writeAt, firstAt, call, return: returnUs } = this.#writes;
+    // If the older write returned too late to show the order, its first read shows it.
+    const earlierAt = returnUs[older]! < call[newer]! ? -1 : firstAt[older]!;
+    return this.#prover.outdated(at, newerAt, [writeAt[older]!, earlierAt, writeAt[newer]!]);
   }
 
   #stale(seen: number, callUs: number, overtakenUs: number): void {
     const staleness = this.#staleness;
     staleness.staleReads++;
-    if (staleness.agesMs.length >= stalenessMax) return;
     staleness.agesMs.push((callUs - overtakenUs) / 1000);
-    staleness.versionsBehind.push(this.#newer.countBefore(seen, callUs, versionsBehindMax));
+    if (staleness.versionsBehind.length < versionsKeptMax)
+      staleness.versionsBehind.push(
+        this.#newer.countBefore(this.#writtenByUs(seen), callUs, versionsBehindMax),
+      );
   }
 
   /**
@@ -285,7 +334,12 @@ class Check {
    */
   #isOlder(a: number, b: number): boolean {
     if (b === initialValue) return a === this.#writes.absent;
-    return a !== b && this.#writes.return[a]! < this.#writes.call[b]!;
+    return a !== b && this.#writtenByUs(a) < this.#writes.call[b]!;
+  }
+
+  /** A compare-and-set orders values itself, so on a key with one, a read also shows that a write has happened. */
+  #writtenByUs(value: number): number {
+    return this.#operations.hasCas ? this.#writes.inPlaceUs(value) : this.#writes.return[value]!;
   }
 
   #violation(kind: ViolationKind, operation: number, detail: string, prove: () => ProofBody): void {
@@ -309,7 +363,6 @@ function describe(writes: KeyWrites, value: number): string {
  * guarantees and stale reads use this class.
  */
 class NewerWrites {
-  #writes: KeyWrites | undefined;
   /**
    * The call and acknowledgement times of the acknowledged writes, in call order. `#earliestAck[i]` is the
    * minimum of `#acks` from index `i` on.
@@ -320,7 +373,6 @@ class NewerWrites {
   #count = 0;
 
   load(writes: KeyWrites): void {
-    this.#writes = writes;
     if (this.#calls.length < writes.count) {
       this.#calls = new Float64Array(writes.count * 2);
       this.#acks = new Float64Array(writes.count * 2);
@@ -339,15 +391,15 @@ class NewerWrites {
       this.#earliestAck[i] = Math.min(this.#acks[i]!, this.#earliestAck[i + 1]!);
   }
 
-  /** Returns when a write newer than `value` was first acknowledged, or Infinity if none was. */
-  overtakenAtUs(value: number): number {
-    return this.#earliestAck[this.#firstAfter(this.#writes!.return[value]!)]!;
+  /** Returns when a write that was called after `writtenUs` was first acknowledged, or Infinity if none was. */
+  overtakenAtUs(writtenUs: number): number {
+    return this.#earliestAck[this.#firstAfter(writtenUs)]!;
   }
 
-  /** Counts the writes newer than `value` that were acknowledged before `timeUs`, up to `max`. */
-  countBefore(value: number, timeUs: number, max: number): number {
+  /** Counts the writes that were called after `writtenUs` and acknowledged before `timeUs`, up to `max`. */
+  countBefore(writtenUs: number, timeUs: number, max: number): number {
     let found = 0;
-    for (let i = this.#firstAfter(this.#writes!.return[value]!); i < this.#count && found < max; i++) {
+    for (let i = this.#firstAfter(writtenUs); i < this.#count && found < max; i++) {
       if (this.#calls[i]! >= timeUs) break;
       if (this.#acks[i]! < timeUs) found++;
     }

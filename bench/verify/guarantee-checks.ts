@@ -23,6 +23,8 @@ export function guaranteeChecks(verification: Verification): Check[] {
   });
 }
 
+const onlyFinalValues = 'counters are checked only for their final values';
+
 interface Evidence {
   /** Operations that could have revealed a violation. */
   count: number;
@@ -32,7 +34,11 @@ interface Evidence {
 }
 
 function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence {
-  const { audit, evidence, reads, writes, staleness } = verification;
+  const { audit, evidence, staleness, counters, mismatches = 0 } = verification;
+  const { checked = 0, acknowledged = 0, unknown = 0 } = counters ?? {};
+  // Counters are checked only for their final values, so they are no evidence of any order.
+  const reads = verification.reads - checked;
+  const writes = verification.writes - acknowledged - unknown;
   const { intactReads = 0, readsAfterOwnWrite = 0, repeatedReads = 0 } = evidence ?? {};
   switch (guarantee) {
     case 'integrity':
@@ -45,8 +51,11 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
           missing: 'the run made no reads',
         };
       return {
-        count: intactReads,
-        shown: `${counted(intactReads, 'read')} returned an intact value`,
+        count: intactReads + checked,
+        shown: [
+          ...(intactReads > 0 ? [`${counted(intactReads, 'read')} returned an intact value`] : []),
+          ...(checked > 0 ? [`no increment was duplicated in ${counted(checked, 'counter')}`] : []),
+        ].join('; '),
         missing: 'no read returned a value that rkv wrote; add puts or --preload',
       };
     case 'no-lost-writes':
@@ -70,15 +79,23 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
     case 'linearizable':
       return {
         count: Math.min(intactReads, writes),
-        shown: `${counted(reads, 'read')} and ${counted(writes, 'write')} have a valid order`,
-        missing: 'no read returned a value that the run wrote; use reads and writes on the same keys',
+        shown: [
+          mismatches > 0
+            ? `${counted(reads, 'read')}, ${counted(writes, 'write')} and ${counted(mismatches, 'failed comparison')} have a valid order`
+            : `${counted(reads, 'read')} and ${counted(writes, 'write')} have a valid order`,
+          ...(checked > 0 ? [onlyFinalValues] : []),
+        ].join('; '),
+        missing:
+          checked > 0 && writes === 0
+            ? `${onlyFinalValues}; use cas instead of incr`
+            : 'no read returned a value that the run wrote; use reads and writes on the same keys',
       };
   }
 }
 
 /** Lists the parts of the run that were not checked. Any of them could hide a violation. */
 export function gapsIn(guarantee: Guarantee, verification: Verification): string[] {
-  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence } = verification;
+  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters } = verification;
   const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
   const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
   const unattributed = (violations.corrupt ?? 0) + (violations.phantom ?? 0);
@@ -86,6 +103,10 @@ export function gapsIn(guarantee: Guarantee, verification: Verification): string
     [
       audit.unread > 0 && !isSessionGuarantee,
       `${audit.unread.toLocaleString('en-US')} of ${counted(audit.keys, 'key')} went unchecked: ${oneLine(audit.problem ?? audit.skipped ?? 'their final reads failed')}`,
+    ],
+    [
+      counters?.checked === 0 && audit.skipped !== null && audit.unread === 0 && !isSessionGuarantee,
+      `${counted(counters?.keys ?? 0, 'counter')} went unchecked: ${audit.skipped}`,
     ],
     [
       sampledOneIn > 1,
@@ -98,7 +119,10 @@ export function gapsIn(guarantee: Guarantee, verification: Verification): string
       unexplainedKeys > 0 && guarantee === 'integrity',
       `after an acknowledged write, ${counted(unexplainedKeys, 'key')} held a value that is either corrupt or from before the run; use an unused --key-prefix to find out`,
     ],
-    [undecidedKeys > 0 && guarantee === 'linearizable', `${counted(undecidedKeys, 'key')} undecided`],
+    [
+      undecidedKeys > 0 && guarantee === 'linearizable',
+      `${counted(undecidedKeys, 'key')} undecided, because the search reached its limit; use more keys, fewer workers or no deletes`,
+    ],
   ];
   return gaps.filter(([applies]) => applies).map(([, reason]) => reason);
 }

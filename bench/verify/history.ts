@@ -7,6 +7,9 @@ import { spreadInteger } from '../random/index.js';
 export const kindRead = 0;
 export const kindPut = 1;
 export const kindDelete = 2;
+/** A compare-and-set that took effect or may have, and one whose comparison failed. */
+export const kindCas = 4;
+export const kindMismatch = 5;
 
 /** The id of a miss or a delete for which the store gave no name or revision. */
 export const sawNothing = -1;
@@ -99,6 +102,8 @@ export interface HistoryOperation {
   key: number;
   /** The id of the value written or read. */
   value: number;
+  /** The id of the value that a compare-and-set expected. */
+  expected?: number;
   callUs: number;
   /** Infinity when it is unknown whether the operation took effect. */
   returnUs: number;
@@ -112,12 +117,14 @@ export class History {
   readonly worker: Uint16Array;
   readonly key: Float64Array;
   readonly value: Float64Array;
+  /** Only the entries of compare-and-sets are written, so other runs never touch this memory. */
+  readonly expected: Float64Array;
   readonly callUs: Float64Array;
   readonly returnUs: Float64Array;
   readonly #capacity: number;
   #mask = 0;
 
-  /** Allocates about 35 bytes per operation. */
+  /** Allocates about 35 bytes per operation, and 8 more with compare-and-set. */
   constructor(operationsMax: number) {
     assert(
       Number.isInteger(operationsMax) && operationsMax >= 2,
@@ -128,6 +135,7 @@ export class History {
     this.worker = new Uint16Array(operationsMax);
     this.key = new Float64Array(operationsMax);
     this.value = new Float64Array(operationsMax);
+    this.expected = new Float64Array(operationsMax);
     this.callUs = new Float64Array(operationsMax);
     this.returnUs = new Float64Array(operationsMax);
   }
@@ -150,6 +158,7 @@ export class History {
     this.worker[at] = operation.worker;
     this.key[at] = operation.key;
     this.value[at] = operation.value;
+    if (operation.kind >= kindCas) this.expected[at] = operation.expected!;
     this.callUs[at] = operation.callUs;
     this.returnUs[at] = operation.returnUs;
   }
@@ -172,6 +181,7 @@ export class History {
       this.worker[kept] = this.worker[at]!;
       this.key[kept] = this.key[at]!;
       this.value[kept] = this.value[at]!;
+      if (this.kind[at]! >= kindCas) this.expected[kept] = this.expected[at]!;
       this.callUs[kept] = this.callUs[at]!;
       this.returnUs[kept] = this.returnUs[at]!;
       kept++;
@@ -239,10 +249,14 @@ const capacityFirst = 64;
 export class KeyOperations {
   count = 0;
   reads = 0;
+  mismatches = 0;
+  /** Whether there is a compare-and-set, with any outcome. */
+  hasCas = false;
   key = 0;
   kind = new Uint8Array(capacityFirst);
   worker = new Uint16Array(capacityFirst);
   value = new Float64Array(capacityFirst);
+  expected = new Float64Array(capacityFirst);
   callUs = new Float64Array(capacityFirst);
   returnUs = new Float64Array(capacityFirst);
 
@@ -251,11 +265,17 @@ export class KeyOperations {
     const count = to - from;
     this.resize(count);
     this.reads = 0;
+    this.mismatches = 0;
     this.key = history.key[order[from]!]!;
     for (let i = 0; i < count; i++) {
       const at = order[from + i]!;
       const kind = history.kind[at]!;
       if (kind === kindRead) this.reads++;
+      else if (kind >= kindCas) {
+        this.hasCas = true;
+        this.expected[i] = history.expected[at]!;
+        if (kind === kindMismatch) this.mismatches++;
+      }
       this.kind[i] = kind;
       this.worker[i] = history.worker[at]!;
       this.value[i] = history.value[at]!;
@@ -269,12 +289,14 @@ export class KeyOperations {
   resize(count: number): void {
     if (count > this.kind.length) this.#makeRoom(2 ** Math.ceil(Math.log2(count)));
     this.count = count;
+    this.hasCas = false;
   }
 
   #makeRoom(capacity: number): void {
     this.kind = new Uint8Array(capacity);
     this.worker = new Uint16Array(capacity);
     this.value = new Float64Array(capacity);
+    this.expected = new Float64Array(capacity);
     this.callUs = new Float64Array(capacity);
     this.returnUs = new Float64Array(capacity);
   }

@@ -1,6 +1,7 @@
 /** Verification: self-identifying values, the history of reads and writes, and the checks on it. */
 export { checkHistory } from './check-history.js';
 export { checkRegister } from './check-register.js';
+export { Counters } from './counters.js';
 export { gapsIn, guaranteeChecks } from './guarantee-checks.js';
 export {
   corruptValueId,
@@ -10,7 +11,9 @@ export {
   type HistoryOperation,
   isEarlierValue,
   isNothing,
+  kindCas,
   kindDelete,
+  kindMismatch,
   kindPut,
   kindRead,
   namedDeleteId,
@@ -21,7 +24,12 @@ export {
   valueName,
 } from './history.js';
 export { clientName, corruptReadProof } from './proof.js';
-export { type RegisterOperation, searchStepsMax } from './search-order.js';
+export {
+  type RegisterOperation,
+  searchStepsMax,
+  stepsPerOperation,
+  undecidedKeysMax,
+} from './search-order.js';
 export {
   hashKey,
   headerBytes,

@@ -5,7 +5,8 @@ import {
   isNothing,
   isRevision,
   type KeyOperations,
-  kindPut,
+  kindDelete,
+  kindMismatch,
   kindRead,
   sawNothing,
 } from './history.js';
@@ -74,11 +75,12 @@ export class KeyWrites {
         this.#noteFirsts(value[at]!, returnUs[at]!);
         continue;
       }
+      if (kind[at] === kindMismatch) continue;
       this.#firstsUntilUs = Math.min(this.#firstsUntilUs, returnUs[at]!);
       const times = { callUs: callUs[at]!, returnUs: returnUs[at]! };
       const id = value[at]!;
       const number = this.#add(times.callUs, times.returnUs, at);
-      if (kind[at] !== kindPut) this.#deletes.add(at, number, id, times);
+      if (kind[at] === kindDelete) this.#deletes.add(at, number, id, times);
       if (id !== sawNothing && !isRevision(id)) this.#numbers.set(id, number);
     }
     for (let at = 0; at < operations.count; at++) {
@@ -164,6 +166,15 @@ export class KeyWrites {
     return this.numberOf(id);
   }
 
+  /**
+   * Returns a time by which a value had certainly been written: when its write returned or, if earlier, its first read. The
+   * reads of a delete do not count, because a miss may have seen another one.
+   */
+  inPlaceUs(number: number): number {
+    const at = this.writeAt[number]!;
+    return at < 0 || this.#deletes.has(at) ? this.return[number]! : this.first[number]!;
+  }
+
   /** Whether a write certainly took effect: it was acknowledged, or a read returned it. */
   isCertain(number: number): boolean {
     return this.return[number] !== Number.POSITIVE_INFINITY || this.reads[number]! > 0;
@@ -245,6 +256,10 @@ class KeyDeletes {
       this.#revisions.push({ id, number });
       this.#areSorted = false;
     }
+  }
+
+  has(at: number): boolean {
+    return this.count > 0 && this.#numbers.has(at);
   }
 
   /** Returns the value number of the delete at index `at`. */

@@ -5,13 +5,26 @@ import {
   type HistoryOperation,
   isNothing,
   type KeyOperations,
+  kindCas,
   kindDelete,
+  kindMismatch,
+  kindPut,
   kindRead,
   valueName,
 } from './history.js';
 
 /** A proof without the kind and the key of its violation. */
 export type ProofBody = Pick<Proof, 'sentence' | 'operations'>;
+
+type Shown = Omit<Proof['operations'][number], 'isViolation'>;
+
+const functions: Readonly<Record<number, Shown['f']>> = {
+  [kindRead]: 'read',
+  [kindPut]: 'write',
+  [kindDelete]: 'delete',
+  [kindCas]: 'cas',
+  [kindMismatch]: 'failed cas',
+};
 
 /**
  * If no small set of operations proves a violation, the proof shows this many operations that precede the
@@ -57,6 +70,42 @@ export class Prover {
     return this.#proof(at, reason, before);
   }
 
+  /** Shows two compare-and-sets that both replaced the same value. */
+  conflicting({ at, otherAt }: { at: number; otherAt: number }): ProofBody {
+    const { client, value } = this.#shown(otherAt);
+    const reason = `although ${client} also changed ${value}, so one of the two updates was lost`;
+    return this.#proof(at, reason, [otherAt, ...[at, otherAt].flatMap((one) => this.#evidenceOf(one))]);
+  }
+
+  /** Shows a failed comparison that had to succeed. `later` saw the expected value after it. */
+  falseMismatch(at: number, later: number): ProofBody {
+    const name = nameOf(this.#operations.expected[at]!) ?? 'nothing';
+    const reason =
+      later < 0
+        ? `although the key held ${name} and no write could have replaced it in time`
+        : `although the key held ${name} both before and afterwards`;
+    return this.#proof(at, reason, [later, ...this.#evidenceOf(at)]);
+  }
+
+  /** Shows a final read whose value follows by compare-and-set from the one at `origin`, bypassing the write `lost`. */
+  bypassed(read: number, { origin, lost }: { origin: number; lost: number }): ProofBody {
+    const { value } = this.#operations;
+    const older = origin < 0 ? 'the initial value' : (nameOf(value[origin]!) ?? 'nothing');
+    const reason = `which follows by cas from ${older}, although ${this.#completion(lost, read)} after that`;
+    return this.#proof(read, reason, [origin, lost]);
+  }
+
+  /**
+   * Returns the read that a compare-and-set took its expected value from and, if its outcome is unknown, a read which shows
+   * that it took effect.
+   */
+  #evidenceOf(at: number): number[] {
+    const { count, kind, worker, value, returnUs } = this.#operations;
+    const own = worker.subarray(0, at).findLastIndex((one, i) => one === worker[at] && kind[i] === kindRead);
+    if (returnUs[at]! < Infinity) return [own];
+    return [own, value.subarray(0, count).findIndex((id, i) => id === value[at] && kind[i] === kindRead)];
+  }
+
   #proof(at: number, reason: string, others: readonly number[]): ProofBody {
     const indices = [...new Set([at, ...others])].filter((index) => index >= 0).sort((a, b) => a - b);
     const { client, f, value, callSeconds } = this.#shown(at);
@@ -72,19 +121,52 @@ export class Prover {
     const isOwn = client === this.#shown(read).client;
     if (f === 'read') return `${isOwn ? 'it' : client} had read ${value ?? 'nothing'}`;
     if (f === 'delete') return `${isOwn ? 'its own' : 'a'} delete was acknowledged`;
-    return `${isOwn ? 'its own write of ' : ''}${value} was acknowledged`;
+    return `${isOwn ? 'its own write of ' : ''}${nameOf(this.#operations.value[at]!)} was acknowledged`;
   }
 
-  #shown(at: number): Omit<Proof['operations'][number], 'isViolation'> {
-    const { kind, worker, value, callUs, returnUs } = this.#operations;
+  #shown(at: number): Shown {
+    const { kind, worker, value, expected, callUs, returnUs } = this.#operations;
+    const name = nameOf(value[at]!);
     return {
       client: clientName(worker[at]!, kind[at]!, this.#auditor),
-      f: kind[at] === kindRead ? 'read' : kind[at] === kindDelete ? 'delete' : 'write',
-      value: isNothing(value[at]!) ? null : valueName(value[at]!),
-      callSeconds: Math.round(callUs[at]!) / 1e6,
-      returnSeconds: returnUs[at] === Infinity ? null : Math.round(returnUs[at]!) / 1e6,
+      f: functions[kind[at]!]!,
+      value: kind[at]! >= kindCas ? `${nameOf(expected[at]!) ?? 'nothing'} to ${name}` : name,
+      ...timesOf({ callUs: callUs[at]!, returnUs: returnUs[at]! }),
     };
   }
+}
+
+function nameOf(id: number): string | null {
+  return isNothing(id) ? null : valueName(id);
+}
+
+function timesOf({ callUs, returnUs }: Pick<HistoryOperation, 'callUs' | 'returnUs'>) {
+  return {
+    callSeconds: Math.round(callUs) / 1e6,
+    returnSeconds: returnUs === Infinity ? null : Math.round(returnUs) / 1e6,
+  };
+}
+
+/** Builds the proof for a counter from its last increment and its final read, which `found` and `facts` describe. */
+export function counterProof(
+  {
+    last,
+    final,
+    found,
+    facts,
+  }: { last: HistoryOperation; final: HistoryOperation; found: string; facts: string },
+  auditor: number,
+): ProofBody {
+  const client = clientName(last.worker, kindPut, auditor);
+  const times = timesOf(final);
+  const value = Number.isNaN(final.value) ? 'corrupt' : found;
+  return {
+    sentence: `${subjectOf(finalRead, 'read')} ${found} at ${times.callSeconds.toFixed(2)} s, although ${facts}`,
+    operations: [
+      { client, f: 'incr', value: null, ...timesOf(last), isViolation: false },
+      { client: finalRead, f: 'read', value, ...times, isViolation: true },
+    ],
+  };
 }
 
 /**
@@ -97,16 +179,17 @@ export function corruptReadProof(
   auditor: number,
 ): ProofBody {
   const client = clientName(worker, kindRead, auditor);
-  const times = { callSeconds: Math.round(callUs) / 1e6, returnSeconds: Math.round(returnUs) / 1e6 };
+  const times = timesOf({ callUs, returnUs });
   return {
     sentence: `${subjectOf(client, 'read')} ${what} at ${times.callSeconds.toFixed(2)} s`,
     operations: [{ client, f: 'read', value: 'corrupt', ...times, isViolation: true }],
   };
 }
 
-function subjectOf(client: string, f: 'read' | 'write' | 'delete'): string {
+function subjectOf(client: string, f: Shown['f']): string {
   if (client === finalRead) return 'the final read returned';
-  return `${client} ${{ read: 'read', write: 'wrote', delete: 'deleted' }[f]}`;
+  const writes = { write: 'wrote', delete: 'deleted', cas: 'changed', incr: 'incremented' };
+  return `${client} ${{ read: 'read', 'failed cas': 'failed to change', ...writes }[f]}`;
 }
 
 const finalRead = 'final read';

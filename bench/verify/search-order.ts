@@ -2,19 +2,21 @@
 // 2017). The problem is NP-complete, so the number of search steps is limited.
 //
 // An operation's deadline is its return time. An operation is "open" if it may be placed next in the order,
-// and "unknown" if its outcome is unknown. Four rules prune the search without losing any solution:
+// and "unknown" if its outcome is unknown. Five rules prune the search without losing any solution:
 //
-// 1. A read of the register's current value goes next, since it cannot affect any other operation.
+// 1. A read or a mismatch that agrees with the register's value goes next, since it cannot affect any other operation.
 // 2. Among open operations with the same effect, only the one with the earliest deadline is tried.
 // 3. An unknown operation is placed only directly before an operation that needs its value.
 // 4. A state is skipped if it was reached before using a subset of the same unknown operations.
+// 5. A value that cannot be written again is not replaced while a later operation needs it.
 
 /** A read, write or compare-and-set. Values are compared with `===`, and the register starts as `undefined`. */
 export interface RegisterOperation<Value = string | undefined> {
-  readonly kind: 'read' | 'write' | 'cas';
+  /** A `mismatch` is a `cas` whose comparison failed, which shows that the register did not hold `expected`. */
+  readonly kind: 'read' | 'write' | 'cas' | 'mismatch';
   /** The value that was read or written. */
   readonly value: Value;
-  /** The value that a `cas` replaced. Leave out a `cas` that failed. */
+  /** The value that a `cas` compared with. Leave out a `cas` that failed for any other reason. */
   readonly expected?: Value;
   /** When the operation started and ended, on one clock. Equal times count as concurrent. */
   readonly call: number;
@@ -32,10 +34,22 @@ export type Linearizability<Value = string | undefined> =
  * reaches the limit takes seconds and a few hundred MB.
  */
 export const searchStepsMax = 50_000_000;
+/**
+ * Each operation raises its key's limit on search steps by this amount, because a long history takes many
+ * steps even when it is easy to check.
+ */
+export const stepsPerOperation = 100;
+/**
+ * Once this many keys have reached the search limit, the remaining keys get only 1% of that limit. This keeps
+ * a history that is too hard to check from taking very long.
+ */
+export const undecidedKeysMax = 5;
 const stepsPerState = 30;
 
 /** The `from` value of a write, which can take effect whatever the register holds. */
 const anyValue = -1;
+/** The `from` value of a mismatch. Its `to` is the value that the register must not hold. */
+const otherValue = -2;
 
 /**
  * How an operation changes the register. Values are numbered, and 0 is the initial value. For a read, `from`
@@ -83,6 +97,10 @@ class Search<Value> {
   readonly #groups = new Map<string, UnknownGroup>();
   readonly #unknownWritesTo = new Map<number, UnknownGroup>();
   readonly #unknownSwapsFrom = new Map<number, UnknownGroup[]>();
+  /** The unknown writes whose value an unknown `cas` expects. */
+  readonly #unknownEnablers: UnknownGroup[];
+  /** For each value that the register can hold only once: the last completed operation that needs it. */
+  readonly #lastNeeds = new Map<number, Completed<Value>>();
   readonly #visited = new Map<string, Int32Array[]>();
   #steps = 0;
 
@@ -90,14 +108,21 @@ class Search<Value> {
     const numbers = new Map<Value | undefined, number>([[undefined, 0]]);
     const numberOf = (value: Value | undefined): number =>
       numbers.get(value) ?? numbers.set(value, numbers.size).size - 1;
+    const writeCounts = [1];
     for (const operation of history.toSorted((a, b) => a.call - b.call)) {
       const { kind, value, expected } = operation;
-      const to = numberOf(value);
-      const from = kind === 'write' ? anyValue : kind === 'cas' ? numberOf(expected) : to;
+      const to = numberOf(kind === 'mismatch' ? expected : value);
+      const from =
+        kind === 'cas' ? numberOf(expected) : { read: to, write: anyValue, mismatch: otherValue }[kind];
+      if (kind === 'write' || kind === 'cas') writeCounts[to] = (writeCounts[to] ?? 0) + 1;
       if (operation.return < Infinity)
         this.#completed.push({ from, to, index: this.#completed.length, operation });
-      else if (from !== to) this.#groupOf({ from, to }).calls.push(operation.call);
+      else if (from !== to && from !== otherValue) this.#groupOf({ from, to }).calls.push(operation.call);
     }
+    for (const one of this.#completed) if (writeCounts[one.from] === 1) this.#lastNeeds.set(one.from, one);
+    this.#unknownEnablers = [...this.#unknownWritesTo.values()].filter(({ to }) =>
+      this.#unknownSwapsFrom.has(to),
+    );
   }
 
   #groupOf({ from, to }: Effect): UnknownGroup {
@@ -125,11 +150,21 @@ class Search<Value> {
       const state = this.#after(top.state, move);
       const due = state.open[0]?.operation;
       if (due === undefined) return { verdict: 'valid' };
-      if (due.return > furthest.return) furthest = due;
+      const stranded = this.#strandedBy(top.state, state);
+      const blamed = stranded ?? due;
+      if (blamed.return > furthest.return) furthest = blamed;
+      if (stranded !== undefined) continue;
       const hasAdvanced = placedIn(state) > placedIn(top.state);
       if (this.#isNew(state)) stack.push({ state, moves: this.#movesFrom(state, hasAdvanced) });
     }
     return { verdict: 'invalid', operation: furthest };
+  }
+
+  /** Returns an operation that still needs the value which a move has replaced for good. */
+  #strandedBy({ value }: State<Value>, after: State<Value>): RegisterOperation<Value> | undefined {
+    const last = this.#lastNeeds.get(value);
+    if (last === undefined || after.value === value) return undefined;
+    return (last.index >= after.called ? last : after.open.find(({ from }) => from === value))?.operation;
   }
 
   /**
@@ -146,13 +181,17 @@ class Search<Value> {
       if (mayWrite && needed !== value && group !== undefined) unknown.add(group);
     };
     for (const one of open) {
+      if (one.from === otherValue) {
+        for (const other of this.#unknownWritesTo.keys()) need(other);
+        continue;
+      }
       const tried = one.from === value ? swapped : one.from === anyValue && mayWrite ? written : undefined;
       if (tried === undefined) need(one.from);
       else if (!tried.has(one.to)) moves.push(one);
       tried?.add(one.to);
     }
-    for (const needed of this.#unknownSwapsFrom.keys()) need(needed);
-    this.#steps += unknown.size + this.#unknownSwapsFrom.size;
+    for (const { to } of this.#unknownEnablers) need(to);
+    this.#steps += unknown.size + this.#unknownEnablers.length;
     const deadline = open[0]!.operation.return;
     for (const group of unknown)
       if ((group.calls[used[group.index]!] ?? Infinity) <= deadline) moves.push(group);
@@ -169,11 +208,12 @@ class Search<Value> {
   }
 
   /**
-   * Places the reads of the current value, and adds to `open` every operation that was called no later than
-   * the earliest deadline.
+   * Places the reads and mismatches that agree with the current value, and adds to `open` every operation that
+   * was called no later than the earliest deadline.
    */
   #settled({ value, open: before, called, used }: State<Value>): State<Value> {
-    const isPending = ({ from, to }: Effect): boolean => from !== value || to !== value;
+    const isPending = ({ from, to }: Effect): boolean =>
+      from === otherValue ? to === value : from !== value || to !== value;
     const open = before.filter(isPending);
     for (; called < this.#completed.length; called++) {
       const next = this.#completed[called]!;

@@ -8,10 +8,13 @@ import type { ProofBody } from './proof.js';
  * - read-your-writes: a worker saw neither its own acknowledged write nor one that may be newer.
  * - monotonic-reads: a worker saw a value, and later a certainly older one.
  * - not-linearizable: the operations of a key have no possible order; counted once per key.
- * - lost-write: at the end, the key had a value that is certainly older than an acknowledged write.
+ * - lost-write: the key lost one or more acknowledged writes, as lost-writes.ts defines it; counted once per key.
  * - vanished: at the end, the key had no value, although it had one from before the run that was neither replaced nor
  *   deleted. The value was lost, expired or evicted: the run cannot distinguish these, since it did not write the
  *   value.
+ * - conflicting-cas: two compare-and-sets replaced the same value; counted once per key.
+ * - false-mismatch: a comparison failed although the key had the expected value; counted once per key.
+ * - lost-update, duplicate-update: a counter ended lower or higher than its increments allow.
  */
 const violationKinds = [
   'phantom',
@@ -21,6 +24,10 @@ const violationKinds = [
   'not-linearizable',
   'lost-write',
   'vanished',
+  'conflicting-cas',
+  'false-mismatch',
+  'lost-update',
+  'duplicate-update',
 ] as const;
 export type ViolationKind = (typeof violationKinds)[number];
 
@@ -40,7 +47,7 @@ export interface Staleness {
   staleReads: number;
   /** For each stale read, the time from that acknowledgement to the read's call. */
   agesMs: number[];
-  /** For each stale read, the number of newer acknowledged writes, capped at `versionsBehindMax`. */
+  /** For the first `versionsKeptMax` stale reads, the number of newer acknowledged writes, capped at `versionsBehindMax`. */
   versionsBehind: number[];
 }
 
@@ -48,6 +55,11 @@ export interface CheckedHistory {
   readonly keys: number;
   readonly reads: number;
   readonly writes: number;
+  /** Compare-and-sets whose comparison failed. They are neither reads nor writes. */
+  readonly mismatches: number;
+  /** Keys on which a search reached its limit. */
+  readonly undecidedKeys: number;
+  readonly lostWrites: NonNullable<Verification['lostWrites']>;
   /** One in this many keys was checked. */
   readonly sampledOneIn: number;
   readonly evidence: Omit<NonNullable<Verification['evidence']>, 'collidingKeys'>;
@@ -81,19 +93,11 @@ export type Expectation = (typeof expectations)[number];
 
 const brokenBy: Readonly<Record<Expectation, readonly ViolationKind[]>> = {
   nothing: [],
-  integrity: ['phantom', 'corrupt'],
-  'no-lost-writes': ['lost-write', 'vanished'],
+  integrity: ['phantom', 'corrupt', 'duplicate-update'],
+  'no-lost-writes': ['lost-write', 'vanished', 'lost-update'],
   'read-your-writes': ['read-your-writes'],
   'monotonic-reads': ['monotonic-reads'],
-  linearizable: [
-    'phantom',
-    'corrupt',
-    'read-your-writes',
-    'monotonic-reads',
-    'not-linearizable',
-    'lost-write',
-    'vanished',
-  ],
+  linearizable: violationKinds,
 };
 
 /** Returns the kinds of violation that were found and that break `expectation`. */

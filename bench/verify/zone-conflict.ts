@@ -1,6 +1,8 @@
 // Decides linearizability without a search when every read identifies the write that it saw.
 import { initialValue, type KeyWrites } from './key-writes.js';
 
+type Zones = Pick<KeyWrites, 'count' | 'first' | 'last' | 'lastAt' | 'isCertain'>;
+
 /** A read returned the value `older` after the value `newer` had replaced it. */
 interface ZoneConflict {
   readonly older: number;
@@ -21,7 +23,7 @@ interface ZoneConflict {
  * The history is linearizable if no read comes before its write, no two forward zones overlap, and no
  * backward zone lies inside a forward zone. The check takes O(n log n) time. Equal times count as concurrent.
  */
-export function zoneConflict(writes: KeyWrites): ZoneConflict | undefined {
+export function zoneConflict(writes: Zones): ZoneConflict | undefined {
   const { first, last, count } = writes;
   const forward: number[] = [];
   for (let value = 0; value < count; value++)
@@ -54,7 +56,7 @@ function lastBefore(forward: readonly number[], first: Float64Array, time: numbe
   return forward[low - 1];
 }
 
-function conflictOf({ first, last, lastAt }: KeyWrites, a: number, b: number): ZoneConflict {
+function conflictOf({ first, last, lastAt }: Zones, a: number, b: number): ZoneConflict {
   const isInOrder = first[a] === first[b] ? last[a]! >= last[b]! : first[a]! < first[b]!;
   const [older, newer] = isInOrder ? [a, b] : [b, a];
   return { older, newer, readAt: lastAt[older]! };

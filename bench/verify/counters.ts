@@ -1,0 +1,93 @@
+// Checks the counters of `incr`. Each is read before and after the run. Its final value must be at least the initial value
+// plus the acknowledged increments, and at most that plus the increments with an unknown outcome. Only totals are kept, so
+// memory does not grow with the length of the run.
+import { counted } from '../../results/format.js';
+import type { Verification } from '../../results/schema.js';
+import type { HistoryOperation } from './history.js';
+import { counterProof } from './proof.js';
+import type { ViolationKind, ViolationList } from './verification.js';
+
+interface Counter {
+  acknowledged: number;
+  unknown: number;
+  /** The increment that was reported last, which proofs show. */
+  last: HistoryOperation;
+  final: HistoryOperation | undefined;
+}
+
+export class Counters {
+  readonly #initial = new Map<number, number>();
+  readonly #counters = new Map<number, Counter>();
+
+  /** Records an increment that took effect or may have. */
+  addIncrement(increment: HistoryOperation): void {
+    let counter = this.#counters.get(increment.key);
+    if (counter === undefined) {
+      counter = { acknowledged: 0, unknown: 0, last: increment, final: undefined };
+      this.#counters.set(increment.key, counter);
+    }
+    if (increment.returnUs === Infinity) counter.unknown++;
+    else counter.acknowledged++;
+    counter.last = increment;
+  }
+
+  /**
+   * Records a read before the first or after the last increment. Its `value` is the count: 0 for an absent key, and NaN for
+   * anything but an integer.
+   */
+  addRead(read: HistoryOperation): void {
+    const counter = this.#counters.get(read.key);
+    if (counter === undefined) this.#initial.set(read.key, read.value);
+    else counter.final = read;
+  }
+
+  /** The counters that were incremented. */
+  get keys(): number[] {
+    return [...this.#counters.keys()];
+  }
+
+  /** Whether a counter held an integer, or nothing, before the run. */
+  hasInitial(key: number): boolean {
+    return !Number.isNaN(this.#initial.get(key) ?? Number.NaN);
+  }
+
+  /** Adds the violations to `violations`. Counters in `skip` stay unchecked. */
+  check(
+    violations: ViolationList,
+    { auditor, skip }: { auditor: number; skip: ReadonlySet<number> },
+  ): NonNullable<Verification['counters']> {
+    const total = {
+      keys: this.#counters.size,
+      checked: 0,
+      acknowledged: 0,
+      unknown: 0,
+      lost: 0,
+      duplicated: 0,
+    };
+    for (const [key, { acknowledged, unknown, last, final }] of this.#counters) {
+      total.acknowledged += acknowledged;
+      total.unknown += unknown;
+      if (final === undefined || !this.hasInitial(key) || skip.has(key)) continue;
+      total.checked++;
+      const initial = this.#initial.get(key)!;
+      const added = final.value - initial;
+      if (added >= acknowledged && added <= acknowledged + unknown) continue;
+      let kind: ViolationKind = 'corrupt';
+      if (added < acknowledged) {
+        kind = 'lost-update';
+        // A counter that was evicted has also lost its initial value, which this run did not write.
+        total.lost += Math.min(acknowledged, acknowledged - added);
+      } else if (added > acknowledged) {
+        kind = 'duplicate-update';
+        total.duplicated += added - acknowledged - unknown;
+      }
+      const others = unknown > 0 ? `, plus ${unknown.toLocaleString('en-US')} with an unknown outcome` : '';
+      const facts = `the counter started at ${initial} and got ${counted(acknowledged, 'acknowledged increment')}${others}`;
+      const atSeconds = (last.returnUs === Infinity ? last.callUs : last.returnUs) / 1e6;
+      const found = Number.isNaN(final.value) ? 'something other than an integer' : String(final.value);
+      violations.add(kind, key, atSeconds, () => `${facts}, and ended at ${found}`);
+      violations.prove(kind, key, atSeconds, () => counterProof({ last, final, found, facts }, auditor));
+    }
+    return total;
+  }
+}
