@@ -131,7 +131,9 @@ export class WindowRecorder {
 
   failed(operation: number, failure: number, responseUs: number, nowUs: number): void {
     this.#phaseOf(nowUs - responseUs).fail(operation, failure, responseUs);
-    if (this.#slices !== undefined) this.#slices.failed(nowUs, responseUs, operation);
+    // A store that answers that a key is missing has lost data, but it is available.
+    if (this.codeOf(failure) === 'own_put_missing') this.#slices?.ok(nowUs, responseUs, 0, operation);
+    else this.#slices?.failed(nowUs, responseUs, operation);
   }
 
   /** Records a retry of an operation that was due at `intendedUs`. */
