@@ -8,6 +8,7 @@ const longest = [
   'server/testing/simulation/register-run',
   'bench/run/open-loop.e2e',
   'server/testing/simulation/runs/simulated-run',
+  'bench/stores/failover-examples.e2e',
   'bench/run/faults.e2e',
   'server/testing/simulation/mutations/mutations',
   'server/e2e/redis-suite.e2e',

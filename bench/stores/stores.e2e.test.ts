@@ -1,61 +1,24 @@
 // `--store` and the store's costs, checked against the store's own counters and against /proc.
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
 import { type Metric, metricValue, parseMetric } from '../statistics/index.js';
 import { redisCli } from '../testing/redis-cluster.js';
-import { type StartedRun, startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { examplePath, processesIn, resultsOf, withRun } from '../testing/store-runs.js';
 import { missingProgram, postgresMissing, redisMissing, startRedis } from '../testing/stores.js';
 
 const missing = redisMissing ?? postgresMissing ?? missingProgram('memcached', '-V');
 const metricOf = (results: Results, name: string) => metricValue(results, parseMetric(name) as Metric);
-
-/** Runs rkv with its own temporary folder, and then checks that nothing is left in it or running in it. */
-async function withRun<T>(flags: string[], use: (run: StartedRun, folder: string) => Promise<T>): Promise<T> {
-  return withFolder(async (folder) => {
-    const temporary = join(folder, 'tmp');
-    await mkdir(temporary);
-    await chmod(folder, 0o755);
-    const words = ['bench', 'run', '--no-charts', '--json', '--results', 'out', ...flags];
-    const run = startRkv(words, folder, { TMPDIR: temporary });
-    onTestFinished(() => void run.child.kill('SIGKILL'));
-    const result = await use(run, folder);
-    await run.ended;
-    const isClean = () =>
-      processesIn(temporary).length === 0 &&
-      readdirSync(temporary).every((name) => !name.startsWith('rkv-store'));
-    await until('the store and its folder to be gone', isClean);
-    return result;
-  });
-}
-
-function processesIn(folder: string): number[] {
-  const worksIn = (pid: string): boolean => {
-    try {
-      return readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
-    } catch {
-      return false;
-    }
-  };
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name) && worksIn(name))
-    .map(Number);
-}
-
-async function resultsOf(run: StartedRun): Promise<Results> {
-  const { code, stdout, stderr } = await run.ended;
-  expect(code, stderr).toBe(0);
-  return JSON.parse(stdout) as Results;
-}
 
 describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${missing ?? ''}`, () => {
   test('a started Redis costs as much per key as one started by hand', async () => {
     const keys = ['--key-generator', 'uniform_int:30000', '--preload', '--operations', 'get=1'];
     const load = [...keys, '--workers', '50', '--connections', 'per-worker', '--max-operations', '2000'];
     const store = 'mine=redis --maxmemory 64mb --masterauth s3cret';
-    const started = await withRun(['--store', store, ...load], resultsOf);
+    const started = await withRun(['--store', store, ...load], (run) => resultsOf(run));
     expect(started.store).toMatchObject({
       ...{ label: 'mine', product: 'Redis', started: true },
       settings: { persistence: 'none', memoryLimit: '64 MiB' },
@@ -70,7 +33,9 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
     const used = async () =>
       Number(/used_memory:(\d+)/.exec(await redisCli(redis.port, 'INFO', 'memory'))![1]);
     const fresh = await used();
-    const running = await withRun(['--store', `redis://127.0.0.1:${redis.port}`, ...load], resultsOf);
+    const running = await withRun(['--store', `redis://127.0.0.1:${redis.port}`, ...load], (run) =>
+      resultsOf(run),
+    );
     const perKey = ((await used()) - fresh) / 30_000;
     expect(Math.abs(Number(metricOf(started, 'store_bytes_per_key')) / perKey - 1)).toBeLessThan(0.05);
     expect(running.store).toMatchObject({ started: false, version: started.store!.version });
@@ -94,9 +59,8 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
     onTestFinished(() => redis.stop());
     await redisCli(redis.port, 'ACL', 'SETUSER', 'app', 'on', '>pw', '~*', '+get');
     const load = ['--operations', 'get=1', '--rate', '100', '--duration', '1s', '--report-interval', '250ms'];
-    const results = await withRun(
-      ['--endpoint', `redis://app:pw@127.0.0.1:${redis.port}`, ...load],
-      resultsOf,
+    const results = await withRun(['--endpoint', `redis://app:pw@127.0.0.1:${redis.port}`, ...load], (run) =>
+      resultsOf(run),
     );
     expect(results.total).toMatchObject({ ok: 100, failed: 0 });
     expect(results.store).toMatchObject({ product: null, problem: expect.stringContaining('NOPERM') });
@@ -146,7 +110,7 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
   });
 
   test('a missing program is reported with its install command', async () => {
-    const example = new URL('../../docs/examples/store-kvrocks.mjs', import.meta.url).pathname;
+    const example = examplePath('store-kvrocks.mjs');
     const { code, stderr } = await startRkv(['bench', 'run', '--store', example], undefined, { PATH: '' })
       .ended;
     expect([code, stderr]).toEqual([3, expect.stringMatching(/kvrocks is not installed; .*conda install/)]);
