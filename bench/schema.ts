@@ -332,7 +332,7 @@ const settings = {
       }),
     ])
     .optional(),
-  /** Faults to inject. See docs/guides/test-failover.md. */
+  /** Faults to inject. See docs/reference/faults.md. */
   faults: z.array(fault).max(faultsMax).optional(),
   /** An operation that takes longer fails with the code `timeout`. */
   timeout: durationMs.optional(),
