@@ -1,7 +1,7 @@
 // Serves a Prometheus endpoint during the run, with counters for all operations so far and gauges for the last window.
-import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { Counter, Gauge, Registry } from 'prom-client';
+import { listenOnHost } from '../stores/own-network.js';
 import { latencyFigures, quantiles, type Sink, type SinkRun, type WindowFigures } from './sink.js';
 
 export class PrometheusSink implements Sink {
@@ -19,8 +19,8 @@ export class PrometheusSink implements Sink {
   static async open(address: string, run: SinkRun): Promise<PrometheusSink> {
     const sink = new PrometheusSink(address, run);
     const colon = address.lastIndexOf(':');
-    sink.#server.listen(Number(address.slice(colon + 1)), address.slice(0, colon).replace(/^\[|\]$/g, ''));
-    await once(sink.#server, 'listening');
+    const host = address.slice(0, colon).replace(/^\[|\]$/g, '');
+    await listenOnHost(sink.#server, { host, port: Number(address.slice(colon + 1)) });
     sink.#server.unref();
     return sink;
   }
