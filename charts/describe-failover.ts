@@ -1,10 +1,17 @@
 // Describes what the faults of a run did to the store: the outage, the lost writes and the leader changes. The
 // terminal, Markdown, charts and pages all show these facts.
+
+import {
+  extraLeaders,
+  hasHappened,
+  leaderSpans,
+  type NodeFault,
+  usualLeaders,
+} from '../bench/faults/outage-leaders.js';
 import { combinedOutage, outageValue, secondsText } from '../bench/faults/outage-text.js';
 import { gapsIn } from '../bench/verify/guarantee-checks.js';
 import { counted } from '../results/format.js';
 import type { Results, Topology, Verification } from '../results/schema.js';
-import { extraLeaders, hasHappened, leaderSpans, type NodeFault, usualLeaders } from './leader-spans.js';
 import type { PageFact } from './page/page-run.js';
 
 /** Longer lists end with a count of the rest. */
@@ -20,7 +27,7 @@ export function describeFailover(results: Results): PageFact[] {
       ? []
       : [{ name: 'Outage', text: outageValue(outage), isBad: outage.periods.length > 0, isMain: true }]),
     ...(outage !== undefined || hasLoss
-      ? [{ name: 'Lost writes', text: lostWritesText(verification), isBad: hasLoss, isMain: true }]
+      ? [{ name: 'Lost writes', text: lostWritesText(results), isBad: hasLoss, isMain: true }]
       : []),
     ...(topology === undefined ? [] : describeLeaders(topology, faults, loadEndSeconds(results))),
   ];
@@ -48,8 +55,13 @@ function lossDoubt(verification: Verification): string | undefined {
   return gap ?? (audit.keys > audit.unread ? undefined : (audit.skipped ?? 'no write was acknowledged'));
 }
 
-function lostWritesText(verification: Verification | undefined): string {
-  if (verification === undefined) return 'not checked (add --verify)';
+function lostWritesText({ verification, errors }: Results): string {
+  if (verification === undefined) {
+    const misses = errors.reduce((sum, { code, count }) => sum + (code === 'own_put_missing' ? count : 0), 0);
+    const hint =
+      misses === 0 ? '' : `, but ${counted(misses, 'read')} did not find a key that the worker had put`;
+    return `not checked (add --verify)${hint}`;
+  }
   const { count = 0, keys = 0, overwritten = 0 } = verification.lostWrites ?? {};
   const doubt = lossDoubt(verification);
   if (count === 0 && doubt !== undefined) return `inconclusive (${doubt})`;

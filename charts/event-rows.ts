@@ -1,10 +1,17 @@
 // Builds the rows that charts and pages draw above a time axis: one per node, with its time as a leader and the
 // faults that hit it, then the outage and the lost writes.
+
+import {
+  extraLeaders,
+  hasHappened,
+  leaderSpans,
+  type NodeFault,
+  usualLeaders,
+} from '../bench/faults/outage-leaders.js';
 import { combinedOutage, secondsText } from '../bench/faults/outage-text.js';
 import { counted } from '../results/format.js';
 import type { Results, Topology } from '../results/schema.js';
 import { loadEndSeconds, lostWritesOf } from './describe-failover.js';
-import { extraLeaders, hasHappened, leaderSpans, type NodeFault, usualLeaders } from './leader-spans.js';
 import type { EventBar, EventRow } from './page/page-run.js';
 
 /** In a larger cluster, only the first nodes that led or were hit get a row. */

@@ -18,6 +18,10 @@ const linePx = 19;
 const faultLabelPx = 17;
 /** Only the latest faults are drawn, so that the operations keep enough room. */
 const faultsMax = 3;
+const roleChangesMax = 2;
+const legendPx = 20;
+const legend = 'Each bar lasts from the call to the reply. The red result is impossible.';
+const valueLegend = 'A value such as v3.7 is the 7th write of client 3.';
 /** The height of the header and of the margins that `framedChart` adds. */
 const framePx = 78 + chartSize.bottomPx;
 const faultFill = '#fae9de';
@@ -28,6 +32,10 @@ const barColors = {
 /** What an operation without a value acts on. */
 const objects: Readonly<Record<string, string>> = { delete: 'the key', incr: 'by 1' };
 
+interface ShownEvent extends Pick<Annotation, 'label' | 'fromSeconds' | 'toSeconds'> {
+  color: string;
+}
+
 interface EventAxis {
   readonly times: readonly number[];
   readonly widthPx: number;
@@ -35,41 +43,69 @@ interface EventAxis {
   xPx(seconds: number): number;
 }
 
-export function violationChart(proof: Proof, { annotations }: Pick<Results, 'annotations'>): TopLevelSpec {
+export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 'topology'>): TopLevelSpec {
   const { kind, key, operations } = proof;
   const clients = [...new Set(operations.map(({ client }) => client))];
   const times = operations.flatMap(({ callSeconds, returnSeconds }) => [
     callSeconds,
     returnSeconds ?? callSeconds,
   ]);
-  const [from, to] = [Math.min(...times), Math.max(...times)];
-  const faults = annotations
-    .filter((one) => one.kind === 'fault' && one.fromSeconds <= to && one.toSeconds >= from)
-    .slice(-faultsMax);
+  const faults = eventsAround(run, Math.min(...times), Math.max(...times));
   const edges = faults
     .flatMap((one) => [one.fromSeconds, one.toSeconds])
-    .filter((at) => at > from && at < to);
+    .filter((at) => at < Math.max(...times));
   const sentence = `${proof.sentence.charAt(0).toUpperCase()}${proof.sentence.slice(1)}.`;
   const lines = wrapText(sentence, chartSize.widthPx - 36, 2, { sizePx: 14 });
   const lanesPx = (lines.length - 1) * linePx + faults.length * faultLabelPx;
   const frame = { title: `Violation: ${kind} on key ${key}`, run: null, leftPx, rightPx, lanesPx };
-  return framedChart({ ...frame, heightPx: framePx + lanesPx + clients.length * lanePx }, (area) => {
-    const axis = eventAxis([...times, ...edges], area.widthPx);
-    const yOf = (client: string): number => (clients.indexOf(client) + 0.5) * lanePx;
-    const texts = [
-      ...lines.map((text, i) => ({ text, xPx: 18 - leftPx, yPx: i * linePx - lanesPx - 26, sizePx: 14 })),
-      ...clients.map((text) => ({ text, xPx: 18 - leftPx, yPx: yOf(text), sizePx: 12 })),
-    ];
-    const { shading, marks } = faultLayers(faults, axis, area.heightPx);
-    const layers = [
-      ...shading,
-      ...axisLayers(axis, area.heightPx),
-      ...marks,
-      ...barLayers(operations, axis, yOf),
-      textLayer(...texts.map((text) => ({ ...text, color: inkColors.text }))),
-    ];
-    return { layers, isEmpty: false };
-  });
+  return framedChart(
+    { ...frame, heightPx: framePx + lanesPx + clients.length * lanePx + legendPx },
+    (area) => {
+      const heightPx = area.heightPx - legendPx;
+      const hasValues = operations.some(({ value }) => /^v\d+\.\d+/.test(value ?? ''));
+      const axis = eventAxis([...times, ...edges], area.widthPx);
+      const yOf = (client: string): number => (clients.indexOf(client) + 0.5) * lanePx;
+      const texts = [
+        ...lines.map((text, i) => ({ text, xPx: 18 - leftPx, yPx: i * linePx - lanesPx - 26, sizePx: 14 })),
+        {
+          text: hasValues ? `${legend} ${valueLegend}` : legend,
+          xPx: 18 - leftPx,
+          yPx: area.heightPx + 40,
+          sizePx: 11,
+        },
+        ...clients.map((text) => ({ text, xPx: 18 - leftPx, yPx: yOf(text), sizePx: 12 })),
+      ];
+      const { shading, marks } = faultLayers(faults, axis, heightPx);
+      const layers = [
+        ...shading,
+        ...axisLayers(axis, heightPx),
+        ...marks,
+        ...barLayers(operations, axis, yOf),
+        textLayer(...texts.map((text) => ({ ...text, color: inkColors.text }))),
+      ];
+      return { layers, isEmpty: false };
+    },
+  );
+}
+
+/** Returns the latest faults and role changes between two times, in time order. */
+function eventsAround(
+  { annotations, topology }: Pick<Results, 'annotations' | 'topology'>,
+  from: number,
+  to: number,
+): ShownEvent[] {
+  const faults = annotations
+    .filter(({ kind }) => kind === 'fault')
+    .map((one) => ({ ...one, color: annotationColors.fault.text }));
+  const changes = (topology?.roleChanges ?? []).map(({ atSeconds, node, role }) => ({
+    label: `${node} ${role === 'leader' ? 'became leader' : 'stepped down'}`,
+    ...{ fromSeconds: atSeconds, toSeconds: atSeconds, color: annotationColors.starting.text },
+  }));
+  const latest = (events: readonly ShownEvent[], countMax: number): ShownEvent[] =>
+    events.filter(({ fromSeconds, toSeconds }) => fromSeconds <= to && toSeconds >= from).slice(-countMax);
+  return [...latest(faults, faultsMax), ...latest(changes, roleChangesMax)].sort(
+    (a, b) => a.fromSeconds - b.fromSeconds,
+  );
 }
 
 function eventAxis(seconds: readonly number[], widthPx: number): EventAxis {
@@ -82,18 +118,17 @@ function eventAxis(seconds: readonly number[], widthPx: number): EventAxis {
 }
 
 function faultLayers(
-  faults: readonly Annotation[],
+  faults: readonly ShownEvent[],
   { xPx, widthPx }: EventAxis,
   heightPx: number,
 ): Record<'shading' | 'marks', ChartLayer[]> {
   if (faults.length === 0) return { shading: [], marks: [] };
-  const color = annotationColors.fault.text;
-  const bands = faults.map(({ label, fromSeconds, toSeconds }, i) => {
+  const bands = faults.map(({ label, color, fromSeconds, toSeconds }, i) => {
     const abovePx = (faults.length - i) * faultLabelPx;
     const place = { xPx: xPx(fromSeconds), yPx: -abovePx, heightPx: heightPx + abovePx };
-    return { ...place, label, widthPx: xPx(toSeconds) - place.xPx };
+    return { ...place, label, color, widthPx: xPx(toSeconds) - place.xPx };
   });
-  const labels = bands.map(({ label, xPx: atPx, yPx }): PlacedText => {
+  const labels = bands.map(({ label, color, xPx: atPx, yPx }): PlacedText => {
     const isLate = atPx > widthPx * 0.75;
     const text = fitText(label, isLate ? atPx : widthPx - atPx, { sizePx: 11 });
     return {
@@ -105,10 +140,10 @@ function faultLayers(
       align: isLate ? 'right' : 'left',
     };
   });
-  const boxes = (change: object) => bands.map((band) => ({ ...band, color: faultFill, ...change }));
+  const boxes = (change: object) => bands.map((band) => ({ ...band, ...change }));
   return {
-    shading: [boxLayer(...boxes({}))],
-    marks: [boxLayer(...boxes({ widthPx: 1, color })), textLayer(...labels)],
+    shading: [boxLayer(...boxes({ color: faultFill }))],
+    marks: [boxLayer(...boxes({ widthPx: 1 })), textLayer(...labels)],
   };
 }
 
@@ -116,6 +151,8 @@ function axisLayers({ times, widthPx, xPx }: EventAxis, heightPx: number): Chart
   // Crowded labels alternate between two rows.
   const dropPx = (i: number): number => (times.length > 9 && i % 2 === 1 ? 13 : 0);
   const style = { sizePx: 11, color: inkColors.quiet, align: 'center' } as const;
+  const digits =
+    [3, 4, 5].find((count) => new Set(times.map((at) => at.toFixed(count))).size === times.length) ?? 6;
   const title = 'seconds since the start (in order, not to scale)';
   return [
     boxLayer(
@@ -130,11 +167,11 @@ function axisLayers({ times, widthPx, xPx }: EventAxis, heightPx: number): Chart
     textLayer(
       ...times.map((at, i) => ({
         ...style,
-        text: at.toFixed(6),
+        text: at.toFixed(digits),
         xPx: xPx(at),
         yPx: heightPx + 12 + dropPx(i),
       })),
-      { ...style, text: title, xPx: widthPx / 2, yPx: heightPx + 42 },
+      { ...style, text: title, xPx: widthPx / 2, yPx: heightPx + (times.length > 9 ? 42 : 32) },
     ),
   ];
 }

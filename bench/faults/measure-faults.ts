@@ -1,11 +1,12 @@
 // Turns the faults of a run into the reports in results.json. If a fault starts before the load has recovered
 // from the previous fault, the two are measured as a group. A group shares one baseline and one recovery,
 // because the effects of its faults cannot be separated.
-import type { FaultReport, Outage } from '../../results/schema.js';
+import type { FaultReport, Outage, Topology } from '../../results/schema.js';
 import { isConstant, type LoadMode } from '../schedule/index.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { Outages, type Span } from './outage.js';
+import { extraLeaders, leaderSpans, nodeFaultOf, usualLeaders } from './outage-leaders.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
 import { type SliceTimeline, stallMs } from './slice-timeline.js';
 
@@ -18,6 +19,7 @@ interface FaultedRun {
   coolDownMs: number;
   mode: LoadMode;
   operations: readonly { name: string }[];
+  topology?: Topology | undefined;
 }
 
 type Measured = Pick<FaultReport, 'effect' | 'measuredWith'>;
@@ -65,6 +67,7 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
   const endMs = Math.min(run.endMs, warmUpMs + run.durationMs + run.coolDownMs);
   const begun = inOrder.filter(({ state, fromMs }) => state !== 'not-begun' && fromMs < endMs);
   const outages = outagesOf(begun, { ...run, endMs }, load);
+  const settledAfter = settlingOf(begun, run.topology);
   const measured = new Map<FaultOutcome, Measured>();
   let disturbedUntilMs = 0;
   let group: FaultOutcome[] = [];
@@ -72,7 +75,8 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     group.push(outcome);
     const next = begun[index + 1];
     const groupFromMs = group[0]!.fromMs;
-    const toMs = Math.max(...group.map(overMs));
+    const settledMs = settledAfter(groupFromMs, next?.fromMs ?? Number.POSITIVE_INFINITY);
+    const toMs = Math.max(settledMs, ...group.map(overMs));
     const comparableFromMs = Math.max(warmUpMs, disturbedUntilMs);
     const limitMs = next?.fromMs ?? endMs;
     const lastOutageMs = Math.max(
@@ -85,11 +89,12 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
       : span.limitMs - toMs >= observedMsMin;
     if (next !== undefined && !hasSettled) continue;
     for (const member of group) {
-      const effect = judged(faultEffect(timeline, { ...span, fromMs: member.fromMs }, load), member, group);
+      const own = judged(faultEffect(timeline, { ...span, fromMs: member.fromMs }, load), member, group);
+      const effect = { ...own, outage: outages.get(member)! };
       const others = group.filter((other) => other !== member).map(({ fault }) => fault.label);
       measured.set(member, {
         ...(others.length > 0 && { measuredWith: others }),
-        effect: { ...effect, outage: outages.get(member)! },
+        effect: settledMs > 0 && settledMs > endMs - 1000 ? unsettled(effect) : effect,
       });
     }
     disturbedUntilMs =
@@ -97,6 +102,41 @@ function measureFaults(inOrder: readonly FaultOutcome[], run: FaultedRun): Map<F
     group = [];
   }
   return measured;
+}
+
+/**
+ * Returns a function that tells when the role changes that began in a period were over, or 0 if there were none.
+ * A deposed leader can serve its clients long after the fault, and the damage comes when it steps down. The time is
+ * infinite if it never did.
+ */
+function settlingOf(
+  begun: readonly FaultOutcome[],
+  topology: Topology | undefined,
+): (fromMs: number, limitMs: number) => number {
+  if (topology === undefined) return () => 0;
+  const spans = leaderSpans(topology, begun.map(nodeFaultOf), Number.POSITIVE_INFINITY);
+  const events = [
+    ...topology.roleChanges.map(({ atSeconds }) => ({ fromSeconds: atSeconds, toSeconds: atSeconds })),
+    ...extraLeaders(spans, usualLeaders(topology)),
+  ];
+  return (fromMs, limitMs) => {
+    const own = events.filter(
+      ({ fromSeconds }) => fromSeconds * 1000 >= fromMs && fromSeconds * 1000 < limitMs,
+    );
+    return 1000 * Math.max(0, ...own.map(({ toSeconds }) => toSeconds));
+  };
+}
+
+/** The load ended before the cluster's leaders had settled, so the fault may have had more effects. */
+function unsettled(effect: FaultEffect & { outage: Outage }): FaultEffect {
+  const reason = 'the leaders had not settled when the load ended';
+  const doubt = effect.outage.periods.length > 0 ? ({ ongoing: true } as const) : { uncertain: reason };
+  return {
+    ...effect,
+    backSeconds: null,
+    inconclusive: reason,
+    outage: { ...effect.outage, ...doubt },
+  };
 }
 
 /** A fault's outage can begin until the next fault does, or for as long as the fault itself lasts. */

@@ -3,7 +3,6 @@
 
 import { describeLeaders } from '../../charts/describe-failover.js';
 import { nodeRows } from '../../charts/event-rows.js';
-import type { NodeFault } from '../../charts/leader-spans.js';
 import {
   applyUpdate,
   type HeatColumn,
@@ -14,7 +13,7 @@ import {
 } from '../../charts/page/page-run.js';
 import type { Annotation, Topology } from '../../results/schema.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
-import { nodeText } from '../faults/planned-fault.js';
+import { type NodeFault, nodeFaultOf } from '../faults/outage-leaders.js';
 import type { WatchedWindow } from './run-watch.js';
 
 export class LiveRun {
@@ -65,10 +64,7 @@ export class LiveRun {
 
   faults(outcomes: readonly FaultOutcome[]): void {
     this.change({ annotations: [...phaseSpans(this.#run), ...outcomes.flatMap(faultSpans)] });
-    this.#faults = outcomes.map(({ fault, state, fromMs, toMs }) => ({
-      ...{ kind: fault.kind, target: fault.nodes.map(nodeText), state },
-      ...{ fromSeconds: fromMs / 1000, toSeconds: toMs === null ? null : toMs / 1000 },
-    }));
+    this.#faults = outcomes.map(nodeFaultOf);
     if (this.#topology !== undefined) this.topology(this.#topology);
   }
 

@@ -82,7 +82,10 @@ export function resultsOf(input: ResultsInput): Results {
 }
 
 /** The data that is available while a run is in progress. */
-type RunSoFar = Pick<ResultsInput, 'plan' | 'collector' | 'machine' | 'serversLost' | 'faultOutcomes'>;
+type RunSoFar = Pick<
+  ResultsInput,
+  'plan' | 'collector' | 'machine' | 'serversLost' | 'faultOutcomes' | 'topology'
+>;
 
 /** Returns the verdict of a run in progress, or null if it is too early to judge. */
 export function verdictSoFar(run: RunSoFar): Verdict | null {
@@ -131,9 +134,9 @@ function unstartedCount({ plan, collector: { totals, health } }: RunSoFar): numb
   return Math.max(0, Math.min(health.backlog, offered - ok - failed - dropped));
 }
 
-function reportsOfFaults({ plan, collector, faultOutcomes }: RunSoFar): FaultReport[] {
+function reportsOfFaults({ plan, collector, faultOutcomes, topology }: RunSoFar): FaultReport[] {
   const { timeline, endMs } = collector;
-  return faultReports(faultOutcomes.map(redactOutcome), { ...plan, timeline, endMs });
+  return faultReports(faultOutcomes.map(redactOutcome), { ...plan, timeline, endMs, topology });
 }
 
 function isConstantLoad({ trace, mode }: BenchPlan): boolean {

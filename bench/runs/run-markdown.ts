@@ -78,7 +78,10 @@ function headline(results: Results): string {
 }
 
 const columns: readonly (readonly [heading: string, cell: (statistics: OperationStatistics) => string])[] = [
-  ['ok', ({ ok }) => formatCount(ok)],
+  [
+    'ok',
+    ({ ok, mismatched }) => formatCount(ok) + (mismatched ? ` (${formatCount(mismatched)} mismatched)` : ''),
+  ],
   ['failed', ({ failed }) => formatCount(failed)],
   ['ops/s', ({ opsPerSecond }) => formatRate(opsPerSecond)],
   latencyColumn('p50', 'p50'),

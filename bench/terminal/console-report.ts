@@ -27,8 +27,11 @@ const missShareMax = 0.5;
 const columns: readonly (readonly [heading: string, cell: (statistics: OperationStatistics) => string])[] = [
   [
     'ok',
-    ({ ok, missing }) =>
-      missing > 0 ? `${formatCount(ok)} (${formatCount(missing)} missing)` : formatCount(ok),
+    ({ ok, missing, mismatched = 0 }) => {
+      const parts = Object.entries({ missing, mismatched }).filter(([, count]) => count > 0);
+      const details = parts.map(([name, count]) => `${formatCount(count)} ${name}`).join(', ');
+      return details === '' ? formatCount(ok) : `${formatCount(ok)} (${details})`;
+    },
   ],
   ['failed', ({ failed }) => formatCount(failed)],
   ['ops/s', ({ opsPerSecond }) => formatRate(opsPerSecond)],

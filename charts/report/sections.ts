@@ -72,8 +72,9 @@ export function operationsSection({ total, operations, config }: Results): Html 
   );
 }
 
-function counts({ ok, missing, failed, opsPerSecond }: OperationStatistics): string[] {
-  return [count(ok), count(missing), count(failed), formatRate(opsPerSecond)];
+function counts({ ok, missing, mismatched, failed, opsPerSecond }: OperationStatistics): string[] {
+  const succeeded = mismatched ? `${count(ok)} (${count(mismatched)} mismatched)` : count(ok);
+  return [succeeded, count(missing), count(failed), formatRate(opsPerSecond)];
 }
 
 const percentiles = ['min', 'mean', 'p50', 'p95', 'p99', 'p999', 'p9999', 'max'] as const;
@@ -216,6 +217,7 @@ function recoveryText(fault: FaultReport): string {
 export function verificationSection({ verification }: Results): Html {
   if (verification === undefined) return nothing;
   const { violations, staleness, audit, expected, broken } = verification;
+  const { ageMs } = staleness;
   const rows = Object.entries(violations).map(([kind, times]) => [kind, count(times)]);
   const audited =
     audit.skipped ?? `${count(audit.keys - audit.unread)} of ${count(audit.keys)} keys read again at the end`;
@@ -235,6 +237,14 @@ export function verificationSection({ verification }: Results): Html {
       ['undecided', `${count(verification.undecidedKeys)} keys`],
       ['final audit', audited],
       ['stale reads', `${count(staleness.staleReads)} (${share(staleness.share)})`],
+      ...(ageMs === null
+        ? []
+        : ([
+            [
+              'their age',
+              `p50 ${formatMs(ageMs.p50)}, p99 ${formatMs(ageMs.p99)}, max ${formatMs(ageMs.max)}`,
+            ],
+          ] as const)),
     ]),
     table(['violation', 'count'], rows),
   );
