@@ -10,6 +10,7 @@ import {
   type SweepMetric,
   sweepMetricNames,
 } from './sweep.js';
+import { faultHeadings, faultMetricNames, spreadText } from './sweep-faults.js';
 
 interface MetricText {
   readonly title: string;
@@ -151,6 +152,35 @@ export function sweepTable(sweep: Sweep): string[][] {
       ),
       cell.verdict === 'FAILED' && cell.errors === 0 ? '–' : cell.errors.toLocaleString('en-US'),
       cell.runs < sweep.repeats ? `${cell.verdict}, ${cell.runs} of ${sweep.repeats} runs` : cell.verdict,
+    ]),
+  ];
+}
+
+export function hasFaults({ runs }: Pick<Sweep, 'runs'>): boolean {
+  return runs.some(({ faults }) => faults !== undefined && faults.outage_s !== 'not checked');
+}
+
+export const faultTableLegend =
+  'Median of the repeats, with their range. ≥ is a lower bound and ≈ is approximate. In an outage, operations fail or stall; in a full one, none succeeds. Time to recover counts from the start of the fault, and is the longest of a run.';
+
+/**
+ * Returns the header and one row per cell with what the faults did to the store. Returns undefined if there were
+ * no faults and verification found nothing.
+ */
+export function sweepFaultTable(sweep: Sweep): string[][] | undefined {
+  const { parameters, points, cells } = sweep;
+  const hasFindings = cells.some(({ faults }) => faults?.lost_writes.max || faults?.stale_reads.max);
+  if (!hasFaults(sweep) && !hasFindings) return undefined;
+  return [
+    [
+      ...parameters.map(({ name }) => name),
+      'store',
+      ...faultMetricNames.map((metric) => faultHeadings[metric]),
+    ],
+    ...cells.map(({ point, store, runs, faults }) => [
+      ...(points[point] ?? []),
+      store,
+      ...faultMetricNames.map((metric) => spreadText(metric, faults![metric], runs)),
     ]),
   ];
 }

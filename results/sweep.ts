@@ -2,6 +2,7 @@
 // the varied values, a cell is one store at one point, and a cell has one run per repeat.
 import * as z from 'zod';
 import { checkSchema, conclusionSchema } from './checks.js';
+import { cellFaultsSchema, runFaultsSchema } from './sweep-faults.js';
 
 export const sweepFileName = 'sweep.json';
 
@@ -43,6 +44,8 @@ const runSchema = z.object({
   errors: index.nullable(),
   /** The run's thresholds, guarantees and other requested checks. */
   checks: z.array(checkSchema),
+  /** The outage, recovery, lost writes and stale reads. Omitted if the run had no faults and was not verified. */
+  faults: runFaultsSchema.optional(),
 });
 export type SweepRun = z.infer<typeof runSchema>;
 
@@ -69,6 +72,8 @@ const cellSchema = z.object({
   errors: index,
   /** Failed and invalid runs are left out. */
   estimates: z.partialRecord(metricSchema, estimateSchema),
+  /** The spread of the runs' `faults`. Invalid runs are included, because a run that loses writes is invalid. */
+  faults: cellFaultsSchema.optional(),
 });
 export type SweepCell = z.infer<typeof cellSchema>;
 
@@ -144,7 +149,8 @@ export const sweepSchema = z.object({
   cells: z.array(cellSchema),
   rankings: z.array(rankingSchema),
   /**
-   * Says which store is best at which points, in one paragraph per metric. The first is about `mainMetric`.
+   * Says which store is best at which points, in one paragraph per metric. The first is about `mainMetric`,
+   * and also names the stores that lost writes.
    */
   answer: z.array(z.string()),
   /** Caveats to `answer`: missing, failed, generator-bound and unstable runs. */

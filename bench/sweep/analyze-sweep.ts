@@ -14,10 +14,11 @@ import {
 import { cellName, listed, shownMetrics } from '../../results/sweep-text.js';
 import { estimateCells, isUsable, rankStores } from './rank-stores.js';
 import { sweepAnswer } from './sweep-answer.js';
+import { withFaults } from './sweep-faults.js';
 
 /** With `strict`, every run must have the verdict VALID. */
 export function analyzeSweep(measured: MeasuredSweep, { strict = false } = {}): Sweep {
-  const cells = estimateCells(measured);
+  const cells = withFaults(measured, estimateCells(measured));
   const rankings = rankStores(measured, shownMetrics({ ...measured, cells }));
   const ranked = { ...measured, cells, rankings };
   return {

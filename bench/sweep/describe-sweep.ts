@@ -4,7 +4,7 @@ import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { describeMode, describePhases, describeWorkers } from '../config/describe-load.js';
 import { redactUrlsIn } from '../config/store-url.js';
-import { formatBytes } from '../formats.js';
+import { formatBytes, formatDurationMs } from '../formats.js';
 import { describeSpec } from '../generators/index.js';
 import { redactCommand, redactText } from '../output/index.js';
 
@@ -29,7 +29,13 @@ export function loadFacts(plan: BenchPlan): Record<string, string> {
     phases: `${describePhases(plan)} per run`,
     keys: `keys ${describeSpec(plan.keyGenerator)}${plan.preload === undefined ? '' : ' (preloaded)'}`,
     values: `values ${describeSpec(plan.valueGenerator)}`,
+    ...(plan.faults.length > 0 && { faults: describeFaults(plan) }),
   };
+}
+
+function describeFaults({ faults }: BenchPlan): string {
+  if (faults.length > 3) return counted(faults.length, 'fault');
+  return faults.map(({ label, atMs }) => `${label} at ${formatDurationMs(atMs)}`).join(', ');
 }
 
 /**
@@ -42,7 +48,7 @@ export function sharedLoad([first = {}, ...others]: readonly Record<string, stri
 }
 
 /** Returns what a run recorded about its store and about how rkv connected to the store. */
-export function storeFacts({ store, config }: Results): Record<string, string> {
+export function storeFacts({ store, config, topology }: Results): Record<string, string> {
   const settings = Object.entries(store?.settings ?? {}).map(([name, value]) => [
     name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
     value,
@@ -53,6 +59,8 @@ export function storeFacts({ store, config }: Results): Record<string, string> {
     version: [store?.product, store?.version].filter(Boolean).join(' ') || 'unknown',
     driver: config.driver,
     ...Object.fromEntries(settings),
+    ...(topology && { nodes: String(topology.nodes.length) }),
+    ...(topology?.failureTimeoutMs && { 'failure timeout': formatDurationMs(topology.failureTimeoutMs) }),
     connections: connections ?? config.connections,
     state: store?.started || config.cluster ? 'fresh for every run' : 'not restarted between runs',
     'CPU pinning': pinning ? `store on ${pinning.store}, generator on ${pinning.generator}` : 'none',

@@ -8,6 +8,7 @@ import { conclusionOf } from '../run/conclude-run.js';
 import { metricValue, parseMetric } from '../statistics/index.js';
 import { busyShareMax } from '../verdict/verdict.js';
 import { redacted } from './describe-sweep.js';
+import { runFaults } from './sweep-faults.js';
 
 export type RunResult = Omit<SweepRun, 'point' | 'store' | 'repeat'>;
 
@@ -38,10 +39,12 @@ export function measuredRow(results: Results, folder: string): RunResult {
   }
   const { checks } = conclusionOf(results);
   const { verdict, reason } = judge(results, checks, values.miss_ratio);
+  const faults = runFaults(results);
   return {
     ...{ folder, verdict, values, unreliable, errors: results.total.failed },
     ...(reason !== undefined && { reason: oneLine(reason, reasonLengthMax) }),
     checks: checks.filter(({ kind, required }) => required && !verdictKinds.includes(kind)),
+    ...(faults && { faults }),
   };
 }
 

@@ -4,6 +4,7 @@ import { counted, percent } from '../../results/format.js';
 import type { Gap, Ranking, Sweep, SweepCell, SweepMetric } from '../../results/sweep.js';
 import { isLead, listed, metricTexts, pointName, shownMetrics } from '../../results/sweep-text.js';
 import { isUsable } from './rank-stores.js';
+import { lossSentences } from './sweep-faults.js';
 
 type RankedSweep = Omit<Sweep, 'answer' | 'cautions' | 'differences' | 'conclusion'>;
 
@@ -23,7 +24,8 @@ export function sweepAnswer(sweep: RankedSweep): string[] {
         : sweep.stores.length === 1
           ? [rangeSentence(sweep, measured, metric)]
           : rankingSentences(sweep, metric);
-    return `${metricTexts[metric].title}: ${sentences.join(' ')}`;
+    const losses = metric === sweep.mainMetric ? lossSentences(sweep) : [];
+    return `${metricTexts[metric].title}: ${[...sentences, ...losses].join(' ')}`;
   });
 }
 

@@ -1,12 +1,16 @@
 // Renders sweep.csv, which has one row per run.
 import { stringify } from 'csv-stringify/sync';
 import type { MeasuredSweep, SweepRun } from '../../results/sweep.js';
+import { faultMetricNames } from '../../results/sweep-faults.js';
+import { gapOf } from './sweep-faults.js';
+
+type Columns = Readonly<Record<string, (run: SweepRun) => string | number | null | undefined>>;
 
 /**
  * The columns that follow `store` and the varied parameters. A field is empty if the run did not measure that
  * value.
  */
-const columns: Readonly<Record<string, (run: SweepRun) => string | number | null | undefined>> = {
+const columns: Columns = {
   repeat: (run) => run.repeat,
   ops_per_second: ({ values }) => values.ops_per_second,
   p50_ms: ({ values }) => values.p50_ms,
@@ -20,14 +24,31 @@ const columns: Readonly<Record<string, (run: SweepRun) => string | number | null
   folder: (run) => run.folder,
 };
 
-export const fixedColumns = ['store', ...Object.keys(columns)];
+/** A sweep with faults or verification adds each result, and a column that says what kind of number it is or why it is missing. */
+const faultColumns: Columns = Object.fromEntries(
+  faultMetricNames
+    .filter((metric) => metric !== 'errors')
+    .flatMap((metric) => {
+      const fields = (run: SweepRun): [value: number | undefined, evidence: string] => {
+        const result = run.faults?.[metric] ?? gapOf(run);
+        return typeof result === 'string' ? [undefined, result] : [result.value, result.bound ?? 'measured'];
+      };
+      return [
+        [metric, (run: SweepRun) => fields(run)[0]],
+        [`${metric.replace(/_s$/, '')}_evidence`, (run: SweepRun) => fields(run)[1]],
+      ];
+    }),
+);
+
+export const fixedColumns = ['store', ...Object.keys({ ...columns, ...faultColumns })];
 
 export function sweepCsv({ parameters, points, runs }: MeasuredSweep): string {
-  const heading = ['store', ...parameters.map(({ name }) => name), ...Object.keys(columns)];
+  const shown = runs.some(({ faults }) => faults !== undefined) ? { ...columns, ...faultColumns } : columns;
+  const heading = ['store', ...parameters.map(({ name }) => name), ...Object.keys(shown)];
   const rows = runs.map((run) => [
     run.store,
     ...points[run.point]!,
-    ...Object.values(columns).map((cellOf) => cellOf(run)),
+    ...Object.values(shown).map((cellOf) => cellOf(run)),
   ]);
   const cast = {
     number: (value: number) => String(Number.isInteger(value) ? value : Number(value.toPrecision(7))),

@@ -1,7 +1,15 @@
 // Renders a sweep for the terminal and as Markdown.
 import { notableChecks } from '../../results/checks.js';
 import type { Sweep } from '../../results/sweep.js';
-import { methodText, storesTable, sweepTable, sweepTitle, tableLegend } from '../../results/sweep-text.js';
+import {
+  faultTableLegend,
+  methodText,
+  storesTable,
+  sweepFaultTable,
+  sweepTable,
+  sweepTitle,
+  tableLegend,
+} from '../../results/sweep-text.js';
 import { codeSpan, markdownTable, markdownText } from '../markdown.js';
 import { checkLines, headlineLine } from '../terminal/check-lines.js';
 import { plainText, textTable } from '../terminal/text-table.js';
@@ -17,10 +25,14 @@ export function sweepText(sweep: Sweep): string {
   const rows = sweepTable(sweep).map((row) => row.map((cell) => plainText(cell, 40)));
   const left = [...parameters.keys(), parameters.length, rows[0]!.length - 1];
   const table = [...textTable(rows, left), tableLegend(sweep)];
+  const faults = sweepFaultTable(sweep)?.map((row) => row.map((cell) => plainText(cell, 80)));
   const requested = notableChecks(conclusion).filter(({ required }) => required);
   const plain = (lines: readonly string[]): string[] => lines.map((line) => plainText(line));
   return [
     cells.length > rowsMax ? [tooLong] : table,
+    faults === undefined || cells.length > rowsMax
+      ? []
+      : [...textTable(faults, left.slice(0, -1)), faultTableLegend],
     differences.length === 0 ? [] : [differencesHeading, ...plain(differences).map((line) => `  ${line}`)],
     plain(answer),
     plain(cautions),
@@ -35,11 +47,13 @@ export function sweepMarkdown(sweep: Sweep): string {
   const { cells, answer, cautions, differences, conclusion, environment } = sweep;
   const table = (rows: string[][]): string[] => markdownTable(rows.map((row) => row.map(cellText)));
   const bullets = (lines: readonly string[]): string[] => lines.map((line) => `- ${markdownText(line)}`);
+  const faults = cells.length > rowsMax ? undefined : sweepFaultTable(sweep);
   const hasHeadline = conclusion.outcome !== 'passed' || conclusion.headline.startsWith('PASSED');
   return [
     [`### ${markdownText(sweepTitle(sweep))}`],
     hasHeadline ? [`**${markdownText(conclusion.headline)}**`] : [],
     bullets([...answer, ...cautions]),
+    faults === undefined ? [] : [...table(faults), '', faultTableLegend],
     cells.length > rowsMax ? [tooLong] : table(sweepTable(sweep)),
     cells.length > rowsMax ? [] : [tableLegend(sweep)],
     differences.length === 0 ? [] : [differencesHeading, '', ...bullets(differences)],

@@ -12,6 +12,7 @@ import {
 import { metricTexts, shownMetrics } from '../../results/sweep-text.js';
 import { conclusionWarning } from '../describe-run.js';
 import { fitText, textWidth } from '../font.js';
+import type { PageFact } from '../page/page-run.js';
 import { chartSize, inkColors } from '../theme.js';
 import { marginPx, SweepCanvas } from './sweep-canvas.js';
 import { type SweepLayout, type SweepPanel, sweepLayout } from './sweep-layout.js';
@@ -64,10 +65,19 @@ function startChart(
   const canvas = new SweepCanvas(title, {
     line: `${spread}  ·  ${load}`,
     warning: conclusionWarning(conclusion),
+    facts: lossFacts(sweep),
   });
   const cells = panels.flatMap(cellsOf);
   const verdicts = sweepVerdicts.filter((verdict) => cells.some((cell) => cell.verdict === verdict));
   return { canvas, topPx: canvas.legend(hasColorKey ? panels[0]!.series : [], verdicts) };
+}
+
+/** A chart is often shared without its report, so it names the stores that lost data too. */
+function lossFacts({ cells }: Sweep): PageFact[] {
+  const losers = new Set(cells.filter(({ faults }) => faults?.lost_writes.max).map(({ store }) => store));
+  return losers.size === 0
+    ? []
+    : [{ name: 'Lost acknowledged writes', text: [...losers].join(', '), isMain: true }];
 }
 
 function cellsOf({ series }: SweepPanel): SweepCell[] {

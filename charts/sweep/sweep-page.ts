@@ -2,7 +2,15 @@
 // report starts with a summary of the result.
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import type { Sweep } from '../../results/sweep.js';
-import { methodText, storesTable, sweepTable, sweepTitle, tableLegend } from '../../results/sweep-text.js';
+import {
+  faultTableLegend,
+  methodText,
+  storesTable,
+  sweepFaultTable,
+  sweepTable,
+  sweepTitle,
+  tableLegend,
+} from '../../results/sweep-text.js';
 import { type Figure, inlineFigure } from '../report/figures.js';
 import { facts, type Html, html, nothing, section, table } from '../report/html.js';
 
@@ -30,7 +38,8 @@ body.report.sweep { display: block; max-width: 980px; }
 .sweep pre { white-space: pre-wrap; overflow-wrap: anywhere; }
 .sweep #stores td { white-space: normal; text-align: left; }
 .sweep #stores th { text-align: left; }
-.sweep #results :is(td, th) { text-align: right; }
+.sweep :is(#results, #faults) :is(td, th) { text-align: right; }
+.sweep #faults .wide td { min-width: 0; white-space: normal; }
 `;
 
 export function sweepPage({ sweep, figures, otherFiles, style }: SweepPageContent): string {
@@ -60,6 +69,7 @@ export function sweepPage({ sweep, figures, otherFiles, style }: SweepPageConten
 </header>
 ${hasHeadline ? headline : nothing}
 <p class="answer">${withLabel(answer[0] ?? '')}</p>
+${faultsTable(sweep)}
 ${lead}
 ${list(cautions, 'cautions')}
 <ul>${answer.slice(1).map((text) => html`<li>${withLabel(text)}</li>`)}</ul>
@@ -99,8 +109,17 @@ function checksTable({ conclusion }: Sweep): Html {
   return rows.length === 0 ? nothing : table(['outcome', 'check', 'evidence'], rows);
 }
 
+function faultsTable(sweep: Sweep): Html {
+  const rows = sweepFaultTable(sweep);
+  if (rows === undefined) return nothing;
+  return html`<div id="faults">${collapsed(sweep, html`${tableOf(rows)}<p class="load">${faultTableLegend}</p>`)}</div>`;
+}
+
 function resultsTable(sweep: Sweep): Html {
-  const content = html`${tableOf(sweepTable(sweep))}<p>${tableLegend(sweep)}</p>`;
+  return collapsed(sweep, html`${tableOf(sweepTable(sweep))}<p>${tableLegend(sweep)}</p>`);
+}
+
+function collapsed(sweep: Sweep, content: Html): Html {
   const rows = sweep.cells.length;
   return rows <= openRowsMax
     ? content
