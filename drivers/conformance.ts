@@ -2,11 +2,14 @@
 // time on a single worker and checks each outcome. `driverLedger` runs a real load and compares counts with the store.
 import { expect, test } from 'vitest';
 import {
+  type AtomicOperation,
   type Driver,
   type DriverOptions,
   type Outcome,
   type TicketedContext,
+  type TicketedOperation,
   ticketFailed,
+  ticketMismatch,
   ticketMissing,
   ticketOk,
 } from '../bench/driver.js';
@@ -24,7 +27,7 @@ export interface ConformanceOptions {
 
 /**
  * Defines the conformance tests for a driver. Call it at the top level of a test file or inside a `describe`. The tests
- * write and delete the integer keys 900,001 to 900,006, so use a store whose data may change.
+ * write and delete the integer keys 900,001 to 900,008, so use a store whose data may change.
  *
  * @example
  * driverConformance('my store', myDriver, { endpoints: () => [{ host: '127.0.0.1', port: 7000 }] });
@@ -32,13 +35,21 @@ export interface ConformanceOptions {
 export function driverConformance(name: string, driver: Driver, options: ConformanceOptions = {}): void {
   const operations = driver.operations ?? ['get', 'put'];
   // A test is defined only if the driver has the operations that it needs.
-  const check = (title: string, needs: readonly string[], body: (run: Run) => Promise<void>): void => {
-    if (!needs.every((operation) => operations.includes(operation))) return;
+  const check = (
+    title: string,
+    needs: readonly string[],
+    body: (run: Run, cas: Cas) => Promise<void>,
+  ): void => {
+    const has = (one: string): boolean =>
+      one === 'cas' || one === 'incr'
+        ? driver.atomicOperations?.includes(one) === true
+        : operations.includes(one);
+    if (!needs.every(has)) return;
     const reason = options.skip === undefined ? '' : ` (skipped: ${options.skip})`;
     test.skipIf(options.skip !== undefined)(`${name} ${title}${reason}`, async () => {
-      const { run, close } = await openDriver(driver, options.endpoints?.() ?? [], options.settings);
+      const { run, cas, close } = await openDriver(driver, options.endpoints?.() ?? [], options.settings);
       try {
-        await body(run);
+        await body(run, cas);
       } finally {
         await close();
       }
@@ -80,6 +91,9 @@ export function driverConformance(name: string, driver: Driver, options: Conform
     expect(await run('delete', 900_005)).toMatchObject({ kind: 'ok' });
   });
 
+  check('writes with cas only if the key is unchanged', ['cas', 'put', 'delete'], checkCas);
+  check('counts from 0 with incr', ['incr', 'delete'], checkIncr);
+
   check('has an outcome for each operation that it lists', [], async (run) => {
     for (const operation of operations) {
       const { kind } = await run(operation, 900_002, Buffer.from('1'));
@@ -91,11 +105,41 @@ export function driverConformance(name: string, driver: Driver, options: Conform
   });
 }
 
+async function checkCas(run: Run, cas: Cas): Promise<void> {
+  const key = 900_007;
+  const [one, two] = [Buffer.from([1, 0, 255]), Buffer.from([1, 0, 254])];
+  const holds = async (value: Buffer): Promise<void> =>
+    expect(await run('get', key)).toMatchObject({ value });
+  await run('delete', key);
+  expect(await cas(key, one, () => run('put', key, two))).toMatchObject({ kind: 'mismatch' });
+  await holds(two);
+  expect(await cas(key, two, () => run('put', key, one))).toMatchObject({ kind: 'mismatch' });
+  await holds(one);
+  expect(await cas(key, two, () => run('delete', key))).toMatchObject({
+    kind: expect.stringMatching(/^mis(match|sing)$/),
+  });
+  expect(await run('get', key)).toMatchObject({ kind: 'missing' });
+  for (const value of [one, two, two, Buffer.alloc(0), one]) {
+    expect(await cas(key, value)).toMatchObject({ kind: 'ok' });
+    await holds(value);
+  }
+}
+
+async function checkIncr(run: Run): Promise<void> {
+  await run('delete', 900_008);
+  for (let count = 1; count <= 11; count++) expect(await run('incr', 900_008)).toMatchObject({ kind: 'ok' });
+  expect(await run('get', 900_008)).toMatchObject({ value: Buffer.from('11') });
+}
+
+/** Runs the read of a `cas`, then `meanwhile`, and then the conditional write, whose outcome it returns. */
+type Cas = (key: number | Buffer, value: Buffer, meanwhile?: () => Promise<unknown>) => Promise<Outcome>;
+
 /** Runs one operation on an integer or binary key. The driver receives `value` as the generated value. */
 type Run = (operation: string, key: number | Buffer, value?: Buffer) => Promise<Outcome>;
 
 interface OpenDriver {
   run: Run;
+  cas: Cas;
   close(): Promise<void>;
 }
 
@@ -123,19 +167,31 @@ export async function openDriver(
   const own: number[] = [];
   const ownPuts = { add: (key: number) => void own.push(key), pick: () => own[0] };
   const session = await driver.open!(1, { ...options, ownPuts });
+  const run = async (
+    operation: string,
+    key: number | Buffer,
+    value: Buffer = Buffer.alloc(0),
+    expected?: Buffer | null,
+  ) =>
+    session.run(
+      operation,
+      () => key,
+      () => value,
+      expected,
+    );
   return {
-    run: async (operation, key, value = Buffer.alloc(0)) =>
-      session.run(
-        operation,
-        () => key,
-        () => value,
-      ),
+    run,
+    async cas(key, value, meanwhile) {
+      const read = await run('get', key);
+      await meanwhile?.();
+      return run('cas', key, value, read.kind === 'ok' ? read.value : null);
+    },
     close: async () => session.close?.(),
   };
 }
 
 async function openTicketed(driver: Driver, options: DriverOptions): Promise<OpenDriver> {
-  const names = driver.operations ?? ['get', 'put', 'delete'];
+  const operations = ticketedOperationsOf(driver);
   const failures: { code: string; definite: boolean; message: string }[] = [];
   const slots = () => ({ buffers: [Buffer.alloc(0)], start: new Int32Array(1), end: new Int32Array(1) });
   let settle: (outcome: Outcome) => void = () => {};
@@ -143,9 +199,10 @@ async function openTicketed(driver: Driver, options: DriverOptions): Promise<Ope
   const context: TicketedContext = {
     options,
     workers: 1,
-    operations: names.map((name) => ({ name, kind: name === 'put' || name === 'delete' ? name : 'get' })),
+    operations,
     keys: slots(),
     values: slots(),
+    expected: slots(),
     keyIntegers: new Float64Array(1),
     failure: (code, definite, message) => ticketFailed + failures.push({ code, definite, message }) - 1,
     observe: (_ticket, source, start, end) => {
@@ -156,23 +213,52 @@ async function openTicketed(driver: Driver, options: DriverOptions): Promise<Ope
     complete: (_ticket, result) => {
       if (result === ticketOk) settle(seen === undefined ? { kind: 'ok' } : { kind: 'ok', value: seen });
       else if (result === ticketMissing) settle({ kind: 'missing' });
+      else if (result === ticketMismatch) settle({ kind: 'mismatch' });
       else settle({ kind: 'failed', ...failures[result - ticketFailed]! });
     },
   };
   const session = await driver.openTicketed!(context);
-  return {
-    run: (operation, key, value = Buffer.alloc(0)) =>
-      new Promise((resolve) => {
-        settle = resolve;
-        seen = undefined;
-        fill(context.keys, typeof key === 'number' ? Buffer.from(String(key)) : key);
-        fill(context.values, value);
-        context.keyIntegers[0] = typeof key === 'number' ? key : -1;
-        session.submit(0, names.indexOf(operation));
-        session.flush();
-      }),
-    close: () => session.close(),
+  const run: Run = (operation, key, value = Buffer.alloc(0)) =>
+    new Promise((resolve) => {
+      settle = resolve;
+      seen = undefined;
+      fill(context.keys, typeof key === 'number' ? Buffer.from(String(key)) : key);
+      fill(context.values, value);
+      context.keyIntegers[0] = typeof key === 'number' ? key : -1;
+      session.submit(
+        0,
+        operations.findIndex(({ name, atomic = name }) => atomic === operation),
+      );
+      session.flush();
+    });
+  const cas: Cas = async (key, value, meanwhile) => {
+    const read = await run('cas-read', key);
+    await meanwhile?.();
+    if (read.kind === 'ok') fill(context.expected!, read.value!);
+    const outcome = await run(read.kind === 'ok' ? 'cas-replace' : 'cas-create', key, value);
+    return outcome.kind === 'missing' ? { kind: 'mismatch' } : outcome;
   };
+  return { run, cas, close: () => session.close() };
+}
+
+function ticketedOperationsOf({
+  operations = ['get', 'put', 'delete'],
+  atomicOperations = [],
+}: Driver): TicketedOperation[] {
+  const atomic: Record<AtomicOperation, TicketedOperation[]> = {
+    cas: [
+      { name: 'get', kind: 'get', atomic: 'cas-read' },
+      { name: 'cas', kind: 'put', atomic: 'cas-replace' },
+      { name: 'cas', kind: 'put', atomic: 'cas-create' },
+    ],
+    incr: [{ name: 'incr', kind: 'get', atomic: 'incr' }],
+  };
+  return [
+    ...operations.map(
+      (name): TicketedOperation => ({ name, kind: name === 'put' || name === 'delete' ? name : 'get' }),
+    ),
+    ...atomicOperations.flatMap((name) => atomic[name]),
+  ];
 }
 
 function fill(slots: TicketedContext['keys'], bytes: Buffer): void {

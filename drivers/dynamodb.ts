@@ -78,8 +78,9 @@ export const dynamodbDriver = keyValueDriver({
     const table = await share(options.endpoints.map(placeOf).join(), options, () =>
       openTable(workerId, options),
     );
+    const consistent = { ...table, settings: { ...table.settings, consistent: true } };
     return {
-      ...operationsOn(table, workerId - 1),
+      ...operationsOn(options.authoritativeReads === true ? consistent : table, workerId - 1),
       maintenance: { place: table.place, countKeys: () => countItems(table) },
       close: table.close,
     };

@@ -11,7 +11,10 @@ import type { Login, SecureOptions } from './wire/login.js';
 export interface EtcdReply {
   /** The revision of the whole store at the time of the reply. */
   header?: { revision?: string };
-  kvs?: { key?: string; value?: string }[];
+  kvs?: { key?: string; value?: string; mod_revision?: string }[];
+  /** Whether the comparison of a transaction held, and the replies to the requests that it ran. */
+  succeeded?: boolean;
+  responses?: { response_range?: EtcdReply }[];
   /** The number of keys in the range. */
   count?: string;
   deleted?: string;

@@ -1,7 +1,9 @@
 // The etcd driver, for etcd 3.4 and later through its JSON gateway. `get`, `put` and `delete` are a range, put and
-// deleterange of one key; `scan` is a range with a limit. See docs/reference/drivers/etcd.md.
+// deleterange of one key; `scan` is a range with a limit; `cas` and `incr` are transactions.
+// See docs/reference/drivers/etcd.md.
 import * as z from 'zod';
 import type { Outcome } from '../bench/driver.js';
+import { parseCounter } from '../bench/verify/index.js';
 import {
   EtcdClient,
   type EtcdCluster,
@@ -17,6 +19,7 @@ import {
   foundKeysMax,
   type KeyValueStore,
   keyValueDriver,
+  notACounter,
   readSettings,
   scanLength,
 } from './key-value.js';
@@ -35,17 +38,22 @@ import { type Login, loginOf, loginSettings, secureOptionsOf } from './wire/logi
 const settingsSchema = loginSettings.extend({ serializable: z.boolean().default(false) });
 /** As a `range_end`, a zero byte means "through the last key". */
 const lastKey = Buffer.alloc(1).toString('base64');
+const txnPath = '/v3/kv/txn';
+/** An `incr` gives up after this many transactions that found the counter changed. */
+const incrAttemptsMax = 1000;
 const share = sharedStores<EtcdCluster>();
 
 export const etcdDriver = keyValueDriver({
   name: 'etcd',
   description: 'range, put and deleterange on etcd, through its JSON gateway',
   operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
+  atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:2379',
   logsIn: true,
   async connect(workerId, options) {
-    const { serializable, ...settings } = readSettings('etcd', settingsSchema, options);
-    const cluster = await share(options.endpoints.map(placeOf).join(), options, async () =>
+    const settings = readSettings('etcd', settingsSchema, options);
+    const serializable = settings.serializable && options.authoritativeReads !== true;
+    const cluster = await share([serializable, ...options.endpoints.map(placeOf)].join(), options, async () =>
       etcdCluster(
         { options, login: await etcdLogin(settings), secure: await secureOptionsOf(settings.tls) },
         serializable,
@@ -99,7 +107,47 @@ function operationsOn(client: EtcdClient, serializable: boolean): KeyValueStore[
       return { kind: 'ok', ...(reply.deleted === undefined ? { deletion: null } : deletionAt(reply)) };
     },
     scan: (key, drawValue) => range({ key: base64(key), range_end: lastKey, limit: scanLength(drawValue()) }),
+    cas: async (key, drawValue, expected) => {
+      const unchanged = expected
+        ? { target: 'VALUE', value: base64(expected) }
+        : { target: 'CREATE', create_revision: 0 };
+      const reply = await client.send(txnPath, putIf(key, unchanged, drawValue()));
+      return 'kind' in reply ? reply : { kind: reply.succeeded === true ? 'ok' : 'mismatch' };
+    },
+    incr: (key) => increment(client, key),
   };
+}
+
+function putIf(key: Buffer, comparison: object, value: Buffer): object {
+  return {
+    compare: [{ key: base64(key), result: 'EQUAL', ...comparison }],
+    success: [{ request_put: { key: base64(key), value: base64(value) } }],
+  };
+}
+
+/**
+ * etcd cannot add to a value, so its clients read it and write the sum if the key's revision is unchanged. A transaction that
+ * finds a newer revision changes nothing and returns the newer value.
+ */
+async function increment(client: EtcdClient, key: Buffer): Promise<Outcome> {
+  const range = { key: base64(key) };
+  let read = await client.send(rangePath, range);
+  if ('kind' in read) return { ...read, definite: true };
+  for (let attempt = 0; attempt < incrAttemptsMax; attempt++) {
+    const [found] = read.kvs ?? [];
+    const count = found === undefined ? 0 : parseCounter(Buffer.from(found.value ?? '', 'base64'));
+    if (Number.isNaN(count)) return notACounter;
+    const unchanged = { target: 'MOD', mod_revision: found?.mod_revision ?? 0 };
+    const reply: EtcdReply | Failed = await client.send(txnPath, {
+      ...putIf(key, unchanged, Buffer.from(String(count + 1))),
+      failure: [{ request_range: range }],
+    });
+    if ('kind' in reply) return reply;
+    if (reply.succeeded === true) return { kind: 'ok' };
+    read = reply.responses?.[0]?.response_range ?? {};
+  }
+  const message = `other writers changed the counter ${incrAttemptsMax} times in a row`;
+  return { kind: 'failed', code: 'contention', definite: true, message };
 }
 
 function maintenanceOf(client: EtcdClient, place: string): KeyValueStore['maintenance'] {

@@ -16,6 +16,7 @@ export const memcachedDriver = defineDriver({
   name: 'memcached',
   description: 'get, set and delete on a memcached server or pool',
   operations: memcachedOperations,
+  atomicOperations: ['cas', 'incr'],
   defaultEndpoint: '127.0.0.1:11211',
   logsIn: true,
   takesCommands: true,

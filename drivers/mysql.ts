@@ -6,7 +6,7 @@ import { foundKeysMax, readSettings } from './key-value.js';
 import { endpointFromEnvironment } from './sql/login-socket.js';
 import { mysqlConnector, mysqlSettings } from './sql/mysql-client.js';
 import { MysqlProtocol } from './sql/mysql-protocol.js';
-import type { SqlTemplate } from './sql/statement.js';
+import type { AtomicStatements, SqlTemplate } from './sql/statement.js';
 import { tableDriver } from './table-driver.js';
 import type { TableQueries } from './table-maintenance.js';
 
@@ -24,6 +24,8 @@ export const mysqlDriver = tableDriver({
     return {
       connect: await mysqlConnector(settings, options.timeoutMs),
       statements: (lengthSlot) => ownStatements(qualifiedName(table), lengthSlot),
+      atomicStatements: (expectedSlot) => atomicStatements(qualifiedName(table), expectedSlot),
+      isReplica: 'SELECT @@read_only = 1 AS found',
       queries: maintenanceQueries(table),
       protocol: (connection, statements, replies) => new MysqlProtocol(connection, statements, replies),
     };
@@ -53,6 +55,19 @@ function ownStatements(table: string, lengthSlot: number): Readonly<Record<strin
       ' ORDER BY `key` LIMIT ',
       lengthSlot,
     ],
+  };
+}
+
+/** The client asks for the number of rows found, so an UPDATE reports a row even if the new value equals the old one. */
+function atomicStatements(table: string, expectedSlot: number): AtomicStatements {
+  const into = [`INTO ${table} (\`key\`, value) VALUES (`, keySlot, ', '];
+  const plusOne = 'CAST(CAST(value AS SIGNED) + 1 AS CHAR)';
+  return {
+    'cas-replace': [
+      [`UPDATE ${table} SET value = `, valueSlot, ' WHERE `key` = ', keySlot, ' AND value = ', expectedSlot],
+    ],
+    'cas-create': [['INSERT IGNORE ', ...into, valueSlot, ')']],
+    incr: [['INSERT ', ...into, `'1') ON DUPLICATE KEY UPDATE value = ${plusOne}`]],
   };
 }
 

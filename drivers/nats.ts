@@ -66,7 +66,8 @@ async function openStore(workerId: number, options: DriverOptions): Promise<KeyV
     const opened = await connect(endpoints, settings, options);
     connection = opened;
     const admin = new Kvm(opened);
-    const allow_direct = await prepareBucket(admin, { server: placeOf(endpoint), workerId, settings });
+    const hasDirect = await prepareBucket(admin, { server: placeOf(endpoint), workerId, settings });
+    const allow_direct = hasDirect && options.authoritativeReads !== true;
     const measured = new Kvm(jetstreamWithTimeout(opened, options.timeoutMs));
     return {
       operations: operationsOn(await measured.open(settings.bucket, { allow_direct }), opened),

@@ -7,7 +7,7 @@ import { foundKeysMax, readSettings } from './key-value.js';
 import { endpointFromEnvironment } from './sql/login-socket.js';
 import { postgresConnector, postgresSettings } from './sql/postgres-client.js';
 import { PostgresProtocol } from './sql/postgres-protocol.js';
-import type { SqlTemplate } from './sql/statement.js';
+import type { AtomicStatements, SqlTemplate } from './sql/statement.js';
 import { tableDriver } from './table-driver.js';
 import { type TableQueries, withQueryDeadline } from './table-maintenance.js';
 
@@ -18,8 +18,17 @@ export const postgresDriver = tableDriver({
   dialect: 'sql',
   async store(options) {
     const settings = readSettings('postgres', postgresSettings, options);
+    // The search for the primary tries every host itself, whatever kind of server the load asked for.
+    const anyServer = { ...settings, targetSessionAttrs: undefined, fallbackHosts: undefined };
     return {
-      connect: await postgresConnector(settings, options.timeoutMs),
+      connect: await postgresConnector(
+        options.authoritativeReads === true ? anyServer : settings,
+        options.timeoutMs,
+      ),
+      isReplica: 'SELECT pg_is_in_recovery() AS found',
+      otherHosts: settings.fallbackHosts,
+      atomicStatements: (expectedSlot) =>
+        atomicStatements(`"${settings.table}"`, expectedSlot, settings.incrTransaction),
       statements: (lengthSlot) => ownStatements(`"${settings.table}"`, lengthSlot),
       queries: maintenanceQueries(settings.table),
       protocol: (connection, statements, replies) => new PostgresProtocol(connection, statements, replies),
@@ -48,6 +57,32 @@ function ownStatements(table: string, lengthSlot: number): Readonly<Record<strin
     put: [`INSERT INTO ${table} (key, value) VALUES (`, keySlot, ', ', valueSlot, conflict],
     delete: [`DELETE FROM ${table} WHERE key = `, keySlot],
     scan: [`SELECT key, value FROM ${table} WHERE key >= `, keySlot, ' ORDER BY key LIMIT ', lengthSlot],
+  };
+}
+
+function atomicStatements(
+  table: string,
+  expectedSlot: number,
+  isolation: string | undefined,
+): AtomicStatements {
+  const insert = [`INSERT INTO ${table} AS stored (key, value) VALUES (`, keySlot, ', '];
+  const update = 'ON CONFLICT (key) DO UPDATE SET value =';
+  const plusOne = (text: string): string => `convert_to((${text}::bigint + 1)::text, 'UTF8')`;
+  const count = `SELECT convert_from(value, 'UTF8') FROM ${table} WHERE key = `;
+  const isUnchanged = [' WHERE key = ', keySlot, ' AND value = ', expectedSlot];
+  return {
+    'cas-replace': [[`UPDATE ${table} SET value = `, valueSlot, ...isUnchanged, ' RETURNING 1']],
+    'cas-create': [[...insert, valueSlot, ') ON CONFLICT (key) DO NOTHING RETURNING 1']],
+    incr:
+      isolation === undefined
+        ? [[...insert, `'1') ${update} ${plusOne("convert_from(stored.value, 'UTF8')")}`]]
+        : [
+            [`BEGIN ISOLATION LEVEL ${isolation.replace('-', ' ').toUpperCase()}`],
+            // A setting that is local to the transaction holds the count between the read and the write.
+            [`SELECT set_config('rkv.count', coalesce((${count}`, keySlot, "), '0'), true)"],
+            [...insert, `${plusOne("current_setting('rkv.count')")}) ${update} EXCLUDED.value`],
+            ['COMMIT'],
+          ],
   };
 }
 

@@ -3,9 +3,11 @@
 import type { SqlDialect } from '../bench/commands/sql-text.js';
 import { type Driver, type DriverOptions, defineDriver } from '../bench/driver.js';
 import { scanLength } from './key-value.js';
+import type { SqlEndpoint } from './sql/client.js';
+import { connectToPrimary } from './sql/connect-to-primary.js';
 import { scanLengths } from './sql/scan-lengths.js';
 import { openSqlSession } from './sql/session.js';
-import { type SqlTemplate, statementsOf } from './sql/statement.js';
+import { type AtomicStatements, type SqlTemplate, statementsOf } from './sql/statement.js';
 import type { SqlWorkerOptions } from './sql/worker.js';
 import { ensureTable, type TableQueries, tableMaintenance } from './table-maintenance.js';
 
@@ -16,7 +18,12 @@ interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
    * of `scan`.
    */
   statements(lengthSlot: number): Readonly<Record<string, SqlTemplate>>;
+  atomicStatements(expectedSlot: number): AtomicStatements;
   readonly queries: TableQueries;
+  /** A query whose column `found` is true or 1 on a replica. */
+  readonly isReplica: string;
+  /** Hosts other than the endpoints that may be the primary. */
+  readonly otherHosts?: readonly SqlEndpoint[] | undefined;
 }
 
 interface TableDriver extends Pick<Driver, 'name' | 'description' | 'defaultEndpoint'> {
@@ -28,6 +35,7 @@ export function tableDriver({ store: open, dialect, ...driver }: TableDriver): D
   return defineDriver({
     ...driver,
     operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
+    atomicOperations: ['cas', 'incr'],
     logsIn: true,
     takesCommands: dialect,
     async openMaintenance(options) {
@@ -35,11 +43,25 @@ export function tableDriver({ store: open, dialect, ...driver }: TableDriver): D
       return tableMaintenance(connect, queries, options);
     },
     async openTicketed(context) {
-      const { connect, protocol, queries, statements: ownStatements } = await open(context.options);
+      const { endpoints, timeoutMs, authoritativeReads } = context.options;
+      const store = await open(context.options);
+      const { protocol, queries, isReplica, otherHosts = [] } = store;
+      const search = { others: [...endpoints, ...otherHosts], isReplica, timeoutMs };
+      const connect = authoritativeReads === true ? connectToPrimary(store.connect, search) : store.connect;
       const lengths = scanLengths(context, scanLength);
       const slots = [...(context.slots ?? [context.keys, context.values]), lengths.slots];
-      const own = ownStatements(slots.length - 1);
-      const statements = statementsOf(context, { dialect, own, slots, marker: queries.parameter });
+      const own = store.statements(slots.length - 1);
+      const expectedSlot = slots.length;
+      if (context.expected !== undefined) slots.push(context.expected);
+      const atomic = store.atomicStatements(expectedSlot);
+      const statements = statementsOf(context, {
+        dialect,
+        own,
+        atomic,
+        expectedSlot,
+        slots,
+        marker: queries.parameter,
+      });
       // Only the built-in operations need the table.
       const needsTable = statements.operations.some(
         (operation, index) => operation !== undefined && context.operations[index]!.commands === undefined,

@@ -65,7 +65,7 @@ const synonyms: Readonly<Record<string, string>> = {
 };
 
 const atomicHint =
-  'the redis, memcached, etcd, postgres and memory drivers have it, and a custom driver lists it in atomicOperations';
+  'the redis, memcached, etcd, postgres, mysql and memory drivers have it, and a custom driver lists it in atomicOperations';
 
 /** Advice for names that a spelling suggestion would not help with. */
 const hints: Readonly<Record<string, string>> = {

@@ -31,6 +31,8 @@ const messageBytesMax = 1000;
 export class BinaryReplyReader {
   /** The error message of the last reply, or the SASL mechanisms that the server listed. */
   text = '';
+  /** The CAS value of the last item. It is parsed only for a listener with `onValue`. */
+  version = 0;
   readonly #listener: ReplyListener;
   readonly #frames = new FrameReader({
     headerBytes,
@@ -109,7 +111,10 @@ export class BinaryReplyReader {
   }
 
   #value(bytes: Buffer, start: number, end: number): void {
-    this.#listener.onValue?.(bytes, valueStart(bytes, start), end);
+    if (this.#listener.onValue === undefined) return;
+    this.version =
+      bytes.readUInt32BE(start + field.cas) * 2 ** 32 + bytes.readUInt32BE(start + field.cas + 4);
+    this.#listener.onValue(bytes, valueStart(bytes, start), end);
   }
 
   /** Reports a statistic in the format of the text protocol. */

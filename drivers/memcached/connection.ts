@@ -53,10 +53,15 @@ interface MemcachedOptions
 
 export interface ReplyHandlers {
   /**
-   * Called with the last reply to the request of worker `ticket`. `kind` is a member of `reply`, and `text`
-   * is `ReplyReader.text`.
+   * Called with the last reply to the request of worker `ticket`. `kind` is a member of `reply`, and `reader`
+   * has its details.
    */
-  onReply(ticket: number, kind: number, text: string): void;
+  onReply(
+    ticket: number,
+    kind: number,
+    reader: Pick<ReplyReader, 'text' | 'version'>,
+    connection: MemcachedConnection,
+  ): void;
   /** Like `onReply`, for a pipelined command that is not the last of its request. */
   onPart(ticket: number, kind: number, text: string): void;
   /** Called for each value or statistics line of a reply, before `onReply`. */
@@ -167,7 +172,7 @@ class MemcachedProtocol implements WireProtocol {
   #onReply(kind: number): void {
     const ticket = this.#connection.takeTicket();
     const { text } = this.#reader;
-    if (ticket >= 0) this.#options.replies.onReply(ticket, kind, text);
+    if (ticket >= 0) this.#options.replies.onReply(ticket, kind, this.#reader, this.#connection);
     else if (ticket <= firstPart) this.#options.replies.onPart(firstPart - ticket, kind, text);
     else this.#onOwnReply(kind, text);
   }

@@ -1,6 +1,13 @@
 // The commands of each memcached operation, and the result that each kind of reply counts as.
-import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/driver.js';
-import { requestWord } from '../wire/request-builder.js';
+import {
+  type ByteSlots,
+  type TicketedContext,
+  type TicketedOperation,
+  ticketMismatch,
+  ticketMissing,
+  ticketOk,
+} from '../../bench/driver.js';
+import { type RequestWord, requestWord } from '../wire/request-builder.js';
 import { type MemcachedCommand, memcachedCommand } from './command.js';
 import { type BuiltInWriter, builtInWriter } from './command-writer.js';
 import { reply, replyKinds } from './reply-reader.js';
@@ -12,6 +19,10 @@ export interface Operation {
   readonly commands: readonly MemcachedCommand[];
   /** The result for each kind of reply, or `unexpected`. */
   readonly results: Int8Array;
+  /** Set on the read of a `cas`. It receives each worker's CAS value, in decimal digits. */
+  readonly versions?: ByteSlots;
+  /** After a reply of this kind, the operation with this index continues in place of this one. */
+  readonly fallback?: { readonly kind: number; readonly operation: number };
 }
 
 export const unexpected = -1;
@@ -46,20 +57,17 @@ export const memcachedOperations: readonly string[] = Object.keys(builtInOf(0));
 
 /**
  * Returns an entry for each operation of the load. The entry is undefined for a multi-step operation, because
- * only its steps are sent.
+ * only its steps are sent. If the load has `incr`, a last entry creates a counter.
  */
-export function operationsOf({
-  operations,
-  slots,
-  keys,
-  values,
-  options,
-}: TicketedContext): (Operation | undefined)[] {
+export function operationsOf(context: TicketedContext): (Operation | undefined)[] {
+  const { operations, slots, keys, values, options } = context;
+  const { create, ...atomics } = atomicOperationsOf(context);
   const ttlSeconds = (options.ttlMs ?? 0) / 1000;
   const builtIn = builtInOf(ttlSeconds);
   const commandOf = (words: readonly (readonly (string | number)[])[]): MemcachedCommand =>
     memcachedCommand(words.map((word) => requestWord(word, slots ?? [keys, values])));
-  return operations.map(({ name, commands }) => {
+  const own = operations.map(({ name, commands, atomic }): Operation | undefined => {
+    if (atomic !== undefined) return atomics[atomic];
     if (commands !== undefined)
       return { writeText: undefined, commands: commands.map(commandOf), results: customResults };
     if (!Object.hasOwn(builtIn, name)) return undefined;
@@ -72,4 +80,42 @@ export function operationsOf({
     );
     return { writeText, commands: [commandOf(words)], results };
   });
+  return own.includes(atomics.incr) ? [...own, create] : own;
+}
+
+/** This leaves room for the digits of any 64-bit number. */
+const versionBytes = 20;
+
+/** memcached does not increment a missing key, so `incr` falls back to `add`, which another client may have won. */
+function atomicOperationsOf({
+  operations,
+  workers,
+  keys,
+  values,
+}: TicketedContext): Record<NonNullable<TicketedOperation['atomic']> | 'create', Operation> {
+  const buffer = Buffer.alloc(workers * versionBytes);
+  const versions = {
+    buffers: Array.from({ length: workers }, () => buffer),
+    start: Int32Array.from({ length: workers }, (_, ticket) => ticket * versionBytes),
+    end: new Int32Array(workers),
+  };
+  const of = (words: RequestWord, results: Parameters<typeof resultsOf>[0]): Operation => ({
+    writeText: undefined,
+    commands: [memcachedCommand(words.map((word) => [word]))],
+    results: resultsOf(results),
+  });
+  const conditional = { stored: ticketOk, unchanged: ticketMismatch, notFound: ticketMismatch };
+  return {
+    'cas-read': { ...of(['gets', keys], { values: ticketOk, none: ticketMissing }), versions },
+    'cas-replace': of(['cas', keys, '0', '0', versions, values], conditional),
+    'cas-create': of(['add', keys, '0', '0', values], conditional),
+    incr: {
+      ...of(['incr', keys, '1'], { done: ticketOk }),
+      fallback: { kind: reply.notFound, operation: operations.length },
+    },
+    create: {
+      ...of(['add', keys, '0', '0', '1'], { stored: ticketOk }),
+      fallback: { kind: reply.unchanged, operation: operations.findIndex(({ atomic }) => atomic === 'incr') },
+    },
+  };
 }

@@ -104,6 +104,8 @@ export interface ReplyListener {
 export class ReplyReader {
   /** The whole line if the last reply was an error, and otherwise its first word. */
   text = '';
+  /** The CAS value of the last item, or 0 if the reply had none. It is parsed only for a listener with `onValue`. */
+  version = 0;
   readonly #listener: ReplyListener;
   /** The remaining bytes of the current value, including its CR LF. */
   #valueBytes = 0;
@@ -219,6 +221,9 @@ export class ReplyReader {
     }
     if (digit === at) throw new ReplyProtocolError('a value has no valid size');
     this.#valueBytes = size + 2;
+    if (this.#listener.onValue === undefined) return;
+    this.version = 0;
+    while (++digit < lineEnd) this.version = this.version * 10 + (buffer[digit]! - 48);
   }
 
   /** Consumes the available bytes of a value, and returns their number. */

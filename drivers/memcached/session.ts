@@ -1,6 +1,7 @@
 // Runs the workers of a load thread on one memcached server: writes the commands of each operation, and turns replies into
 // outcomes. In a pool, the session writes only the commands and keys that belong to its server.
 import { type TicketedContext, type TicketedSession, ticketMissing } from '../../bench/driver.js';
+import { writeDecimal } from '../../bench/generators/index.js';
 import { type TextRequest, writeRequest } from '../wire/byte-writer.js';
 import type { Login, SecureOptions } from '../wire/login.js';
 import { bytesOf, RequestBuilder, textOf } from '../wire/request-builder.js';
@@ -15,7 +16,7 @@ import {
   type ServerTraits,
 } from './connection.js';
 import { type Operation, unexpected } from './operations.js';
-import { reply } from './reply-reader.js';
+import { type ReplyReader, reply } from './reply-reader.js';
 
 export interface ServerSessionOptions {
   context: TicketedContext;
@@ -142,7 +143,28 @@ class CommandFlow implements ReplyHandlers {
     if (result > ticketMissing && !this.#failures.has(ticket)) this.#failures.set(ticket, result);
   }
 
-  onReply(ticket: number, kind: number, text: string): void {
+  onReply(
+    ticket: number,
+    kind: number,
+    { text, version }: Pick<ReplyReader, 'text' | 'version'>,
+    connection: MemcachedConnection,
+  ): void {
+    const { versions, fallback } = this.#operations[this.operationOf[ticket]!]!;
+    if (fallback?.kind === kind) {
+      this.operationOf[ticket] = fallback.operation;
+      this.write(connection, ticket, fallback.operation);
+      // Flushing now would also send the requests of other workers, before the load loop has timestamped them.
+      setImmediate(() => connection.flush());
+      return;
+    }
+    if (versions !== undefined && kind === reply.values) {
+      if (!(version > 0 && Number.isSafeInteger(version))) {
+        const message = 'the server sent no usable CAS value; start memcached without -C';
+        this.#context.complete(ticket, this.#context.failure('no_cas', true, message));
+        return;
+      }
+      versions.end[ticket] = writeDecimal(versions.buffers[ticket]!, versions.start[ticket]!, version);
+    }
     const earlier = this.#failures.size > 0 ? this.#failures.get(ticket) : undefined;
     this.#context.complete(ticket, earlier ?? this.#resultOf(ticket, kind, text));
   }

@@ -36,6 +36,8 @@ export const postgresSettings = sqlSettings.extend({
     .enum(['any', 'read-write', 'read-only', 'primary', 'standby', 'prefer-standby'])
     .optional(),
   channelBinding: z.enum(['disable', 'prefer', 'require']).optional(),
+  /** Makes `incr` a read and a write in a transaction with this isolation level, instead of one statement. */
+  incrTransaction: z.enum(['read-committed', 'repeatable-read', 'serializable']).optional(),
 });
 type Settings = z.output<typeof postgresSettings>;
 type Target = NonNullable<Settings['targetSessionAttrs']>;

@@ -31,7 +31,7 @@ export interface SqlStatement {
    * - `other`: the statement may commit or open transactions by itself, as procedures and MySQL's DDL do.
    */
   readonly kind: 'begin' | 'end' | 'atomic' | 'other';
-  /** A query that finds no row counts as missing. */
+  /** A query that finds no row counts as missing. So does the write of a `cas`, for which that is a mismatch. */
   readonly isQuery: boolean;
   /** Whether the statement leaves state in its session, such as a setting or a temporary table. */
   readonly changesSession: boolean;
@@ -59,6 +59,11 @@ export interface SqlOperation {
  */
 export type SqlTemplate = readonly (string | number)[];
 
+/** The statements of the requests of `cas` and `incr`. The write of a `cas` must report a row only if it changed one. */
+export type AtomicStatements = Readonly<
+  Record<'cas-replace' | 'cas-create' | 'incr', readonly SqlTemplate[]>
+>;
+
 export interface SqlStatements {
   readonly statements: readonly SqlStatement[];
   /** Indexed like `TicketedContext.operations`. The entry is undefined for an operation that consists of steps. */
@@ -69,6 +74,9 @@ interface StatementOptions {
   readonly dialect: SqlDialect;
   /** The driver's built-in operations by name. */
   readonly own: Readonly<Record<string, SqlTemplate>>;
+  readonly atomic: AtomicStatements;
+  /** The placeholder index of the value that a `cas` expects. */
+  readonly expectedSlot: number;
   /** The generated data for each placeholder index in a template. */
   readonly slots: readonly ByteSlots[];
   /** Returns the marker for the parameter with this zero-based index. */
@@ -112,11 +120,16 @@ const atomic =
 const beforeCount = /\b(?:limit|offset)\s+(?:\S+\s*,\s*)?$/i;
 
 function statementsFor(
-  { name, commands }: TicketedOperation,
+  { name, commands, atomic: request }: TicketedOperation,
   options: StatementOptions,
 ): SqlStatement[] | undefined {
   // A SQL command has a single word, which is the whole statement.
   if (commands !== undefined) return commands.map((words) => statementOf(words.flat(), false, options));
+  if (request !== undefined && request !== 'cas-read')
+    return options.atomic[request].map((one) => ({
+      ...statementOf(one, false, options),
+      isQuery: request !== 'incr',
+    }));
   if (!Object.hasOwn(options.own, name)) return undefined;
   return [statementOf(options.own[name]!, name === 'get' || name === 'get_own_puts', options)];
 }
@@ -124,7 +137,7 @@ function statementsFor(
 function statementOf(
   template: SqlTemplate,
   isObserved: boolean,
-  { dialect, slots, marker }: StatementOptions,
+  { dialect, slots, marker, expectedSlot }: StatementOptions,
 ): SqlStatement {
   const parameters: SqlParameter[] = [];
   let text = '';
@@ -138,7 +151,7 @@ function statementOf(
     parameters.push({
       slots: slots[part]!,
       source: new ViewedSource(),
-      isValue: part === valueSlot,
+      isValue: part === valueSlot || part === expectedSlot,
       isCount,
     });
     text += marker(parameters.length - 1);
