@@ -2,6 +2,7 @@
 // with an error or an unexpected reply, stay silent, or close the connection.
 import { masterNamesOf } from '../redis-sentinel/sentinel-replies.js';
 import type { GroupAccess } from '../resp/address-map.js';
+import { askInTurn } from '../resp/ask-in-turn.js';
 import { askServer, NoAnswerError, type ServerAccess } from '../resp/ask-server.js';
 import { ErrorReply } from '../resp/reply-value.js';
 import { placeOf } from '../wire/connect-errors.js';
@@ -25,30 +26,38 @@ export async function findCluster(
   endpoints: readonly NodeEndpoint[],
   access: GroupAccess,
 ): Promise<FoundCluster | undefined> {
-  let unreachable: Error | undefined;
-  for (const from of endpoints) {
-    try {
-      const [reply = null] = await askServer({
-        ...from,
-        ...access,
-        timeoutMs: questionTimeoutMs,
-        questions: [['CLUSTER', 'SLOTS']],
-      });
-      if (reply instanceof ErrorReply && /unknown command/i.test(reply.text))
-        await refuseSentinel(from, access);
-      const shards = shardsOf(reply, from, access.addressMap);
-      if (shards === undefined) return undefined;
-      if (shards.length > 0) return { shards, from };
-      throw new Error(
-        `${placeOf(from)} is a node of a Redis Cluster that has no slots yet; create the cluster first (redis-cli --cluster create)`,
-      );
-    } catch (error) {
-      if (error instanceof NoAnswerError) return undefined;
-      if (!(error instanceof UnreachableError)) throw error;
-      unreachable ??= error;
-    }
-  }
-  throw unreachable ?? new Error('no endpoint was given');
+  if (endpoints.length === 0) throw new Error('no endpoint was given');
+  const answer = await askInTurn(endpoints, (from, signal) =>
+    askNode(from, access, signal).catch((error: Error) => {
+      // Only an unreachable endpoint is a reason to ask the next one.
+      if (error instanceof UnreachableError) throw error;
+      return error instanceof NoAnswerError ? undefined : error;
+    }),
+  ).catch(({ errors }: AggregateError) => errors[0] as Error);
+  if (answer instanceof Error) throw answer;
+  return answer;
+}
+
+async function askNode(
+  from: NodeEndpoint,
+  access: GroupAccess,
+  signal: AbortSignal,
+): Promise<FoundCluster | undefined> {
+  const questions = [['CLUSTER', 'SLOTS']];
+  const [reply = null] = await askServer({
+    ...from,
+    ...access,
+    questions,
+    signal,
+    timeoutMs: questionTimeoutMs,
+  });
+  if (reply instanceof ErrorReply && /unknown command/i.test(reply.text)) await refuseSentinel(from, access);
+  const shards = shardsOf(reply, from, access.addressMap);
+  if (shards?.length === 0)
+    throw new Error(
+      `${placeOf(from)} is a node of a Redis Cluster that has no slots yet; create the cluster first (redis-cli --cluster create)`,
+    );
+  return shards && { shards, from };
 }
 
 /** Throws if the endpoint is a Redis Sentinel, which implements neither CLUSTER nor any data command. */

@@ -1,7 +1,8 @@
 // Tracks the nodes of a Redis Cluster, their connections and their slots. A MOVED reply updates its slot
-// immediately and schedules a reload of the whole map. Concurrent reload requests are merged, and the nodes
-// are asked in turn.
+// immediately and schedules a reload of the whole map. So does a node that stops replying. Concurrent
+// reload requests are merged, and the nodes are asked in turn.
 import type { GroupAccess } from '../resp/address-map.js';
+import { askInTurn } from '../resp/ask-in-turn.js';
 import { askServer } from '../resp/ask-server.js';
 import type { RespConnection } from '../resp/connection.js';
 import { placeOf } from '../wire/connect-errors.js';
@@ -10,11 +11,13 @@ import { ConnectionPool, type IdleConnections, idleConnections } from './connect
 import { slotCount } from './key-slot.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';
 import { SlotTable } from './slot-table.js';
+import { StallWatch, stallCheckMs } from './stall-watch.js';
 
 /** The minimum interval between reloads of the slot map. */
 const readPauseMs = 100;
-/** A node is skipped if it does not return the map within this time. */
-const readTimeoutMs = 1000;
+/** The interval between reloads while a master has no replica for its reads. */
+const replicaPauseMs = 1000;
+const readTimeoutMs = 5000;
 /** Limits concurrent connection attempts, because a server's accept queue is short. */
 const openedAtOnce = 32;
 
@@ -32,6 +35,7 @@ export interface ClusterNode {
   failure: Error | undefined;
   /** Set for a replica that is temporarily rejecting reads. The next map reload clears it. */
   isBusy: boolean;
+  readonly stall: StallWatch;
 }
 
 interface ClusterNodesOptions extends GroupAccess {
@@ -58,7 +62,11 @@ export class ClusterNodes {
   readonly #replicas: (readonly ClusterNode[])[] = Array.from({ length: slotCount }, () => noNodes);
   #timer: NodeJS.Timeout | undefined;
   #isReading = false;
-  #isClosed = false;
+  readonly #closed = new AbortController();
+  readonly #checkTimer = setInterval(() => this.#checkNodes(), stallCheckMs).unref();
+  /** All nodes in the last slot map, including replicas that are not connected. */
+  #listed = new Map<string, NodeEndpoint>();
+  #lacksReplica = false;
   #readMs = 0;
   /** Counts map reloads, to rotate among the nodes. */
   #asked = 0;
@@ -121,6 +129,7 @@ export class ClusterNodes {
       opened,
       failure: undefined,
       isBusy: false,
+      stall: new StallWatch(connections),
     };
     this.#byName.set(name, node);
     return node;
@@ -159,7 +168,7 @@ export class ClusterNodes {
 
   /** Schedules a reload of the slot map. */
   refresh(): void {
-    if (this.#timer !== undefined || this.#isReading || this.#isClosed) return;
+    if (this.#timer !== undefined || this.#isReading || this.#closed.signal.aborted) return;
     const waitMs = Math.max(0, this.#readMs + readPauseMs - performance.now());
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
@@ -168,39 +177,74 @@ export class ClusterNodes {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.#closed.abort();
+    clearInterval(this.#checkTimer);
     clearTimeout(this.#timer);
     await Promise.all([...this.#byName.values()].map(closeNode));
   }
 
-  /** Loads the slot map from the next node. The old map stays in use if the node does not reply. */
+  /** Reloads the map if it may be out of date although no request has failed. */
+  #checkNodes(): void {
+    for (const node of this.#byName.values()) {
+      const isGone = node.stall.check(this.#listed.has(placeOf(node.endpoint)));
+      if (node.stall.isStalled) this.refresh();
+      if (isGone)
+        for (const one of node.connections)
+          one.drop('it stopped replying, and the cluster no longer uses it');
+    }
+    // No reply announces a replica that has come back.
+    if (this.#lacksReplica && performance.now() > this.#readMs + replicaPauseMs) this.refresh();
+  }
+
+  /** Loads the slot map. The old map stays in use if no node provides one. */
   async #read(): Promise<void> {
-    const { login, secure } = this.#options;
-    const nodes = [...this.#byName.values()];
-    const up = nodes.filter(({ connections }) => connections.some(({ ready }) => ready));
-    const from = up.length > 0 ? up : nodes;
-    const { endpoint } = from[this.#asked++ % from.length]!;
-    this.#isReading = true;
-    try {
+    const { login, secure, addressMap } = this.#options;
+    const ask = async (endpoint: NodeEndpoint, signal: AbortSignal): Promise<readonly Shard[]> => {
+      const questions = [['CLUSTER', 'SLOTS']];
       const [reply = null] = await askServer({
         ...endpoint,
-        ...{ login, secure },
+        login,
+        secure,
+        questions,
+        signal,
         timeoutMs: readTimeoutMs,
-        questions: [['CLUSTER', 'SLOTS']],
       });
-      const shards = shardsOf(reply, endpoint, this.#options.addressMap);
-      if (shards !== undefined && shards.length > 0 && !this.#isClosed) this.#apply(shards);
+      const shards = shardsOf(reply, endpoint, addressMap);
+      if (shards === undefined || shards.length === 0) throw new Error('the node has no slot map');
+      return shards;
+    };
+    this.#isReading = true;
+    try {
+      const shards = await askInTurn(this.#mapSources(), ask, this.#closed.signal);
+      if (!this.#closed.signal.aborted) this.#apply(shards);
     } catch {
-      // Ignore the error. The next reload asks another node.
+      // Ignore the error. The operations that need a new map request another reload.
     } finally {
       this.#isReading = false;
       this.#readMs = performance.now();
     }
   }
 
+  /** The responsive nodes take turns at being first. Replicas follow, because the only master may have died. */
+  #mapSources(): NodeEndpoint[] {
+    const nodes = [...this.#byName.values()];
+    const up = nodes.filter(
+      ({ connections, stall }) => !stall.isStalled && connections.some(({ ready }) => ready),
+    );
+    const first = this.#asked++ % Math.max(1, up.length);
+    return [
+      ...[...up.slice(first), ...up.slice(0, first)].map(({ endpoint }) => endpoint),
+      ...[...this.#listed].filter(([name]) => !this.#byName.has(name)).map(([, endpoint]) => endpoint),
+      ...nodes.filter((node) => !up.includes(node)).map(({ endpoint }) => endpoint),
+    ];
+  }
+
   #apply(shards: readonly Shard[]): void {
     this.#masters.set(0, slotCount - 1, undefined);
     this.#replicas.fill(noNodes);
+    const listed = shards.flatMap(({ master, replicas }) => [master, ...replicas]);
+    this.#listed = new Map(listed.map((endpoint) => [placeOf(endpoint), endpoint]));
+    this.#lacksReplica = this.#options.hasReplicas && shards.some(({ replicas }) => replicas.length === 0);
     const used = new Set<ClusterNode>();
     for (const { master, replicas, ranges } of shards) {
       const node = this.at(master);

@@ -105,10 +105,10 @@ export class Sentinels {
   }
 
   readonly #lookUpMaster = shared(async () => {
-    const before = this.#view;
     const view = await this.#askInTurn((sentinel, signal) => this.#viewOf(sentinel, signal));
-    // `compare` may have found a later view in the meantime.
-    if (this.#view === before || !isLater(this.#view!, view)) this.#adopt(view);
+    const known = this.#view;
+    // A Sentinel that has missed a failover must not lead back to the old master.
+    if (known === undefined || known.from === view.from || !isLater(known, view)) this.#adopt(view);
   });
 
   #adopt(view: View): void {

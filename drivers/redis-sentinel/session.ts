@@ -19,8 +19,11 @@ import { type SentinelSettings, Sentinels } from './sentinels.js';
 
 /** The interval between lookups while a connection to the master is not ready. */
 const lookupPauseMs = 200;
-/** How long a new session waits for the opinions of the other Sentinels. */
-const compareMsMax = 500;
+/**
+ * How long a new session waits for the answers of the other Sentinels. Reads that decide about lost writes wait
+ * longer, because the old master would still have those writes.
+ */
+const compareMsMax = { load: 500, authoritative: 3000 };
 /** A new session waits for a failover in progress as long as an operation would, but at most this long. */
 const failoverMsMax = 5000;
 const questionTimeoutMs = 5000;
@@ -89,9 +92,10 @@ class SentinelSession implements TicketedSession {
 
   async openMaster(): Promise<void> {
     const { context, sentinel } = this.#options;
-    const endMs = performance.now() + Math.min(failoverMsMax, context.options.timeoutMs);
+    const compareMs = compareMsMax[context.options.authoritativeReads ? 'authoritative' : 'load'];
     await this.#sentinels.master();
-    await Promise.race([this.#sentinels.compare(), sleep(compareMsMax, undefined, { ref: false })]);
+    await Promise.race([this.#sentinels.compare(), sleep(compareMs, undefined, { ref: false })]);
+    const endMs = performance.now() + Math.min(failoverMsMax, context.options.timeoutMs);
     this.#timer = setInterval(() => this.#lookUpIfWaiting(), lookupPauseMs).unref();
     const count = connectionsPerNode(context);
     this.batchesConnections = count > 1;

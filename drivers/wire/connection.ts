@@ -72,6 +72,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   readonly writer: Writer;
   /** Increases with every new socket. A change between two steps of an operation means that server-side state was lost. */
   generation = 0;
+  /** Increases whenever bytes arrive. */
+  readCount = 0;
   /**
    * Writes the request of a worker that waited for the connection to become ready. The session sets this
    * callback.
@@ -119,6 +121,11 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** Whether requests can be written. If not, call `wait` instead. */
   get ready(): boolean {
     return this.#state === 'ready';
+  }
+
+  /** Whether a request or the handshake is unanswered. */
+  get awaitsReply(): boolean {
+    return this.#count > 0;
   }
 
   /** Connects and completes the handshake. Rejects with a message for the user if that fails. */
@@ -342,6 +349,7 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   #onBytes(socket: Socket, bytes: Buffer, length: number): void {
     if (socket !== this.#socket) return;
     const context = this.#context;
+    this.readCount++;
     const wasReady = this.#state === 'ready';
     context.arrived();
     try {
