@@ -124,6 +124,7 @@ export class MeasuredRun {
   /** Resolves with undefined if the run is interrupted before anything is measured. */
   async run(): Promise<RunOutcome | undefined> {
     try {
+      await this.#verification?.readCounters(this.#options);
       const parts = await this.#prepare();
       if (parts === undefined) return undefined;
       const measured = await this.#measure(parts);

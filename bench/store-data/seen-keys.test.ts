@@ -15,7 +15,15 @@ import { SeenKeys } from './seen-keys.js';
 type Record = [kind: number, worker: number, value: number, returnUs: number, key: string];
 
 function reportOf(records: readonly Record[], unseenReads = 0) {
-  const numbers = records.flatMap(([kind, worker, value, returnUs]) => [kind, worker, 1, value, 0, returnUs]);
+  const numbers = records.flatMap(([kind, worker, value, returnUs]) => [
+    kind,
+    worker,
+    1,
+    value,
+    0,
+    returnUs,
+    0,
+  ]);
   const keys = records.map(([, , , , key]) => {
     const bytes = Buffer.alloc(keyLengthBytes + Buffer.byteLength(key));
     bytes.writeUInt32BE(bytes.length - keyLengthBytes);
