@@ -13,11 +13,12 @@ import {
   valueId,
   violationsOf,
 } from '../verify/index.js';
+import { simulatedAuditor, simulateRun } from '../verify/testing/simulate-run.js';
 import { historyLines } from './history-lines.js';
 import { HistoryParser } from './history-parser.js';
 import { judgeHistory } from './judge-history.js';
 
-const auditor = 99;
+const auditor = simulatedAuditor;
 const runs = Number(process.env.FUZZ_RUNS ?? 3000);
 
 /** A run of three workers on one key of a store that sometimes returns an old value. */
@@ -70,6 +71,26 @@ test('the history of a run gets the same verdict as the run, and no process cont
   }
   expect(failed / runs).toBeGreaterThan(0.15);
   expect(failed / runs).toBeLessThan(0.85);
+}, 600_000);
+
+test('a history with cas gets the same verdict as its run, also if only a failed comparison is wrong', () => {
+  const failed = new Set<string>();
+  for (let seed = 1; seed <= runs / 3; seed++) {
+    const kind = (['refuses', 'does not compare', 'rolls back'] as const)[seed % 3]!;
+    const mix = ['get', 'cas', 'cas', 'put', seed % 4 === 0 ? 'delete' : 'cas'] as const;
+    const { history } = simulateRun({
+      seed,
+      workers: 3,
+      requests: 30,
+      mix,
+      unknownOneIn: 8,
+      defect: { kind, oneIn: 10 },
+    });
+    const found = violationsOf('linearizable', checkHistory(history, { auditor }).counts);
+    expect(outcomeOf(linesOf(history)), `seed ${seed}`).toBe(found.length === 0 ? 'passed' : 'failed');
+    failed.add(found.join());
+  }
+  expect([...failed]).toEqual(expect.arrayContaining(['', 'false-mismatch']));
 }, 600_000);
 
 /** Rebuilds a history from a proof alone. */

@@ -32,8 +32,7 @@ export interface Simulation {
 
 export interface SimulatedRun {
   readonly history: History;
-  /** How often the defect had an effect, and how many acknowledged writes it rolled back. */
-  readonly defects: number;
+  /** The number of acknowledged writes that the store forgot. */
   readonly rolledBack: number;
 }
 
@@ -51,7 +50,6 @@ export function simulateRun(simulation: Simulation): SimulatedRun {
 }
 
 class SimulatedStore {
-  defects = 0;
   rolledBack = 0;
   readonly history: History;
   readonly #simulation: Simulation;
@@ -111,7 +109,6 @@ class SimulatedStore {
     if (this.#misbehaves('rolls back') && this.#log.length > 0) {
       const forgotten = this.#log.splice(-1 - this.#below(4));
       this.rolledBack += forgotten.filter(({ returnUs }) => returnUs < Infinity).length;
-      this.defects++;
     }
     if (request.kind === kindRead) request.value = this.#held;
     else if (request.kind !== kindCas || this.#compare(request)) this.#log.push(request);
@@ -120,9 +117,7 @@ class SimulatedStore {
 
   #compare({ expected }: Request): boolean {
     const isEqual = expected === this.#held;
-    if (!this.#misbehaves(isEqual ? 'refuses' : 'does not compare')) return isEqual;
-    this.defects++;
-    return !isEqual;
+    return isEqual !== this.#misbehaves(isEqual ? 'refuses' : 'does not compare');
   }
 
   #misbehaves(kind: NonNullable<Simulation['defect']>['kind']): boolean {
