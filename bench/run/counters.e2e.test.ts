@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { memoryDriver } from '../../drivers/memory.js';
 import { resultsSchema } from '../../results/schema.js';
 import type { Driver, Outcome } from '../driver.js';
 import { type EmbeddedConfig, runBench } from '../embedding.js';
@@ -70,7 +71,8 @@ async function run(config: EmbeddedConfig) {
   const found = Object.entries(verification?.violations ?? {}).flatMap(([kind, count]) =>
     count > 0 ? [kind] : [],
   );
-  const outcomes = Object.fromEntries(conclusion!.checks.map(({ name, outcome }) => [name, outcome]));
+  const guarantees = conclusion!.checks.filter(({ kind }) => kind === 'guarantee');
+  const outcomes = Object.fromEntries(guarantees.map(({ name, outcome }) => [name, outcome]));
   return { results, verification: verification!, found, outcomes };
 }
 
@@ -125,7 +127,7 @@ describe('incr', () => {
       'that was no integer before the run',
       () => storeThat('none', new Map([['counter:1', Buffer.from('x')]])).driver,
     ],
-    ['in a store that forgets it', () => 'memory'],
+    ['in a store that forgets it', () => memoryDriver],
   ])('a counter %s is inconclusive', async (_, driverOf) => {
     const verify = {
       expect: ['integrity', 'no-lost-writes', 'linearizable'],
