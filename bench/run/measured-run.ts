@@ -229,6 +229,7 @@ export class MeasuredRun {
       await this.#verification.audit({ plan, found, host, signal, note, unsettled });
     }
     faults.close();
+    faults.saveLogs(files);
     // Only the bundled cluster stops here. Any other store must keep running for the teardown.
     if (plan.cluster !== undefined) await store?.stop();
     servers.stop();

@@ -1,4 +1,6 @@
 // The faults of one run: sends each to the part that injects it, and follows the cluster's leaders meanwhile.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Topology } from '../../results/fault-schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
@@ -10,6 +12,7 @@ import type { RunWatch } from '../live/run-watch.js';
 import { performFault } from '../stores/perform-fault.js';
 import { RoleWatch } from '../stores/role-watch.js';
 import type { StartedStore } from '../stores/started-store.js';
+import type { RunFiles } from './run-files.js';
 
 /** Roles are polled less often in a run without faults, where the polls would only be extra load. */
 const rolePollMs = { withFaults: 100, without: 1000 };
@@ -132,6 +135,14 @@ export class RunFaults {
       await sleep(rolePollMs.withFaults);
     }
     return undefined;
+  }
+
+  /** Saves the nodes' logs, which explain a failover and would be deleted with the store. */
+  saveLogs(files: Pick<RunFiles, 'attempt'>): void {
+    const { store } = this.#options;
+    const isEventful = this.outcomes.length > 0 || store?.lost.length || this.#roles?.changes.length;
+    for (const { file, text } of (isEventful && store?.logs?.()) || [])
+      if (text !== '') files.attempt(file, () => writeFileSync(join(this.#folder, file), text));
   }
 
   /** Stops following the roles. */

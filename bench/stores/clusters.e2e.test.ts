@@ -45,7 +45,13 @@ describe.skipIf(missing !== undefined)(`a cluster of --store ${missing ?? ''}`, 
   test('can be described by a module, and is partitioned by role', async () => {
     const store = ['--store', examplePath('store-redis-replicas.mjs'), '--nodes', '3'];
     const flags = [...store, '--rate', '20', '--duration', '4s', '--fault', '100ms partition follower 1s'];
-    const { faults, topology, total } = await withRun(flags, (run) => resultsOf(run));
+    const { faults, topology, total } = await withRun(flags, async (run, folder) => {
+      const results = await resultsOf(run);
+      expect(readFileSync(join(folder, 'out', 'current', 'node3.log'), 'utf8')).toMatch(
+        /MASTER <-> REPLICA sync/,
+      );
+      return results;
+    });
     expect(faults).toMatchObject([
       { label: 'partition follower (node2) 1s', target: ['node2'], message: null },
     ]);

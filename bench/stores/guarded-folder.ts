@@ -62,6 +62,8 @@ export class GuardedFolder {
    * group, and cannot exit while it is paused.
    */
   readonly #running = new Map<GuardedProcess, readonly number[]>();
+  /** The offset in the log file at which the latest program's output starts. */
+  #latestLogFrom = 0;
   #removed: Promise<void> | undefined;
 
   constructor({ refusesRoot, stopSignal = 'SIGKILL' }: GuardedFolderOptions = {}) {
@@ -85,10 +87,11 @@ export class GuardedFolder {
 
   /**
    * Starts a program in a new process group, so that Ctrl-C does not reach the program. The program's output
-   * overwrites the log file.
+   * is appended to the log file.
    */
   spawn(command: readonly string[]): GuardedProcess {
-    const log = openSync(this.#logPath, 'w');
+    const log = openSync(this.#logPath, 'a');
+    this.#latestLogFrom = fstatSync(log).size;
     const child = spawn('/bin/sh', ['-c', gateScript, 'rkv', ...command], {
       ...this.owner,
       cwd: this.path,
@@ -132,11 +135,18 @@ export class GuardedFolder {
 
   /** Returns the last lines that the latest program wrote. */
   logTail(): string {
+    return this.log(logBytesShown, this.#latestLogFrom).trim().split('\n').slice(-logLinesShown).join('\n');
+  }
+
+  /** Returns the end of what the programs wrote, starting no earlier than the offset `from`. */
+  log(bytesMax: number, from = 0): string {
     const file = openSync(this.#logPath, 'r');
     try {
-      const bytes = Buffer.alloc(logBytesShown);
-      const length = readSync(file, bytes, 0, bytes.length, Math.max(0, fstatSync(file).size - bytes.length));
-      return bytes.toString('utf8', 0, length).trim().split('\n').slice(-logLinesShown).join('\n');
+      const bytes = Buffer.alloc(bytesMax);
+      const start = Math.max(from, fstatSync(file).size - bytesMax);
+      const text = bytes.toString('utf8', 0, readSync(file, bytes, 0, bytesMax, start));
+      // A partial first line could show a secret without the name that gets it redacted.
+      return start > from ? text.slice(text.indexOf('\n') + 1) : text;
     } finally {
       closeSync(file);
     }

@@ -68,6 +68,17 @@ export class NodeGroup {
     return [...this.servers, ...this.#coordinators].map(({ pid }) => pid);
   }
 
+  /** Returns the log of each process, with the name of the file to keep it in. */
+  logs(): { file: string; text: string }[] {
+    return [
+      ...this.servers.map((one, node) => ({ file: `${nodeText(node)}.log`, text: one.log() })),
+      ...this.#coordinators.map((one, node) => ({
+        file: `${nodeText(node)}-coordinator.log`,
+        text: one.log(),
+      })),
+    ];
+  }
+
   async role(node: number): Promise<NodeRole | undefined> {
     return this.#request.definition.cluster?.role?.(this.servers[node]!.options);
   }

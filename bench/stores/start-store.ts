@@ -85,11 +85,12 @@ async function launchStore(
 function accessTo(
   group: NodeGroup,
   network: NodeNetwork | undefined,
-): Pick<StartedStore, 'endpoints' | 'nodes' | 'pids' | 'control'> {
+): Pick<StartedStore, 'endpoints' | 'nodes' | 'pids' | 'logs' | 'control'> {
   return {
     endpoints: group.endpoints,
     nodes: group.servers.map(({ options: { host, port } }) => ({ host, port })),
     pids: () => group.pids(),
+    logs: () => group.logs(),
     control: {
       kill: (node) => group.kill(node),
       restart: (node) => group.restart(node),

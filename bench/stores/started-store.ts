@@ -19,6 +19,8 @@ export interface StartedStore {
   control: NodeControl;
   /** The current ID of each process. */
   pids(): number[];
+  /** Returns the redacted log of each process. Omitted for the bundled cluster. */
+  logs?(): { file: string; text: string }[];
   /** Stops the servers. It is safe to call more than once. */
   stop(): Promise<void>;
 }

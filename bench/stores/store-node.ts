@@ -10,6 +10,7 @@ import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
 
 const startMsMax = 120_000;
 const pollMs = 10;
+const logBytesKept = 1024 * 1024;
 
 export interface NodeRequest extends Omit<StoreNodeOptions, 'folder'> {
   definition: StoreDefinition;
@@ -142,7 +143,7 @@ export class StoreNode {
 
   /** Returns an error that ends with the server's log. `what` completes a sentence about the program. */
   failure(what: string, program = this.options.program): RkvError {
-    const log = this.#log();
+    const log = printable(() => this.#folder.logTail());
     const isDenied = this.#folder.owner !== undefined && /permission denied/i.test(log);
     const user = isDenied
       ? ' It refuses to run as root, so the user nobody must be able to read its files.'
@@ -151,11 +152,17 @@ export class StoreNode {
     return new RkvError(`${basename(program)} ${what}.${user} ${output}`);
   }
 
-  #log(): string {
-    try {
-      return redactText(this.#folder.logTail()).replace(/[^\P{Cc}\n\t]/gu, '');
-    } catch {
-      return '';
-    }
+  /** Returns the end of the server's output, including that of earlier starts. */
+  log(): string {
+    return printable(() => this.#folder.log(logBytesKept));
+  }
+}
+
+/** Redacts a log and removes its control characters. A log that cannot be read is empty. */
+function printable(read: () => string): string {
+  try {
+    return redactText(read()).replace(/[^\P{Cc}\n\t]/gu, '');
+  } catch {
+    return '';
   }
 }
