@@ -66,3 +66,17 @@ test.each<[BenchConfigInput, string]>([
   const { driverOptions } = await planOf(config);
   expect([driverOptions.user, driverOptions.password]).toEqual(['app', undefined]);
 });
+
+test.each([
+  ['other:26379', { master: 'old', passwordFile: 'file' }],
+  ['redis-sentinel://other/new', { master: 'new', passwordFile: 'file' }],
+  ['redis-sentinel://other/new?sentinelPassword=p', { master: 'new', password: 'p' }],
+  ['redis://other', undefined],
+])(
+  "the endpoint %s from a flag keeps the fitting part of a file's Sentinel options",
+  async (endpoint, sentinel) => {
+    const file = { driver: 'redis', driverOptions: { sentinel: { master: 'old', passwordFile: 'file' } } };
+    const plan = resolveBenchPlan((await builtInDriver('redis'))!, file, { endpoint });
+    expect(plan.driverOptions.sentinel).toEqual(sentinel);
+  },
+);

@@ -6,7 +6,16 @@ import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddre
 
 test('never throws, and never shows a password', () => {
   const part = fc.string({ maxLength: 6 });
-  const scheme = fc.constantFrom('redis', 'postgres', 'http', 'unix', 'sqlite', 'nats', 'x');
+  const scheme = fc.constantFrom(
+    'redis',
+    'redis-sentinel',
+    'postgres',
+    'http',
+    'unix',
+    'sqlite',
+    'nats',
+    'x',
+  );
   const url = fc.tuple(
     scheme,
     fc.constantFrom(':', '://', ':/'),
@@ -275,4 +284,48 @@ test.each([
   const plan = () => resolveBenchPlan({ name: 'x' }, { endpoint });
   expect(plan).toThrow(/endpoint/);
   expect(plan).not.toThrow(/hunter2/);
+});
+
+describe('a Sentinel URL', () => {
+  const planOf = (endpoint: string) => resolveBenchPlan(redisDriver, { endpoint });
+
+  test('lists the Sentinels, and keeps their credentials apart', () => {
+    const plan = planOf(
+      'valkeys-sentinel://app:p%40ss@a,b:5000,[::1]/my%2Fmaster/2?sentinelUser=u&sentinelPassword=s',
+    );
+    expect(plan.endpoints).toEqual([
+      { host: 'a', port: 26_379 },
+      { host: 'b', port: 5000 },
+      { host: '::1', port: 26_379 },
+    ]);
+    expect(plan.driverOptions).toEqual({
+      user: 'app',
+      password: 'p@ss',
+      database: 2,
+      tls: true,
+      sentinel: { master: 'my/master', user: 'u', password: 's' },
+    });
+  });
+
+  test.each([
+    ['redis-sentinel://a:26379', "needs the master's name"],
+    ['redis-sentinel://a/m/1/2', "needs the master's name"],
+    ['redis-sentinel://a/0#mymaster', 'write /mymaster'],
+    ['redis-sentinel://a/m/x', 'names the database "x"'],
+    ['redis-sentinel://a/m/1?db=2', 'sets database twice'],
+    ['redis-sentinel://a,/m', 'has no host'],
+    ['redis://a?sentinelUser=u', 'has the parameter sentinelUser'],
+  ])('%s is rejected', (url, message) => {
+    expect(parseStoreUrl(url)).toContain(message);
+  });
+
+  test.each([
+    'redis-sentinel://hunter2@a,b/m',
+    'rediss+sentinel://hunter2@a/m',
+    'valkey-sentinel://u:hunter2@a:1,b:2/m',
+    'redis-sentinel://a:1,b:2/m?sentinelPassword=x@hunter2',
+    'redis-sentinel://a/m?sentinel_password=x#hunter2',
+  ])('%s is redacted', (url) => {
+    expect(redactStoreUrl(url)).not.toContain('hunter2');
+  });
 });

@@ -278,7 +278,9 @@ function hostsOf(urls: readonly URL[], given: Settings, { driver, port: defaultP
 }
 
 function settingsOf(url: URL, { driver, path: setting, parameters }: Scheme): Record<string, unknown> {
-  if (url.hash !== '') throw new RkvError('has a #, which cuts off the rest; write it as %23');
+  // In a Sentinel URL, other clients put the master's name after the #, which gets a better message below.
+  if (url.hash !== '' && setting !== 'sentinel')
+    throw new RkvError('has a #, which cuts off the rest; write it as %23');
   const known = { ...loginParameters, ...tlsParameters, ...parameters };
   const { schema, searchPath, ...settings } = readParameters(url.searchParams, known);
   if (setting === 'sentinel') return sentinelSettings(url, settings);
@@ -299,14 +301,16 @@ function settingsOf(url: URL, { driver, path: setting, parameters }: Scheme): Re
 }
 
 /** The path of a Sentinel URL is the master's name, optionally followed by a database number. */
-function sentinelSettings({ pathname }: URL, parameters: Settings): Record<string, unknown> {
+function sentinelSettings({ pathname, hash }: URL, parameters: Settings): Record<string, unknown> {
   const { sentinelUser, sentinelPassword, sentinelPasswordFile, ...settings } = parameters;
   const [master = '', database = '', ...rest] = pathname
     .replace(/^\/|\/$/g, '')
     .split('/')
     .map(decode);
-  if (master === '' || rest.length > 0)
-    throw new RkvError("needs the master's name as its path; write /mymaster, or /mymaster/2 for database 2");
+  const example = 'write /mymaster, or /mymaster/2 for database 2';
+  if (hash !== '')
+    throw new RkvError(`has a #; for the master's name, ${example}; elsewhere, write # as %23`);
+  if (master === '' || rest.length > 0) throw new RkvError(`needs the master's name as its path; ${example}`);
   if (database !== '') setOnce(settings, 'database', databaseNumber(database));
   const own = { master };
   setOnce(own, 'user', sentinelUser);

@@ -139,7 +139,7 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
     );
   });
 
-  test('replicas serve reads when requested, and are not verified', async () => {
+  test('replicas serve reads when requested, except those of cas and the final reads', async () => {
     await withFolder(async (folder) => {
       const config = join(folder, 'replicas.json');
       await writeFile(config, JSON.stringify({ driver: 'redis', driverOptions: { readFrom: 'replicas' } }));
@@ -152,11 +152,21 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
       expect(after.slave - before.slave).toBe(operations.get!.ok);
       expect(after.master).toBe(before.master);
       expect((await callsOf(cluster, 'strlen')).slave).toBe(operations.length!.ok);
-      const verified = start(folder, '--config', config, '--max-operations', '10', '--verify');
-      expect(await verified.ended).toMatchObject({
-        code: 3,
-        stderr: expect.stringContaining('readFrom: replicas cannot be verified'),
-      });
+      const atomic = [
+        '--operations',
+        'cas=1,incr=1',
+        '--key-generator',
+        'uniform_int:5',
+        '--key-prefix',
+        'atomic:',
+      ];
+      const verified = await resultsOf(
+        folder,
+        start(folder, '--config', config, ...atomic, '--max-operations', '300', '--verify'),
+      );
+      expect(verified.errors).toEqual([]);
+      expect(verified.verification).toMatchObject({ broken: [], audit: { unread: 0, skipped: null } });
+      expect((await callsOf(cluster, 'get')).slave).toBe(after.slave);
     });
   });
 

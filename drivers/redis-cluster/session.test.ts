@@ -4,15 +4,19 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseCommand } from '../../bench/commands/command-template.js';
 import { type TicketedContext, type TicketedOperation, ticketFailed } from '../../bench/driver.js';
+import { openDriver } from '../conformance.js';
 import { redisDriver } from '../redis.js';
 import { ReplyValueReader } from '../resp/reply-value.js';
 
 type Reply = (words: readonly string[], socket: Socket) => string;
 
-/** Starts a fake node. It answers PING by itself, and also CLUSTER SLOTS unless `announcedPort` is `none`. */
+/**
+ * Starts a fake node. It answers PING by itself, and also CLUSTER SLOTS unless `announcedPort` is `none`. A
+ * function returns the ports of the master and its replicas.
+ */
 async function startNode(
   reply: Reply,
-  announcedPort?: number | 'none',
+  announcedPort?: number | 'none' | (() => number[]),
 ): Promise<{ port: number; received: string[] }> {
   const received: string[] = [];
   const sockets = new Set<Socket>();
@@ -24,7 +28,9 @@ async function startNode(
       for (const words of reader.push(bytes) as string[][]) {
         if (words[0] === 'PING') socket.write('+PONG\r\n');
         else if (words[0] === 'CLUSTER' && announcedPort !== 'none')
-          socket.write(mapOf(announcedPort ?? port));
+          socket.write(
+            mapOf(typeof announcedPort === 'function' ? announcedPort() : [announcedPort ?? port]),
+          );
         else {
           received.push(words.join(' '));
           socket.write(reply(words, socket));
@@ -41,8 +47,11 @@ async function startNode(
   return { port, received };
 }
 
-/** A slot map with one node that owns all slots and does not know its own address. */
-const mapOf = (port: number) => `*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$0\r\n\r\n:${port}\r\n`;
+/** A slot map with one master, which owns all slots, and its replicas. No node knows its own address. */
+function mapOf(ports: readonly number[]): string {
+  const nodes = ports.map((port) => `*2\r\n$0\r\n\r\n:${port}\r\n`);
+  return `*1\r\n*${2 + nodes.length}\r\n:0\r\n:16383\r\n${nodes.join('')}`;
+}
 
 /** Closes the connection on an unknown command, as twemproxy does. */
 const refuseAll: Reply = (words, socket) => {
@@ -186,4 +195,73 @@ test('MOVED from a server that does not provide its slot map is a failure', asyn
   };
   const node = await startNode(([name]) => replies[name!]!, 'none');
   expect(await runOnce(node.port, get)).toBe('MOVED true');
+});
+
+/** Operations on this session never time out, so only the driver can end a wait. */
+async function open(port: number, settings = {}) {
+  const { run, close } = await openDriver(redisDriver, [{ host: '127.0.0.1', port }], settings);
+  onTestFinished(close);
+  return run;
+}
+
+test('the load leaves a frozen master for its replica, although the master was the only endpoint', async () => {
+  let isFrozen = false;
+  const replica = await startNode(() => '+OK\r\n');
+  const master = await startNode(([name]) => {
+    isFrozen ||= name === 'SET';
+    return isFrozen ? '' : mapOf([master.port, replica.port]);
+  }, 'none');
+  const run = await open(master.port);
+  expect(await run('put', 1)).toMatchObject({ code: 'connection_closed', definite: false });
+  expect(await run('put', 2)).toEqual({ kind: 'ok' });
+  expect(replica.received).toEqual(['SET 2 ']);
+});
+
+test('a slow master keeps its requests while the cluster lists it', async () => {
+  let reloads = 0;
+  let waiting: Socket | undefined;
+  const master = await startNode(
+    (_, socket) => {
+      waiting = socket;
+      return '';
+    },
+    () => {
+      if (waiting !== undefined && ++reloads === 4) waiting.write('+OK\r\n');
+      return [master.port];
+    },
+  );
+  expect(await (await open(master.port))('put', 1)).toEqual({ kind: 'ok' });
+});
+
+test('reads move to a replica that returns without any error that would announce it', async () => {
+  let ports: number[] = [];
+  let reloads = 0;
+  const map = (): number[] => {
+    reloads++;
+    return ports;
+  };
+  const old = await startNode(
+    ([name]) => (name === 'SET' ? `-MOVED 9842 :${promoted.port}\r\n` : '+OK\r\n'),
+    map,
+  );
+  const promoted = await startNode(() => '+OK\r\n', map);
+  ports = [old.port, promoted.port];
+  const run = await open(old.port, { readFrom: 'replicas' });
+  [ports, reloads] = [[promoted.port], 0];
+  expect(await run('put', 1)).toEqual({ kind: 'ok' });
+  await expect.poll(() => reloads, { timeout: 20_000 }).toBeGreaterThan(0);
+  ports = [promoted.port, old.port];
+  await expect.poll(() => run('get', 1).then(() => old.received), { timeout: 20_000 }).toContain('GET 1');
+});
+
+test('addressMap translates the addresses in the slot map and in redirections', async () => {
+  const target = await startNode(() => '+OK\r\n');
+  const [inMap, inRedirection] = [await startNode(refuseAll), await startNode(refuseAll)];
+  const source = await startNode(() => `-ASK 9842 127.0.0.1:${inRedirection.port}\r\n`, inMap.port);
+  const addressMap = {
+    [`127.0.0.1:${inMap.port}`]: `127.0.0.1:${source.port}`,
+    [`127.0.0.1:${inRedirection.port}`]: `127.0.0.1:${target.port}`,
+  };
+  expect(await (await open(source.port, { addressMap }))('put', 1)).toEqual({ kind: 'ok' });
+  expect(target.received).toEqual(['ASKING', 'SET 1 ']);
 });

@@ -110,7 +110,7 @@ export function openError(cause: CloseCause, address: SocketAddress, wording: Pr
   const tlsProblem = address.secure && tlsMessage(address, message, code);
   return tlsProblem
     ? new Error(tlsProblem)
-    : new UnreachableError(unreachableMessage(address, message), message);
+    : new UnreachableError(unreachableMessage(address, message), withMachineLimit(message));
 }
 
 /**

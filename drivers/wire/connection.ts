@@ -216,7 +216,6 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   /** Reconnects once the requests in flight have been answered, so that none has an unknown outcome. */
   drain(reason: string): void {
     if (this.#state !== 'ready') return;
-    this.flush();
     this.#cause = { kind: 'abandoned', message: reason, phase: this.#state };
     this.#state = 'draining';
     this.#closeIfDrained();
@@ -230,7 +229,8 @@ export class WireConnection<Writer extends ByteWriter = ByteWriter> {
   flush(): void {
     const { buffer, end } = this.writer;
     this.writer.end = 0;
-    if (end === 0 || (this.#state !== 'ready' && this.#state !== 'handshaking')) return;
+    const state = this.#state;
+    if (end === 0 || (state !== 'ready' && state !== 'handshaking' && state !== 'draining')) return;
     this.#sentCount = this.#count;
     this.#output ??= new SocketWriter(this.#socket!);
     // After a partial write, the socket still refers to the buffer.
