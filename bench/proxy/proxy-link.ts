@@ -71,7 +71,8 @@ export class ProxyLink {
 
   #wait(): void {
     const [next] = this.#held;
-    if (next !== undefined) this.#timer = setTimeout(() => this.#release(), next.dueMs - performance.now());
+    if (next === undefined) return;
+    this.#timer = setTimeout(() => this.#release(), Math.max(1, next.dueMs - performance.now()));
   }
 
   /** Checks the clock again, because a timer can fire up to a millisecond early. */
