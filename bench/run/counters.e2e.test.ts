@@ -274,13 +274,14 @@ describe.skipIf(postgresMissing)('docs/examples/lost-updates.yaml', () => {
 
   test('loses updates at read committed', () =>
     withFolder(async (folder) => {
-      const { code, total, verification } = await runCli(folder, ['--config', example]);
+      const { code, total, verification, conclusion } = await runCli(folder, ['--config', example]);
       expect({ code, failed: total.failed, broken: verification!.broken }).toEqual({
         code: 4,
         failed: 0,
         broken: ['no-lost-writes'],
       });
-      expect(verification!.counters!.lost).toBeGreaterThan(0);
+      expect(verification!.counters!.lost).toBeGreaterThan(1);
+      expect(conclusion!.headline).toContain(`${verification!.counters!.lost} increments were lost in`);
     }));
 
   test('loses none at repeatable read, where conflicts are definite failures', () =>

@@ -3,18 +3,16 @@
 import type { Check } from '../../results/checks.js';
 import { counted, oneLine } from '../../results/format.js';
 import type { Verification } from '../../results/schema.js';
-import { type Guarantee, guarantees, violationsOf } from './verification.js';
+import { describeViolations } from './describe-violations.js';
+import { type Guarantee, guarantees } from './verification.js';
 
 /** Returns a check for each required guarantee, and for any other guarantee that was violated. */
 export function guaranteeChecks(verification: Verification): Check[] {
   return guarantees.flatMap((name): Check[] => {
     const required = verification.expected.includes(name);
     const check = { kind: 'guarantee', name, required } as const;
-    const found = violationsOf(name, verification.violations).map(
-      (kind) => `${kind} ${verification.violations[kind]!.toLocaleString('en-US')}`,
-    );
-    if (found.length > 0)
-      return [{ ...check, outcome: 'failed', reason: `${found.join(', ')} (see violations.csv)` }];
+    const found = describeViolations([name], verification);
+    if (found !== '') return [{ ...check, outcome: 'failed', reason: `${found} (see violations.csv)` }];
     if (!required) return [];
     const { count, shown, missing } = evidenceFor(name, verification);
     const gaps = gapsIn(name, verification);

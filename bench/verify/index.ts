@@ -2,6 +2,7 @@
 export { checkHistory } from './check-history.js';
 export { checkRegister } from './check-register.js';
 export { Counters } from './counters.js';
+export { describeViolations } from './describe-violations.js';
 export { gapsIn, guaranteeChecks } from './guarantee-checks.js';
 export {
   corruptValueId,

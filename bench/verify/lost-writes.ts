@@ -72,7 +72,7 @@ export class LostWrites {
 /** Returns a value and the values that it replaced through compare-and-sets, from the newest to the oldest. */
 function ancestryOf(value: number, { parent }: CasChains): Set<number> {
   const ancestry = new Set<number>();
-  for (let up = value; up !== noParent; up = parent[up]!) ancestry.add(up);
+  for (let up = value; up >= 0 && !ancestry.has(up); up = parent[up]!) ancestry.add(up);
   return ancestry;
 }
 

@@ -101,11 +101,9 @@ const brokenBy: Readonly<Record<Expectation, readonly ViolationKind[]>> = {
 };
 
 /** Returns the kinds of violation that were found and that break `expectation`. */
-export function violationsOf(
-  expectation: Expectation,
-  counts: Readonly<Record<string, number>>,
-): ViolationKind[] {
-  return brokenBy[expectation].filter((kind) => (counts[kind] ?? 0) > 0);
+export function violationsOf(expectation: string, counts: Readonly<Record<string, number>>): ViolationKind[] {
+  const kinds = Object.hasOwn(brokenBy, expectation) ? brokenBy[expectation as Expectation] : [];
+  return kinds.filter((kind) => (counts[kind] ?? 0) > 0);
 }
 
 /** The first violations of each kind are always kept. After that, one is kept per 100 ms. */
