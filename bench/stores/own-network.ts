@@ -13,6 +13,8 @@ import { answerRequests, type ListenAddress, listenOutside } from './own-network
 /** This environment variable is set in the process inside the namespace. */
 const mark = 'RKV_OWN_NETWORK';
 const table = 'rkv';
+/** Debian installs `nft` here, and leaves these folders out of an ordinary user's PATH. */
+const systemFolders = '/usr/sbin:/sbin';
 
 /**
  * Wraps a command so that it runs in a new namespace with only a loopback interface. A non-root user is root
@@ -27,7 +29,7 @@ export function inNamespace(command: readonly string[]): string[] {
     '--',
     'sh',
     '-c',
-    'ip link set lo up && exec "$@"',
+    `PATH=$PATH:${systemFolders} && ip link set lo up && exec "$@"`,
     'rkv',
     ...command,
   ];
@@ -40,12 +42,13 @@ export function isInOwnNetwork(): boolean {
 /** Returns why this machine cannot create a network namespace, or undefined if it can. */
 export function ownNetworkMissing(): string | undefined {
   if (process.platform !== 'linux') return 'only Linux has network namespaces';
+  const env = { ...process.env, PATH: `${process.env.PATH}:${systemFolders}` };
   for (const [program, flag] of [
     ['unshare', '--version'],
     ['ip', '-V'],
     ['nft', '--version'],
   ] as const)
-    if (spawnSync(program, [flag], { stdio: 'ignore' }).error !== undefined)
+    if (spawnSync(program, [flag], { stdio: 'ignore', env }).error !== undefined)
       return `the program "${program}" is not installed (Debian has it in util-linux, iproute2 or nftables)`;
   const rules = `add table inet ${table}; add chain inet ${table} links { type filter hook output priority 0; }`;
   const [program = '', ...words] = inNamespace(['nft', rules]);

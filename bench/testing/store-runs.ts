@@ -10,6 +10,11 @@ import { ownNetworkMissing } from '../stores/own-network.js';
 import { type StartedRun, startRkv, until, withFolder } from './run-rkv.js';
 import { missingUnless } from './stores.js';
 
+/** An ordinary user's PATH on Debian has no sbin folders, so rkv has to find `nft` without them. */
+const userPath = process.env.PATH?.split(':')
+  .filter((folder) => !folder.endsWith('/sbin'))
+  .join(':');
+
 /** Returns the reason to skip tests that partition a store. */
 export function partitionsMissing(): string | undefined {
   return missingUnless(
@@ -33,7 +38,7 @@ export async function withRun<T>(
     await mkdir(temporary);
     await chmod(folder, 0o755);
     const words = ['bench', 'run', '--no-charts', '--json', '--results', 'out', ...flags];
-    const run = startRkv(words, folder, { TMPDIR: temporary });
+    const run = startRkv(words, folder, { TMPDIR: temporary, PATH: userPath });
     onTestFinished(() => void run.child.kill('SIGKILL'));
     const result = await use(run, folder);
     await run.ended;
