@@ -16,6 +16,7 @@ import { errorsOf, runLoad } from './wire/testing/run-load.js';
 
 const missing = redisMissing ?? twemproxyMissing ?? haproxyMissing;
 const at = (port: () => number) => () => ({ host: '127.0.0.1', port: port() });
+const oneKey: BenchConfigInput = { keyPrefix: 'one:', keyGenerator: ['uniform_int', 1] };
 
 /** A load of one operation whose steps are these commands. `wait` is a pause of 1 ms. */
 function stepsOf(...commands: string[]): BenchConfigInput {
@@ -103,6 +104,34 @@ describe.skipIf(missing !== undefined)(`on Redis ${missing ?? ''}`, () => {
     const before = await counter('a');
     expect(errorsOf(await run(command, { maxOperations: 4 }))).toEqual([error]);
     if (error.endsWith(' definite')) expect(await counter('a')).toBe(before);
+  });
+
+  test('cas changes the key unless it reports a mismatch', async () => {
+    const changes = async () =>
+      Number(/rdb_changes_since_last_save:(\d+)/.exec(await redisCli(redis.port, 'INFO'))![1]);
+    const before = await changes();
+    const { total, operations } = await runLoad(redisDriver, [redis.port], {
+      ...oneKey,
+      operations: { cas: 1 },
+    });
+    const { ok, mismatched = 0 } = operations.cas!;
+    expect([total.failed, mismatched > 0, ok - mismatched > 1]).toEqual([0, true, true]);
+    expect((await changes()) - before).toBe(ok - mismatched);
+  });
+
+  test('a rejected write in the script of cas is definite', async () => {
+    await runLoad(redisDriver, [redis.port], { ...oneKey, operations: { put: 1 }, maxOperations: 1 });
+    await redisCli(redis.port, 'CONFIG', 'SET', 'min-replicas-to-write', '1');
+    onTestFinished(
+      async () => void (await redisCli(redis.port, 'CONFIG', 'SET', 'min-replicas-to-write', '0')),
+    );
+    const results = await runLoad(redisDriver, [redis.port], { ...oneKey, operations: { cas: 1 } });
+    expect(errorsOf(results)).toEqual(['NOREPLICAS definite']);
+  });
+
+  test('incr counts each operation once', async () => {
+    await runLoad(redisDriver, [redis.port], { ...oneKey, operations: { incr: 1 } });
+    expect(await counter(await redisCli(redis.port, 'KEYS', 'one:counter:*'))).toBe(100);
   });
 
   test('a transaction that ran is not mistaken for an aborted one', async () => {

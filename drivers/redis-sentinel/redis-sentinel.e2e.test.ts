@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import type { Driver, Outcome } from '../../bench/driver.js';
 import type { BenchConfigInput } from '../../bench/index.js';
+import { openRedisInspector } from '../../bench/probes/inspectors/redis-inspector.js';
 import { startRkv, withFolder } from '../../bench/testing/run-rkv.js';
 import { freePort, missingProgram, redisMissing } from '../../bench/testing/stores.js';
 import type { Results } from '../../results/schema.js';
@@ -18,6 +19,7 @@ import {
   untilReply,
 } from '../testing/sentinel.js';
 import { secureOptionsOf } from '../wire/login.js';
+import { runLoad } from '../wire/testing/run-load.js';
 
 const sentinel = { master: masterName };
 const valkeyMissing = missingProgram('valkey-server', '--version');
@@ -54,7 +56,54 @@ describe.skipIf(redisMissing)('with a healthy master', () => {
 
   driverConformance('redis', redisDriver, { endpoints: () => group.sentinels, settings: { sentinel } });
 
-  test('setup, preload, statistics and clean-up reach the master, past a dead and a frozen Sentinel', async () => {
+  test.each(['shared', 'per-worker'] as const)(
+    'replicas share the reads over %s connections, and the master gets the writes',
+    async (connections) => {
+      const servers = [group.master, ...group.replicas];
+      for (const server of servers) await server.ask('CONFIG', 'RESETSTAT');
+      const results = await runLoad(redisDriver, [], {
+        endpoints: [urlOf(group.sentinels, '?readFrom=replicas')],
+        connections,
+        operations: [{ name: 'get' }, { name: 'put' }, { name: 'size', command: 'STRLEN {key}' }],
+        maxOperations: 300,
+      });
+      expect(results.errors).toEqual([]);
+      for (const command of ['get', 'strlen']) {
+        const calls = await Promise.all(servers.map((server) => callsOf(server, command)));
+        expect(calls.map((count) => count > 0)).toEqual([false, true, true]);
+      }
+    },
+  );
+
+  test("the store's statistics are the master's", async () => {
+    const inspector = await openRedisInspector({
+      endpoints: group.sentinels,
+      settings: { sentinel },
+      connections: 'shared',
+      timeoutMs: 30_000,
+      concurrentWorkers: 1,
+    });
+    onTestFinished(() => inspector.close());
+    expect(await group.master.ask('INFO')).toContain(`run_id:${(await inspector.read!()).instance}\r`);
+  });
+
+  test('each mistake has its own message', async () => {
+    const [first] = group.sentinels;
+    const nobody = { host: '127.0.0.1', port: await freePort() };
+    await expect(openDriver(redisDriver, [nobody], { sentinel })).rejects.toThrow(
+      /^no Sentinel is reachable/,
+    );
+    await expect(
+      openDriver(redisDriver, [nobody, first!], { sentinel: { master: 'other' } }),
+    ).rejects.toThrow(/knows no master named "other".*: mymaster$/);
+    await expect(openDriver(redisDriver, [group.master], { sentinel })).rejects.toThrow(
+      'is not a Redis Sentinel',
+    );
+    await expect(openDriver(redisDriver, [first!])).rejects.toThrow(`use --endpoint ${urlOf([first!])}`);
+  });
+
+  // This test is last, because the resumed Sentinel briefly considers the replicas disconnected.
+  test('setup, preload and clean-up reach the master, past a dead and a frozen Sentinel', async () => {
     const [frozen, healthy] = group.sentinels;
     frozen!.sendSignal('SIGSTOP');
     onTestFinished(() => frozen!.sendSignal('SIGCONT'));
@@ -71,42 +120,6 @@ describe.skipIf(redisMissing)('with a healthy master', () => {
     expect(results.total).toMatchObject({ ok: 20, missing: 0, failed: 0 });
     expect(await group.master.ask('INFO', 'keyspace')).toContain('db2:keys=1,');
     expect(await callsOf(group.master, 'unlink')).toBe(20);
-  });
-
-  test.each(['shared', 'per-worker'] as const)(
-    'replicas share the reads over %s connections, and the master gets the writes',
-    async (connections) => {
-      const servers = [group.master, ...group.replicas];
-      for (const server of servers) await server.ask('CONFIG', 'RESETSTAT');
-      const results = await run({
-        endpoints: [urlOf(group.sentinels, '?readFrom=replicas')],
-        mode: 'max',
-        connections,
-        operations: [{ name: 'get' }, { name: 'put' }, { name: 'size', command: 'STRLEN {key}' }],
-        maxOperations: 300,
-      });
-      expect(results.errors).toEqual([]);
-      expect(results.store?.product).toBe('Redis');
-      for (const command of ['get', 'strlen']) {
-        const calls = await Promise.all(servers.map((server) => callsOf(server, command)));
-        expect(calls.map((count) => count > 0)).toEqual([false, true, true]);
-      }
-    },
-  );
-
-  test('each mistake has its own message', async () => {
-    const [first] = group.sentinels;
-    const nobody = { host: '127.0.0.1', port: await freePort() };
-    await expect(openDriver(redisDriver, [nobody], { sentinel })).rejects.toThrow(
-      /^no Sentinel is reachable/,
-    );
-    await expect(
-      openDriver(redisDriver, [nobody, first!], { sentinel: { master: 'other' } }),
-    ).rejects.toThrow(/knows no master named "other".*: mymaster$/);
-    await expect(openDriver(redisDriver, [group.master], { sentinel })).rejects.toThrow(
-      'is not a Redis Sentinel',
-    );
-    await expect(openDriver(redisDriver, [first!])).rejects.toThrow(`use --endpoint ${urlOf([first!])}`);
   });
 });
 
