@@ -47,7 +47,10 @@ export class PanelStack {
   /** Redraws the panels after the source's data has changed. */
   update(): void {
     this.#group.setEnd(this.#source.endSeconds());
-    for (const { panel, planned } of this.#panels) panel.update(planned.content());
+    const contents = this.#panels.map(({ planned }) => planned.content());
+    // The offered rate appears with the first window. An existing panel would draw it in place of the next line.
+    if (this.#panels.some(({ panel }, i) => !panel.hasLines(contents[i]!.lines))) this.#build();
+    else for (const [i, { panel }] of this.#panels.entries()) panel.update(contents[i]!);
   }
 
   #build(): void {

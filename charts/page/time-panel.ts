@@ -103,6 +103,11 @@ export class TimePanel {
     group.add(this);
   }
 
+  hasLines(lines: readonly Line[]): boolean {
+    const own = this.#content.lines;
+    return lines.length === own.length && lines.every(({ name }, i) => name === own[i]!.name);
+  }
+
   /** Updates the points of the existing lines. A different set of lines needs a new panel. */
   update(content: PanelContent): void {
     this.#content = content;
@@ -294,7 +299,7 @@ function shade(plot: uPlot, annotations: readonly Annotation[], isNamed: boolean
     laneEnds[lane] = from + ctx.measureText(label).width + 8 * devicePixelRatio;
     ctx.globalAlpha = 1;
     ctx.fillStyle = ink().text;
-    ctx.fillText(label, from + 4, bbox.top + (lane + 1) * labelHeightPx * devicePixelRatio);
+    ctx.fillText(label, from + 4, bbox.top + (lane + 1.4) * labelHeightPx * devicePixelRatio);
   }
   ctx.restore();
 }
