@@ -49,6 +49,8 @@ export function spreadText(metric: FaultMetric, spread: FaultSpread, runs: numbe
     count === runs ? gap : `${gap} in ${count} of ${runs}`,
   );
   if (median === null || min === null || max === null) return missing.join('; ');
+  // Verification cannot see the loss of a write that a later one replaced.
+  if (metric === 'lost_writes' && max === 0) return ['none found', ...missing].join('; ');
   const isTime = metric.endsWith('_s');
   const format = (value: number): string => {
     if (!isTime) return value.toLocaleString('en-US');

@@ -5,6 +5,7 @@ import { counted } from '../../results/format.js';
 import type { MeasuredSweep } from '../../results/sweep.js';
 import { cellName } from '../../results/sweep-text.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import { readLayer } from '../config/config-layer.js';
 import type { BenchFlags } from '../config/flags.js';
 import { configOf } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
@@ -118,7 +119,17 @@ function sweepDefaults(given: Readonly<Record<string, unknown>>): BenchConfigInp
   const hasOwnEnd = ['maxOperations', 'max_operations', 'stages', 'mode'].some(
     (key) => given[key] !== undefined,
   );
-  return { raw: false, connections: 'per-worker', ...(!hasOwnEnd && { duration: defaultDuration }) };
+  return { raw: false, connections: 'per-worker', ...(!hasOwnEnd && { duration: durationFor(given) }) };
+}
+
+/** Redis Sentinel takes about 10 s to demote a master that has returned, and a recovery takes 3 s to confirm. */
+const afterFaultsMs = 15_000;
+
+/** With faults, the default duration leaves time to observe the recovery from the last one. */
+function durationFor({ fault, faults }: Readonly<Record<string, unknown>>): string {
+  const { config } = readLayer(fault === undefined ? { faults } : { fault }, '');
+  const ends = (config.faults ?? []).map(({ at, duration = 0 }) => at + duration);
+  return ends.length === 0 ? defaultDuration : `${Math.ceil((Math.max(...ends) + afterFaultsMs) / 1000)}s`;
 }
 
 function definedOnly(flags: BenchFlags): BenchFlags {

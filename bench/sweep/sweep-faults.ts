@@ -1,7 +1,7 @@
 // Pure functions that reduce the faults and the verification of each run to a few numbers, summarize them over
 // the repeats, and say which stores lost data. A run that broke a guarantee is invalid and has no throughput in
 // a sweep, but it counts here, because the loss is the result.
-import { lostWritesOf } from '../../charts/describe-failover.js';
+import { isLossLowerBound, lostWritesOf } from '../../charts/describe-failover.js';
 import { counted } from '../../results/format.js';
 import type { FaultReport, Results } from '../../results/schema.js';
 import type { MeasuredSweep, Sweep, SweepCell, SweepRun } from '../../results/sweep.js';
@@ -9,7 +9,6 @@ import { type FaultSpread, type FaultValue, faultMetricNames } from '../../resul
 import { hasFaults, listed } from '../../results/sweep-text.js';
 import { combinedOutage } from '../faults/outage-text.js';
 import { recoveryOf } from '../faults/recovery-checks.js';
-import { gapsIn } from '../verify/guarantee-checks.js';
 
 type RunFaults = NonNullable<SweepRun['faults']>;
 
@@ -27,12 +26,9 @@ export function runFaults(results: Results): RunFaults | undefined {
     return value === 0 ? 'inconclusive' : { value, bound: own };
   };
   const outage = combinedOutage(faults);
-  const outageBound = outage?.ongoing ? 'at least' : outage?.uncertain === undefined ? undefined : 'about';
+  const outageBound = outage?.lowerBound ? 'at least' : outage?.uncertain === undefined ? undefined : 'about';
   const lost = lostWritesOf(verification);
-  const isLowerBound =
-    verification !== undefined &&
-    lost !== 0 &&
-    ((verification.lostWrites?.overwritten ?? 0) > 0 || gapsIn('no-lost-writes', verification).length > 0);
+  const isLowerBound = lost !== 0 && verification !== undefined && isLossLowerBound(verification);
   const hasAllReads =
     verification !== undefined &&
     verification.reads > 0 &&
