@@ -42,6 +42,15 @@ describe('annotationLabels', () => {
     );
   });
 
+  it('labels twenty faults in a few lanes, without their recoveries', () => {
+    const spans = Array.from({ length: 20 }, (_, i): Annotation[] => [
+      { kind: 'fault', label: 'partition leader (node1) 2s', fromSeconds: 4.5 * i, toSeconds: 4.5 * i + 2 },
+      { kind: 'recovery', label: 'recovered after 3.0 s', fromSeconds: 4.5 * i + 2, toSeconds: 4.5 * i + 3 },
+    ]).flat();
+    expect(labelsOf(spans).map(({ text }) => text)).toEqual(Array(20).fill('partition'));
+    expect(annotationLabels(spans, axis).heightPx).toBeLessThanOrEqual(48);
+  });
+
   it('keeps a label at the end of the run inside the image', () => {
     const [label] = labelsOf([{ kind: 'fault', label: 'kill node3', fromSeconds: 99, toSeconds: 100 }]);
     expect(label!.xPx + textWidth('kill node3', 11)).toBeLessThanOrEqual(axis.widthPx);

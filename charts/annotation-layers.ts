@@ -112,23 +112,28 @@ interface PlacedLabel {
 const tidyLanesMax = 4;
 
 /**
- * Labels every band if there is room. With many faults, labels only the faults, then only with their first word.
+ * Labels every band if there is room. With many faults, labels only the faults, then only with their first words.
  * The report has the details.
  */
 function fittedLabels(annotations: readonly Annotation[], axis: TimeAxis): PlacedLabel[] {
   const main = annotations.filter(({ kind }) => kind !== 'starting' && kind !== 'recovery');
-  const short = main.map((one) => ({ ...one, label: one.label.split(' ')[0]! }));
-  const tidy = [annotations, main]
-    .map((shown) => placeLabels(shown, axis))
+  const shortened = (words: number): Annotation[] =>
+    main.map((one) => ({ ...one, label: one.label.split(' ').slice(0, words).join(' ') }));
+  const tidy = [annotations, main, shortened(2), shortened(1)]
+    .map((shown) => placeLabels(shown, axis, { crossesLines: false }))
     .find((placed) => placed.every(({ lane }) => lane < tidyLanesMax));
-  return tidy ?? placeLabels(short, axis);
+  return tidy ?? placeLabels(shortened(1), axis, { crossesLines: true });
 }
 
 /**
  * Puts the label of the latest event in the lowest lane, so that the line from a label down to its band
- * passes to the left of all lower labels.
+ * passes to the left of all lower labels. With `crossesLines`, a label may also lie across the line of a higher one.
  */
-function placeLabels(annotations: readonly Annotation[], axis: TimeAxis): PlacedLabel[] {
+function placeLabels(
+  annotations: readonly Annotation[],
+  axis: TimeAxis,
+  { crossesLines }: { crossesLines: boolean },
+): PlacedLabel[] {
   const laneStartsPx: number[] = [];
   const latestFirst = [...annotations].sort((a, b) => b.fromSeconds - a.fromSeconds);
   return latestFirst.map((annotation) => {
@@ -139,6 +144,7 @@ function placeLabels(annotations: readonly Annotation[], axis: TimeAxis): Placed
     const free = laneStartsPx.findIndex((startPx) => xPx + textWidthPx + 8 <= startPx);
     const lane = free === -1 ? Math.min(laneStartsPx.length, lanesMax - 1) : free;
     laneStartsPx[lane] = xPx;
+    if (!crossesLines) laneStartsPx.fill(xPx, 0, lane);
     return { annotation, text, xPx, edgePx, lane };
   });
 }
@@ -199,7 +205,7 @@ function violationCount(results: Results | null): number {
 }
 
 /** With more marks than this, vertical lines would hide the plot. */
-const rulesMax = 40;
+const rulesMax = 20;
 
 /** Draws a faint line from each mark through the plot, to show what the store was doing at that moment. */
 export function violationRules(violations: readonly ViolationRow[], time: TimeAxis): ChartLayer[] {

@@ -47,6 +47,14 @@ export function lostWritesOf(
   return count > 0 ? count : lossDoubt(verification) === undefined ? 0 : 'inconclusive';
 }
 
+/** Whether more writes may have been lost than were counted. An increment of unknown outcome can hide a lost one. */
+export function isLossLowerBound(verification: Verification): boolean {
+  const { lostWrites, counters } = verification;
+  return (
+    (lostWrites?.overwritten ?? 0) + (counters?.unknown ?? 0) > 0 || lossDoubt(verification) !== undefined
+  );
+}
+
 function lossDoubt(verification: Verification): string | undefined {
   const { lostWrites, audit, violations } = verification;
   // Older versions counted only the reads that revealed a loss.
@@ -68,8 +76,27 @@ function lostWritesText({ verification, errors }: Results): string {
   const hidden = `a loss would not show for ${counted(overwritten, 'overwritten write')}`;
   const caveat = overwritten > 0 ? ` (${hidden})` : '';
   if (count === 0) return `none found on ${counted(verification.audit.keys, 'key')}${caveat}`;
-  const isLowerBound = overwritten > 0 || doubt !== undefined;
-  return `${isLowerBound ? 'at least ' : ''}${counted(count, 'acknowledged write')} on ${counted(keys, 'key')}${caveat}`;
+  return `${isLossLowerBound(verification) ? 'at least ' : ''}${counted(count, 'acknowledged write')} on ${counted(keys, 'key')}${caveat}`;
+}
+
+/** Describes the verified `cas` and `incr` operations, if there were any. */
+export function describeUpdates(verification: Verification | undefined): PageFact[] {
+  const { mismatches, counters } = verification ?? {};
+  const facts = mismatches ? [{ name: 'cas', text: `${counted(mismatches, 'comparison')} failed` }] : [];
+  if (counters === undefined) return facts;
+  const { keys, checked, acknowledged, unknown, lost, duplicated } = counters;
+  const number = (count: number): string => count.toLocaleString('en-US');
+  const found =
+    checked === 0
+      ? 'no final count was checked'
+      : `${number(lost)} lost and ${number(duplicated)} duplicated on ${checked < keys ? `${number(checked)} of ` : ''}${counted(keys, 'counter')}`;
+  return [
+    ...facts,
+    {
+      name: 'incr',
+      text: `${number(acknowledged)} acknowledged, ${number(unknown)} of unknown outcome; ${found}`,
+    },
+  ];
 }
 
 export function describeLeaders(
@@ -91,7 +118,7 @@ export function describeLeaders(
     promoted.length === 0 ? 'no other node was promoted' : `promoted ${shortList(promoted, ', ')}`;
   const extras = extraLeaders(leaderSpans(topology, faults, endSeconds), usual).map(
     ({ nodes, fromSeconds, toSeconds }) =>
-      `${nodes.join(usual === 1 ? ' and ' : ', ')} from ${fromSeconds.toFixed(1)} s ${toSeconds >= endSeconds ? 'on' : `to ${toSeconds.toFixed(1)} s`}`,
+      `${usual === 1 ? `${nodes.join(' and ')} ` : ''}from ${fromSeconds.toFixed(1)} s ${toSeconds >= endSeconds ? 'on' : `to ${toSeconds.toFixed(1)} s`}`,
   );
   const settings = failureSettings.length === 0 ? '' : ` (${failureSettings.join(', ')})`;
   return [

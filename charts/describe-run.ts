@@ -19,7 +19,7 @@ export function describeRun(results: Results | null): RunDescription | null {
   const isValid = verdict.kind === 'VALID';
   const parts = [
     ...(run.name === undefined ? [] : [run.name]),
-    `driver ${config.driver}`,
+    results.topology === undefined ? `driver ${config.driver}` : results.target.description,
     config.mode === 'rate' ? 'open loop' : 'closed loop',
     `${count(config.concurrentWorkers)} ${config.concurrentWorkers === 1 ? 'worker' : 'workers'}`,
     lengthOf(run),

@@ -75,13 +75,13 @@ export function nodeRows(topology: Topology, faults: readonly NodeFault[], endSe
 function outageRow({ faults }: Results): EventRow[] {
   const outage = combinedOutage(faults);
   if (outage === undefined) return [];
-  const { periods, seconds, ongoing, uncertain } = outage;
+  const { periods, seconds, lowerBound, uncertain } = outage;
   const bars = periods.map(({ fromSeconds, toSeconds, isFull }): EventBar => {
     const kind = isFull ? 'full' : 'partial';
     return { fromSeconds, toSeconds, kind, label: kind };
   });
   const none = uncertain === undefined ? 'none' : 'inconclusive';
-  const bound = ongoing ? '≥ ' : uncertain === undefined ? '' : '≈ ';
+  const bound = lowerBound ? '≥ ' : uncertain === undefined ? '' : '≈ ';
   return [{ name: 'outage', note: bars.length === 0 ? none : bound + secondsText(seconds), bars }];
 }
 
@@ -106,7 +106,7 @@ function lostWritesRow(results: Results): EventRow[] {
       kind: 'lost',
       label: counted(count, 'lost write'),
       // A single lost write must be visible next to thousands.
-      share: Math.max(0.25, count / most),
+      share: Math.max(0.25, Math.sqrt(count / most)),
     }),
   );
   const note = typeof lost === 'string' ? lost : lost === 0 ? 'none found' : lost.toLocaleString('en-US');

@@ -15,6 +15,7 @@ import { summaryChart } from './summary-chart.js';
 import {
   operationTable,
   sampleComparison,
+  sampleFailover,
   sampleResults,
   sampleRun,
   sampleSearch,
@@ -49,6 +50,7 @@ const charts: Record<string, TopLevelSpec> = {
     offered: offeredRate(scheduleRows(), 0.9),
     violations: sampleViolations,
   }),
+  'throughput-failover': throughputChart({ ...subject, results: sampleFailover() }),
   percentiles: percentileChart({
     operation: 'get',
     percentiles: [

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Annotation, Proof } from '../results/schema.js';
 import { toSvg } from './render.js';
+import { sampleFailover } from './testing/samples.js';
 import { violationChart } from './violation-chart.js';
 
 const proof: Proof = {
@@ -55,4 +56,10 @@ test('shows the sentence, a lane per client, short operations, and only the faul
     ]),
   );
   expect(texts).not.toContain('pause node1');
+});
+
+test('shows the first of many faults and the leader changes, and says that it left some out', async () => {
+  const annotations = [2.5, 4, 5, 6, 7].map((seconds) => fault(`kill at ${seconds}`, seconds));
+  const svg = await toSvg(violationChart(proof, { ...sampleFailover(), annotations }));
+  for (const text of ['kill at 2.5', 'node2 became leader', 'are left out']) expect(svg).toContain(text);
 });

@@ -16,8 +16,8 @@ const lanePx = 50;
 const barPx = 36;
 const linePx = 19;
 const faultLabelPx = 17;
-/** Only the latest faults are drawn, so that the operations keep enough room. */
-const faultsMax = 3;
+/** The operations need room, so only the first events are drawn. A write is most often lost by the first fault after it. */
+const faultsMax = 2;
 const roleChangesMax = 2;
 const legendPx = 20;
 const legend = 'Each bar lasts from the call to the reply. The red result is impossible.';
@@ -50,7 +50,7 @@ export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 
     callSeconds,
     returnSeconds ?? callSeconds,
   ]);
-  const faults = eventsAround(run, Math.min(...times), Math.max(...times));
+  const { shown: faults, isComplete } = eventsAround(run, Math.min(...times), Math.max(...times));
   const edges = faults
     .flatMap((one) => [one.fromSeconds, one.toSeconds])
     .filter((at) => at < Math.max(...times));
@@ -78,7 +78,7 @@ export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 
       const { shading, marks } = faultLayers(faults, axis, heightPx);
       const layers = [
         ...shading,
-        ...axisLayers(axis, heightPx),
+        ...axisLayers(axis, heightPx, isComplete),
         ...marks,
         ...barLayers(operations, axis, yOf),
         textLayer(...texts.map((text) => ({ ...text, color: inkColors.text }))),
@@ -88,12 +88,12 @@ export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 
   );
 }
 
-/** Returns the latest faults and role changes between two times, in time order. */
+/** Returns the first faults and role changes between two times, in time order. */
 function eventsAround(
   { annotations, topology }: Pick<Results, 'annotations' | 'topology'>,
   from: number,
   to: number,
-): ShownEvent[] {
+): { shown: ShownEvent[]; isComplete: boolean } {
   const faults = annotations
     .filter(({ kind }) => kind === 'fault')
     .map((one) => ({ ...one, color: annotationColors.fault.text }));
@@ -101,11 +101,13 @@ function eventsAround(
     label: `${node} ${role === 'leader' ? 'became leader' : 'stepped down'}`,
     ...{ fromSeconds: atSeconds, toSeconds: atSeconds, color: annotationColors.starting.text },
   }));
-  const latest = (events: readonly ShownEvent[], countMax: number): ShownEvent[] =>
-    events.filter(({ fromSeconds, toSeconds }) => fromSeconds <= to && toSeconds >= from).slice(-countMax);
-  return [...latest(faults, faultsMax), ...latest(changes, roleChangesMax)].sort(
-    (a, b) => a.fromSeconds - b.fromSeconds,
-  );
+  const between = (events: readonly ShownEvent[]): ShownEvent[] =>
+    events.filter(({ fromSeconds, toSeconds }) => fromSeconds <= to && toSeconds >= from);
+  const shown = [...between(faults).slice(0, faultsMax), ...between(changes).slice(0, roleChangesMax)];
+  return {
+    shown: shown.sort((a, b) => a.fromSeconds - b.fromSeconds),
+    isComplete: shown.length === between([...faults, ...changes]).length,
+  };
 }
 
 function eventAxis(seconds: readonly number[], widthPx: number): EventAxis {
@@ -147,13 +149,13 @@ function faultLayers(
   };
 }
 
-function axisLayers({ times, widthPx, xPx }: EventAxis, heightPx: number): ChartLayer[] {
+function axisLayers({ times, widthPx, xPx }: EventAxis, heightPx: number, isComplete: boolean): ChartLayer[] {
   // Crowded labels alternate between two rows.
   const dropPx = (i: number): number => (times.length > 9 && i % 2 === 1 ? 13 : 0);
   const style = { sizePx: 11, color: inkColors.quiet, align: 'center' } as const;
   const digits =
     [3, 4, 5].find((count) => new Set(times.map((at) => at.toFixed(count))).size === times.length) ?? 6;
-  const title = 'seconds since the start (in order, not to scale)';
+  const title = `seconds since the start (in order, not to scale${isComplete ? '' : '; later faults and leader changes are left out'})`;
   return [
     boxLayer(
       ...times.map((at, i) => ({

@@ -26,10 +26,10 @@ const outageSchema = z.object({
   fullSeconds: z.number(),
   /** In time order, and empty if there was no outage. Periods that touch each other form one outage. */
   periods: z.array(outagePeriodSchema),
-  /** The operations that failed or stalled. Omitted if all of them did. */
+  /** The operations that failed or stalled. Omitted if all of them did, or if there were too few to tell. */
   onlyOperations: z.array(z.string()).optional(),
-  /** Set if the outage had not ended when the load did, so that `seconds` is a lower bound. */
-  ongoing: z.literal(true).optional(),
+  /** Why `seconds` is only a lower bound, for example because the outage was not over when the load ended. */
+  lowerBound: z.string().optional(),
   /** Why the run may have missed an outage or misjudged its length. */
   uncertain: z.string().optional(),
 });

@@ -129,13 +129,13 @@ function settlingOf(
 
 /** The load ended before the cluster's leaders had settled, so the fault may have had more effects. */
 function unsettled(effect: FaultEffect & { outage: Outage }): FaultEffect {
-  const reason = 'the leaders had not settled when the load ended';
-  const doubt = effect.outage.periods.length > 0 ? ({ ongoing: true } as const) : { uncertain: reason };
+  const reason = 'the load ended before the leaders had settled';
+  const doubt = effect.outage.periods.length > 0 ? { lowerBound: reason } : { uncertain: reason };
   return {
     ...effect,
     backSeconds: null,
     inconclusive: reason,
-    outage: { ...effect.outage, ...doubt },
+    outage: { ...doubt, ...effect.outage },
   };
 }
 

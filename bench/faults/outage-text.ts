@@ -19,8 +19,9 @@ export function outageValue(outage: Outage): string {
   return outageLength(outage) + detailsOf(outage, isPartial(outage) ? ['partial'] : []);
 }
 
-function outageLength({ seconds, ongoing, uncertain }: Outage): string {
-  if (ongoing) return `at least ${seconds.toFixed(1)} s`;
+function outageLength({ seconds, lowerBound, uncertain }: Outage): string {
+  if (lowerBound !== undefined)
+    return `at least ${seconds < 0.05 ? Number(seconds.toPrecision(1)) : seconds.toFixed(1)} s`;
   return `${uncertain === undefined ? '' : 'about '}${secondsText(seconds)}`;
 }
 
@@ -33,7 +34,7 @@ function isPartial({ fullSeconds }: Outage): boolean {
 }
 
 function detailsOf(outage: Outage, first: readonly string[]): string {
-  const { seconds, fullSeconds, periods, onlyOperations, ongoing } = outage;
+  const { seconds, fullSeconds, periods, onlyOperations, lowerBound } = outage;
   const count = periods.filter((period, i) => period.fromSeconds !== periods[i - 1]?.toSeconds).length;
   const isMixed = !isPartial(outage) && seconds - fullSeconds >= 0.05;
   const details = [
@@ -41,7 +42,7 @@ function detailsOf(outage: Outage, first: readonly string[]): string {
     ...(count > 1 ? [`in ${count} periods`] : []),
     ...(isMixed ? [`${secondsText(fullSeconds)} full, the rest partial`] : []),
     ...(onlyOperations === undefined ? [] : [`only ${onlyOperations.join(', ')}`]),
-    ...(ongoing ? ['not over when the load ended'] : []),
+    ...(lowerBound === undefined ? [] : [lowerBound]),
   ];
   return details.length === 0 ? '' : ` (${details.join('; ')})`;
 }
@@ -69,13 +70,14 @@ export function combinedOutage(faults: readonly FaultReport[] = []): Outage | un
       : hasMissed || faults.every(({ state }) => state === 'failed')
         ? 'a fault did not run as planned'
         : outages.find((one) => one.uncertain !== undefined)?.uncertain;
+  const lowerBound = hit.find((one) => one.lowerBound !== undefined)?.lowerBound;
   const isLimited = hit.length > 0 && hit.every((one) => one.onlyOperations !== undefined);
   const limits = new Set(hit.map((one) => JSON.stringify(one.onlyOperations)));
   return {
     ...outageSeconds(periods),
     periods,
     ...(isLimited && limits.size === 1 && { onlyOperations: hit[0]!.onlyOperations! }),
-    ...(hit.some((one) => one.ongoing) && { ongoing: true }),
+    ...(lowerBound !== undefined && { lowerBound }),
     ...(uncertain !== undefined && { uncertain }),
   };
 }

@@ -19,6 +19,8 @@ const perSecondMin = 10;
 /** A healthy store has no success in a period with a probability of e^-n, if n successes are expected in it. */
 const fullExpectedMin = 7;
 const silenceExpectedMin = 20;
+/** With fewer failures than this, it may be a coincidence that some operation had none. */
+const onlyCountMin = 20;
 
 export interface Span {
   fromMs: number;
@@ -41,6 +43,8 @@ export interface OutageRun {
 interface Stretch extends Span {
   /** The operations that failed or stalled. */
   operations: Set<number>;
+  /** How many times they did. */
+  count: number;
   /** Set if failures were so far apart that the first and the last one do not show the edges of the outage. */
   isSparse?: boolean;
 }
@@ -64,7 +68,7 @@ export class Outages {
     const isLong = ({ fromUs, toUs }: Unserved): boolean => toUs - fromUs >= stallMs * 1000;
     const found = [unserved.filter(isLong), unserved.filter((one) => !isLong(one))]
       .flatMap((own) => this.#aboveBaseline(own))
-      .map((one) => ({ ...spanOf(one), operations: new Set([one.operation]) }));
+      .map((one) => ({ ...spanOf(one), operations: new Set([one.operation]), count: one.count }));
     this.#stretches = this.#join([...found, ...this.#silences()]);
   }
 
@@ -88,8 +92,10 @@ export class Outages {
     return {
       ...outageSeconds(periods),
       periods,
-      ...(hit.length > 0 && hit.length < operations.length && { onlyOperations: hit }),
-      ...(last !== undefined && this.#isBridged(last.toMs, endMs) && { ongoing: true }),
+      ...(own.reduce((sum, { count }) => sum + count, 0) >= onlyCountMin &&
+        hit.length < operations.length && { onlyOperations: hit }),
+      ...(last !== undefined &&
+        this.#isBridged(last.toMs, endMs) && { lowerBound: 'not over when the load ended' }),
       ...(doubt !== undefined && { uncertain: doubt }),
     };
   }
@@ -156,7 +162,7 @@ export class Outages {
     if (this.#silentRuns(baseline, lengthMsMin / 2).some(({ fromMs }) => fromMs > baseline.fromMs)) return [];
     return this.#silentRuns({ fromMs: baseline.toMs, toMs: endMs }, lengthMsMin)
       .filter((span) => !isDelayed(span))
-      .map((span) => ({ ...span, operations: new Set(operations.keys()) }));
+      .map((span) => ({ ...span, operations: new Set(operations.keys()), count: 0 }));
   }
 
   /** Returns the runs of whole slices without a success that last at least `lengthMsMin`. */
@@ -179,10 +185,11 @@ export class Outages {
     for (const one of found.filter(({ fromMs }) => fromMs < endMs).sort((a, b) => a.fromMs - b.fromMs)) {
       let last = joined.at(-1);
       if (last === undefined || !this.#isBridged(last.toMs, one.fromMs)) {
-        last = { ...one, operations: new Set() };
+        last = { ...one, operations: new Set(), count: 0 };
         joined.push(last);
       }
       for (const operation of one.operations) last.operations.add(operation);
+      last.count += one.count;
       if (one.fromMs - last.toMs >= gapMsMin) last.isSparse = true;
       last.toMs = Math.max(last.toMs, one.toMs);
       // An outage is not over until an operation succeeds.

@@ -5,8 +5,12 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { readResults } from '../../results/read-run.js';
+import { findProgram } from '../stores/find-store.js';
 import { hasBrowser, newPage, withBrowser } from '../testing/browser.js';
 import { startRkv, until, withFolder } from '../testing/run-rkv.js';
+import { missingUnless } from '../testing/stores.js';
+
+const etcdMissing = missingUnless(findProgram('etcd') !== undefined, 'etcd') !== undefined;
 
 /** Starts a run with `--ui`, and resolves with the run and the page's URL. */
 async function startWithPage(folder: string, words: readonly string[]) {
@@ -59,6 +63,44 @@ describe.skipIf(!hasBrowser)('the live page', () => {
       expect((await readdir(join(folder, 'runs'))).filter((name) => name !== 'current')).toHaveLength(2);
     });
   });
+
+  test.skipIf(etcdMissing)(
+    'offers role targets on a started cluster, and shows the leader change',
+    async () => {
+      await withFolder(async (folder) => {
+        // The first window arrives late, so that the page is drawn before it knows the offered rate.
+        const load = ['--rate', '50', '--workers', '4', '--duration', '10m', '--report-interval', '4s'];
+        const { run, address } = await startWithPage(folder, ['--store', 'etcd', '--nodes', '3', ...load]);
+        await withBrowser(async (browser) => {
+          const { page, errors } = await newPage(browser);
+          await page.goto(address);
+          const controls = page.getByRole('group', { name: 'Faults' });
+          await page.getByText('Failure timeout').waitFor();
+          await page.getByText('offered').waitFor();
+          expect(await controls.getByRole('button').allTextContents()).toEqual([
+            'kill',
+            'pause',
+            'restart',
+            'Inject fault',
+          ]);
+          await page.getByRole('textbox').fill('partition leader 2s');
+          await page.getByRole('button', { name: 'Inject fault' }).click();
+          await page.getByRole('alert').filter({ hasText: 'cannot inject partition faults' }).waitFor();
+          await page.getByRole('combobox', { name: 'Target' }).selectOption('leader');
+          await page.getByRole('combobox', { name: 'Duration' }).selectOption('30s');
+          await page.getByRole('button', { name: 'kill' }).click();
+          await page.getByRole('img', { name: /^kill, from/ }).waitFor();
+          await page.getByText(/; promoted node\d at/).waitFor();
+          await page.getByRole('button', { name: 'Stop' }).click();
+          await page.getByText('not checked (add --verify)').waitFor();
+          expect(errors).toEqual([]);
+        });
+        await run.ended;
+        const { faults } = await readResults(join(folder, 'runs/current/results.json'));
+        expect(faults).toMatchObject([{ kind: 'kill', role: 'leader', unplanned: true }]);
+      });
+    },
+  );
 
   test('fits on a phone, escapes names, and says when rkv is gone', async () => {
     await withFolder(async (folder) => {

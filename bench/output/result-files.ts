@@ -366,10 +366,10 @@ export function writeFaultsFile(folder: string, faults: readonly FaultReport[]):
 
 /** The lengths are empty unless the run found an outage or had the evidence to rule one out. */
 function outageCells({ state, effect }: FaultReport): string[] {
-  const { seconds, fullSeconds, periods = [], ongoing, uncertain } = effect?.outage ?? {};
+  const { seconds, fullSeconds, periods = [], lowerBound, uncertain } = effect?.outage ?? {};
   if (periods.length === 0 && (seconds === undefined || uncertain !== undefined || state === 'failed'))
     return ['', '', 'inconclusive'];
-  const bound = ongoing ? 'at-least' : uncertain === undefined ? 'measured' : 'approximate';
+  const bound = lowerBound ? 'at-least' : uncertain === undefined ? 'measured' : 'approximate';
   return [fixed(seconds, 3), fixed(fullSeconds, 3), bound];
 }
 

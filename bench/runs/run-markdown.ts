@@ -2,7 +2,7 @@
 // operations, and how to reproduce the run. Text from users and stores is escaped, so it cannot inject
 // markup.
 
-import { describeFailover } from '../../charts/describe-failover.js';
+import { describeFailover, describeUpdates } from '../../charts/describe-failover.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
@@ -54,8 +54,9 @@ export function runMarkdown(results: Results): string {
 
 function failoverLines(results: Results): string[] {
   const { faults = [] } = results;
-  const bullets = describeFailover(results).map(({ name, text, isMain }) =>
-    isMain ? `- **${name}: ${markdownText(text)}**` : `- ${name}: ${markdownText(text)}`,
+  const bullets = [...describeFailover(results), ...describeUpdates(results.verification)].map(
+    ({ name, text, isMain }) =>
+      isMain ? `- **${name}: ${markdownText(text)}**` : `- ${name}: ${markdownText(text)}`,
   );
   const table = markdownTable(faultTable(faults).map((row) => row.map(markdownCell)));
   const notes = [...faultTableNotes(faults), faultRules].map(markdownText).join(' ');

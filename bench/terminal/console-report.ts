@@ -1,6 +1,6 @@
 // Renders the report that a run prints when it ends.
 
-import { describeFailover } from '../../charts/describe-failover.js';
+import { describeFailover, describeUpdates } from '../../charts/describe-failover.js';
 import { type Conclusion, notableChecks } from '../../results/checks.js';
 import { counted, formatRate, isSupported, oneLine, type Percentile, percent } from '../../results/format.js';
 import type {
@@ -83,6 +83,7 @@ export function renderReport(results: Results, folder: string): string {
     ...failoverLines(results),
     ...faultSection(results),
     ...verificationLines(results),
+    ...updateLines(results),
     ...proofLines(results),
     ...(conclusion === undefined ? [] : checkSection(conclusion)),
     ...sinkLines(results),
@@ -231,6 +232,11 @@ function verificationLines({ verification }: Results): string[] {
   return [
     `${history}; ${counted(staleReads, 'stale read')} (${percent(share)}), ${age}, up to ${counted(versionsBehind.max, 'version')} behind`,
   ];
+}
+
+/** Reports what verification found for `cas` and `incr`. */
+function updateLines({ verification }: Results): string[] {
+  return describeUpdates(verification).map(({ name, text }) => `  ${name}: ${text}`);
 }
 
 function proofLines({ verification }: Results): string[] {

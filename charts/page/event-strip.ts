@@ -1,6 +1,7 @@
 // The rows of events above the top panel: leaders, faults, the outage and lost writes. They follow its zoom.
 import { eventColors } from '../theme.js';
 import { element } from './dom.js';
+import { ink } from './ink.js';
 import type { EventBar, EventRow } from './page-run.js';
 
 interface Zoom {
@@ -28,8 +29,9 @@ function barOf({ kind, label, fromSeconds, toSeconds, share }: EventBar, { min, 
     left: `${(100 * (from - min)) / (max - min)}%`,
     width: `${(100 * (to - from)) / (max - min)}%`,
     height: `${100 * (share ?? 1)}%`,
-    background: eventColors[kind].fill,
-    color: eventColors[kind].text,
+    // A full outage is black, which would be invisible in dark mode.
+    background: kind === 'full' ? ink().strong : eventColors[kind].fill,
+    color: kind === 'full' ? ink().paper : eventColors[kind].text,
   });
   return bar;
 }

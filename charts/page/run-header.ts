@@ -40,12 +40,13 @@ export class RunHeader {
       element('div', { className: 'title' }, this.#title, this.#load, this.#links),
       element('div', { className: 'controls' }, this.#stop, this.#again),
       this.#progress,
+      // The controls are above everything that changes its height, so that they do not move under the pointer.
+      this.#faults.element,
+      this.#problem,
       this.#conclusion,
       this.#metrics,
       this.#failover,
       this.#verdict,
-      this.#faults.element,
-      this.#problem,
     );
   }
 

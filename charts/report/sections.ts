@@ -9,7 +9,7 @@ import type { RunTables } from '../../results/read-run.js';
 import type { FaultReport, LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { formatLatency } from '../axes.js';
-import { describeFailover } from '../describe-failover.js';
+import { describeFailover, describeUpdates } from '../describe-failover.js';
 import { toneOf } from '../page/page-run.js';
 import { facts, type Html, html, nothing, section, table } from './html.js';
 
@@ -189,7 +189,13 @@ export function faultsSection({ faults = [] }: Results): Html {
     ...['fault', 'target', 'state', 'from', 'to', 'outage', 'ops/s before', 'worst second', 'errors'],
     ...['first error after', 'worst latency', 'recovery'],
   ];
-  return section('Faults', table(headings, rows), html`<p>${faultRules}</p>`);
+  // These columns are left out if they would only repeat the label or say that every fault ran as planned.
+  const isRedundant: Readonly<Record<string, boolean>> = {
+    target: faults.every(({ label, target }) => target.every((node) => label.includes(node))),
+    state: faults.every(({ state, message }) => state === 'done' && message === null),
+  };
+  const shown = (row: readonly string[]): string[] => row.filter((_, i) => !isRedundant[headings[i]!]);
+  return section('Faults', table(shown(headings), rows.map(shown)), html`<p>${faultRules}</p>`);
 }
 
 export function clusterSection({ topology }: Results): Html {
@@ -236,6 +242,7 @@ export function verificationSection({ verification }: Results): Html {
       ],
       ['undecided', `${count(verification.undecidedKeys)} keys`],
       ['final audit', audited],
+      ...describeUpdates(verification).map(({ name, text }) => [name, text] as const),
       ['stale reads', `${count(staleness.staleReads)} (${share(staleness.share)})`],
       ...(ageMs === null
         ? []

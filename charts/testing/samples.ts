@@ -189,6 +189,60 @@ export const sampleViolations: readonly ViolationRow[] = [
   { seconds: 12.4, kind: 'lost-write', key: '9', detail: 'gone' },
 ];
 
+/** A leader is cut off at 3 s and replaced at 5 s. It steps down at 9 s, and the writes that it took are lost. */
+export function sampleFailover(): Results {
+  const results = sampleResults();
+  const label = 'partition leader (node1) 4s';
+  const periods = [
+    { fromSeconds: 5, toSeconds: 7, isFull: true },
+    { fromSeconds: 7, toSeconds: 8, isFull: false },
+  ];
+  return resultsSchema.parse({
+    ...results,
+    run: { ...results.run, measuredSeconds: 12 },
+    annotations: [{ kind: 'fault', label, fromSeconds: 3, toSeconds: 7 }],
+    faults: [
+      {
+        ...{ label, kind: 'partition', target: ['node1'], role: 'leader', fromSeconds: 3, toSeconds: 7 },
+        ...{ state: 'done', message: null, output: null },
+        effect: {
+          ...{ beforePerSecond: 1000, lowestPerSecond: 0, depth: 0, errors: 40, firstErrorSeconds: 2 },
+          ...{ worstLatencyMs: 2000, backSeconds: 5, outage: { seconds: 3, fullSeconds: 2, periods } },
+        },
+      },
+    ],
+    topology: {
+      nodes: ['leader', 'follower', 'follower'].map((role, i) => ({
+        name: `node${i + 1}`,
+        address: '',
+        role,
+      })),
+      failureTimeoutMs: 1000,
+      failureSettings: ['down-after-milliseconds 1000'],
+      roleChanges: [
+        { atSeconds: 5, node: 'node2', role: 'leader' },
+        { atSeconds: 9, node: 'node1', role: 'follower' },
+      ],
+    },
+    verification: {
+      ...{ keys: 900, reads: 4000, writes: 2000, unseenReads: 0, sampledOneIn: 1, undecidedKeys: 0 },
+      audit: { keys: 900, unread: 0, skipped: null },
+      ...{ violations: { 'lost-write': 60 }, expected: [], broken: [] },
+      lostWrites: {
+        count: 65,
+        keys: 60,
+        overwritten: 0,
+        bucketMs: 800,
+        acknowledged: [
+          [3200, 50],
+          [4000, 15],
+        ],
+      },
+      staleness: { staleReads: 0, share: 0, ageMs: null, versionsBehind: null },
+    },
+  });
+}
+
 export function sampleRun(): RunTables {
   const operations = [operationTable('get', 1), operationTable('get_own_puts', 3)];
   return {
