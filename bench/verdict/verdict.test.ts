@@ -149,6 +149,7 @@ describe('the verdict', () => {
       'UNSTABLE',
       /^50 operations are too few.*\. Use more keys, or a generator that repeats them$/,
     ],
+    ['the fault proxy was busy', { proxyBusyShare: 0.95 }, 'GENERATOR-BOUND', /proxy .* was up to 95% busy/],
     ['the thread was busy', { busyShare: 0.91 }, 'GENERATOR-BOUND', /was busy 91% of the time/i],
     [
       'the event loop was late',
