@@ -201,10 +201,12 @@ export class MeasuredRun {
     const readings = machine.stop();
     // Stop the probe even if a thread died, or its timers would keep the process alive.
     const resources = await probe.stop();
+    // Undo the faults first, because a paused store cannot answer the last query.
+    const faultOutcomes = await faults.end();
     await storeRead;
     if (finished.status === 'rejected') throw finished.reason;
     const ends = finished.value;
-    return { startedAtMs, ends, resources, machine: readings, faultOutcomes: await faults.end() };
+    return { startedAtMs, ends, resources, machine: readings, faultOutcomes };
   }
 
   #verdictSoFar(): Verdict | null {
