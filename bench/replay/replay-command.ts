@@ -272,7 +272,9 @@ function changedCommands({ config }: Results): string[] {
 function missingSecrets({ config }: Results, flags: BenchFlags): string[] {
   const hasLogin = driverOfUrls(flags) !== undefined || flags.passwordFile !== undefined;
   const missing = keptOptions(config.driverOptions).missing.filter(
-    (name) => !(hasLogin && name === 'password'),
+    (name) =>
+      !(hasLogin && name === 'password') &&
+      !(driverOfUrls(flags) !== undefined && name === 'sentinel.password'),
   );
   if (missing.length === 0 || driverOf(config, flags) !== config.driver) return [];
   return [
