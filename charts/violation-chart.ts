@@ -12,16 +12,20 @@ type Operation = Proof['operations'][number];
 
 const leftPx = 100;
 const rightPx = 30;
-const lanePx = 50;
-const barPx = 36;
+const lanePx = 54;
+const barPx = 44;
 const linePx = 19;
 const faultLabelPx = 17;
 /** The operations need room, so only the first events are drawn. A write is most often lost by the first fault after it. */
 const faultsMax = 2;
 const roleChangesMax = 2;
-const legendPx = 20;
+const legendPx = 24;
 const legend = 'Each bar lasts from the call to the reply. The red result is impossible.';
-const valueLegend = 'A value such as v3.7 is the 7th write of client 3.';
+const valueLegends: readonly [RegExp, string][] = [
+  [/\bv\d+\.\d/, 'v3.7 is the 7th write of client 3.'],
+  [/\bp\d+\.\d/, 'Values with p were preloaded.'],
+  [/\bcrc-/, 'crc- names a foreign value.'],
+];
 /** The height of the header and of the margins that `framedChart` adds. */
 const framePx = 78 + chartSize.bottomPx;
 const faultFill = '#fae9de';
@@ -62,13 +66,15 @@ export function violationChart(proof: Proof, run: Pick<Results, 'annotations' | 
     { ...frame, heightPx: framePx + lanesPx + clients.length * lanePx + legendPx },
     (area) => {
       const heightPx = area.heightPx - legendPx;
-      const hasValues = operations.some(({ value }) => /^v\d+\.\d+/.test(value ?? ''));
+      const notes = valueLegends.flatMap(([form, note]) =>
+        operations.some(({ value }) => form.test(value ?? '')) ? [note] : [],
+      );
       const axis = eventAxis([...times, ...edges], area.widthPx);
       const yOf = (client: string): number => (clients.indexOf(client) + 0.5) * lanePx;
       const texts = [
         ...lines.map((text, i) => ({ text, xPx: 18 - leftPx, yPx: i * linePx - lanesPx - 26, sizePx: 14 })),
         {
-          text: hasValues ? `${legend} ${valueLegend}` : legend,
+          text: fitText([legend, ...notes].join(' '), chartSize.widthPx - 36, { sizePx: 11 }),
           xPx: 18 - leftPx,
           yPx: area.heightPx + 40,
           sizePx: 11,
@@ -198,20 +204,25 @@ function barLayers(
       color,
     };
   });
-  const labels = bars.flatMap(({ operation: { f, value, returnSeconds }, xPx: atPx, yPx, widthPx, color }) =>
-    [returnSeconds === null ? `${f} (no reply)` : f, objects[f] ?? value ?? 'nothing'].map(
-      (text, row): PlacedText => ({
-        ...{ yPx: yPx + 11 + row * 14, sizePx: 11 },
-        ...(widthPx < 20
-          ? { text, xPx: atPx + 6, color }
-          : {
-              text: fitText(text, widthPx - 2, { sizePx: 11 }),
-              xPx: atPx + widthPx / 2,
-              color: inkColors.paper,
-              align: 'center',
-            }),
-      }),
-    ),
+  const labels = bars.flatMap(
+    ({ operation: { f, value, returnSeconds }, xPx: atPx, yPx, widthPx, color }) => {
+      // The two values of a cas get a line each.
+      const values = (objects[f] ?? value ?? 'nothing').split(/ (?=to )/, 2);
+      const lines = [returnSeconds === null ? `${f} (no reply)` : f, ...values];
+      return lines.map(
+        (text, row): PlacedText => ({
+          ...{ yPx: yPx + barPx / 2 + (row - (lines.length - 1) / 2) * 13, sizePx: 11 },
+          ...(widthPx < 20
+            ? { text, xPx: atPx + 6, color }
+            : {
+                text: fitText(text, widthPx - 2, { sizePx: 11 }),
+                xPx: atPx + widthPx / 2,
+                color: inkColors.paper,
+                align: 'center',
+              }),
+        }),
+      );
+    },
   );
   return [boxLayer(...bars.map((bar) => ({ ...bar, radiusPx: 4 }))), textLayer(...labels)];
 }

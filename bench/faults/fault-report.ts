@@ -123,8 +123,11 @@ function lineOf(fault: FaultReport): string {
 function effectTexts(effect: NonNullable<FaultReport['effect']>): string[] {
   const { beforePerSecond, depth, errors, firstErrorSeconds, worstLatencyMs } = effect;
   const first = firstErrorSeconds === null ? '' : `, the first after ${firstErrorSeconds.toFixed(2)} s`;
+  // The line ends with the reason for an inconclusive recovery, so the outage need not repeat it.
   const texts = [
-    ...(effect.outage === undefined ? [] : [outagePhrase(effect.outage)]),
+    ...(effect.outage === undefined
+      ? []
+      : [outagePhrase(effect.outage).replace(` (${effect.inconclusive})`, '')]),
     errors === 0 ? 'no errors' : `${formatCount(errors)} ${errors === 1 ? 'error' : 'errors'}${first}`,
   ];
   if (worstLatencyMs !== null) texts.push(`worst latency ${formatLatencyMs(worstLatencyMs)}`);
