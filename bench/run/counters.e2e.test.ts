@@ -295,8 +295,8 @@ describe.skipIf(postgresMissing)('docs/examples/lost-updates.yaml', () => {
       expect(code).toBe(0);
       expect(errors).toMatchObject([{ code: '40001', definite: true }]);
       expect(verification!.counters).toEqual({
-        keys: 5,
-        checked: 5,
+        keys: 20,
+        checked: 20,
         acknowledged: total.ok,
         unknown: 0,
         lost: 0,

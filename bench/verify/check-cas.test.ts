@@ -114,6 +114,13 @@ describe('compare-and-set', () => {
     );
   });
 
+  test('a chain that was cut short is shown by the final read and the first lost cas', () => {
+    const chain = [...cas(0, 1, [0]), ...cas(1, 2, [4]), ...cas(2, 3, [8]), final(1)];
+    expect(check(...chain).sentences['lost-write']).toBe(
+      'the final read returned v1.1 at 90.00 s, 83.0 s after v2.1 was acknowledged',
+    );
+  });
+
   test('a put that the final value bypassed is lost', () => {
     const { sentences, lostWrites } = check(put(1, 0), put(2, 4), ...cas(1, 3, [2, 6]), final(3));
     expect(sentences['lost-write']).toBe(

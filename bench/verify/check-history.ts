@@ -276,10 +276,10 @@ class Check {
    */
   #lost({ count, earliest, origin, branch }: KeyLoss): void {
     const { key } = this.#operations;
-    const { writeAt, firstAt, return: returnUs } = this.#writes;
+    const { writeAt, firstAt, call, return: returnUs } = this.#writes;
     const atSeconds = returnUs[earliest]! / 1e6;
     const lost = `${count} acknowledged ${count === 1 ? 'write' : 'writes'}`;
-    const isOutdated = origin === this.#final && branch === undefined;
+    const isOutdated = branch === undefined && this.#writes.inPlaceUs(this.#final) < call[earliest]!;
     // Preloaded records were acknowledged before the run started.
     this.#violations.add('lost-write', key, Math.max(0, atSeconds), () =>
       isOutdated ? `at the end the key held something older than ${lost}` : `a cas bypassed ${lost}`,
@@ -289,7 +289,7 @@ class Check {
         return this.#prover.conflicting({ at: writeAt[branch.kept]!, otherAt: writeAt[branch.lost]! });
       if (!isOutdated)
         return this.#prover.bypassed(this.#finalAt, { origin: firstAt[origin]!, lost: writeAt[earliest]! });
-      return this.#outdated(this.#finalAt, origin, earliest, writeAt[earliest]!);
+      return this.#outdated(this.#finalAt, this.#final, earliest, writeAt[earliest]!);
     });
   }
 
