@@ -1,10 +1,11 @@
 // Detects whether a RESP server is a Redis Cluster node. Standalone servers and proxies answer CLUSTER SLOTS
 // with an error or an unexpected reply, stay silent, or close the connection.
-import { masterNamesOf } from '../redis-sentinel/sentinel-replies.js';
+
 import type { GroupAccess } from '../resp/address-map.js';
 import { askInTurn } from '../resp/ask-in-turn.js';
 import { askServer, NoAnswerError, type ServerAccess } from '../resp/ask-server.js';
 import { ErrorReply } from '../resp/reply-value.js';
+import { masterNamesOf } from '../resp/sentinel-replies.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { UnreachableError } from '../wire/connection.js';
 import { type NodeEndpoint, type Shard, shardsOf } from './slot-map.js';

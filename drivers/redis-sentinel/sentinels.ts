@@ -8,10 +8,10 @@ import { type GroupAccess, mappedAddress } from '../resp/address-map.js';
 import { askInTurn } from '../resp/ask-in-turn.js';
 import { askServer, NoAnswerError } from '../resp/ask-server.js';
 import { ErrorReply, type ReplyValue } from '../resp/reply-value.js';
+import { addressOf, epochOf, liveReplicasOf, masterNamesOf } from '../resp/sentinel-replies.js';
 import { LookupError, RefusedError, UnreachableError } from '../wire/close-cause.js';
 import { placeOf } from '../wire/connect-errors.js';
 import type { Login } from '../wire/login.js';
-import { addressOf, epochOf, liveReplicasOf, masterNamesOf } from './sentinel-replies.js';
 
 const answerTimeoutMs = 5000;
 /** Connections that reconnect within this time of a lookup share its result, however many there are. */

@@ -1,6 +1,6 @@
 // Parses the replies of a Sentinel. Each function returns undefined for a reply of another shape.
 import type { Endpoint } from '../key-value.js';
-import type { ReplyValue } from '../resp/reply-value.js';
+import type { ReplyValue } from './reply-value.js';
 
 /** Parses the reply to SENTINEL GET-MASTER-ADDR-BY-NAME, which is [host, port]. */
 export function addressOf(reply: ReplyValue | undefined): Endpoint | undefined {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ErrorReply, type ReplyValue } from '../resp/reply-value.js';
+import { ErrorReply, type ReplyValue } from './reply-value.js';
 import { addressOf, epochOf, liveReplicasOf, masterNamesOf } from './sentinel-replies.js';
 
 const words = [
