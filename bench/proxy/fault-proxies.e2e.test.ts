@@ -64,7 +64,7 @@ describe.skipIf(redisMissing)('faults through the proxy', { timeout: 180_000 }, 
 
   test('the load follows Sentinel through the proxies, and a fault on an idle replica fails', async () => {
     const { code, results } = await bench(
-      ['--store', 'redis-sentinel', '--warm-up', '1s', '--duration', '1s'],
+      ['--store', 'redis-sentinel', '--failure-timeout', '30s', '--warm-up', '1s', '--duration', '1s'],
       ['1ms delay leader 1999ms latency=40ms', '200ms delay follower 500ms latency=40ms'],
     );
     expect(results().total.serviceTimeMs!.p50).toBeGreaterThanOrEqual(40);
