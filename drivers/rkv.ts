@@ -33,6 +33,7 @@ export const rkvDriver: Driver = defineDriver({
   name: 'rkv',
   description: 'an rkv cluster; starts a local one if no endpoint is given',
   operations: respOperations,
+  atomicOperations: ['incr'],
   bundledCluster: true,
   logsIn: true,
   takesCommands: true,
