@@ -8,7 +8,7 @@ import {
   type NodeFault,
   usualLeaders,
 } from '../bench/faults/outage-leaders.js';
-import { combinedOutage, secondsText } from '../bench/faults/outage-text.js';
+import { combinedOutage, outageCell } from '../bench/faults/outage-text.js';
 import { counted } from '../results/format.js';
 import type { Results, Topology } from '../results/schema.js';
 import { loadEndSeconds, lostWritesOf } from './describe-failover.js';
@@ -75,14 +75,12 @@ export function nodeRows(topology: Topology, faults: readonly NodeFault[], endSe
 function outageRow({ faults }: Results): EventRow[] {
   const outage = combinedOutage(faults);
   if (outage === undefined) return [];
-  const { periods, seconds, lowerBound, uncertain } = outage;
-  const bars = periods.map(({ fromSeconds, toSeconds, isFull }): EventBar => {
+  const bars = outage.periods.map(({ fromSeconds, toSeconds, isFull }): EventBar => {
     const kind = isFull ? 'full' : 'partial';
     return { fromSeconds, toSeconds, kind, label: kind };
   });
-  const none = uncertain === undefined ? 'none' : 'inconclusive';
-  const bound = lowerBound ? '≥ ' : uncertain === undefined ? '' : '≈ ';
-  return [{ name: 'outage', note: bars.length === 0 ? none : bound + secondsText(seconds), bars }];
+  // The bars show which part was full.
+  return [{ name: 'outage', note: outageCell(outage).replace(/ \(.*/, ''), bars }];
 }
 
 /** Draws the lost writes at the times at which the store acknowledged them. */

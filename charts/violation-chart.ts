@@ -20,9 +20,9 @@ const faultLabelPx = 17;
 const faultsMax = 2;
 const roleChangesMax = 2;
 const legendPx = 24;
-const legend = 'Each bar lasts from the call to the reply. The red result is impossible.';
+const legend = 'Bars last from call to reply. The red result is impossible.';
 const valueLegends: readonly [RegExp, string][] = [
-  [/\bv\d+\.\d/, 'v3.7 is the 7th write of client 3.'],
+  [/\bv\d+\.\d/, 'For example, v3.7 is the 7th write of client 3.'],
   [/\bp\d+\.\d/, 'Values with p were preloaded.'],
   [/\bcrc-/, 'crc- names a foreign value.'],
 ];

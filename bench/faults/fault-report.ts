@@ -3,7 +3,7 @@ import { percent } from '../../results/format.js';
 import type { Annotation, FaultReport } from '../../results/schema.js';
 import { formatCount, formatLatencyMs } from '../formats.js';
 import { recoveryRule } from './fault-effect.js';
-import { outagePhrase, outageRule, outageValue, secondsText } from './outage-text.js';
+import { outageCell, outagePhrase, outageRule, secondsText } from './outage-text.js';
 import { recoveryOf } from './recovery-checks.js';
 
 /** A server restart that takes less than this is not shaded separately in charts. */
@@ -74,6 +74,9 @@ export function faultLines(faults: readonly FaultReport[] = []): string[] {
   return faults.length === 0 ? [] : ['Faults:', ...faults.map(lineOf)];
 }
 
+/** More faults than this are easier to read as `faultTable` than in full detail. */
+export const detailedFaultsMax = 4;
+
 /** Returns a header and one short row per fault. */
 export function faultTable(faults: readonly FaultReport[]): string[][] {
   const rows = faults.map((fault) => {
@@ -86,7 +89,7 @@ export function faultTable(faults: readonly FaultReport[]): string[][] {
       outcome === 'passed' ? secondsText(backSeconds!) : outcome === 'failed' ? 'not recovered' : outcome;
     return [
       ...start,
-      outage === undefined ? '–' : outageValue(outage),
+      outage === undefined ? '–' : outageCell(outage),
       formatCount(errors),
       worstLatencyMs === null ? '–' : formatLatencyMs(worstLatencyMs),
       measuredWith === undefined ? back : `${back} †`,

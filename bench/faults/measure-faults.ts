@@ -7,6 +7,7 @@ import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsM
 import type { FaultOutcome } from './fault-runner.js';
 import { Outages, type Span } from './outage.js';
 import { extraLeaders, leaderSpans, nodeFaultOf, usualLeaders } from './outage-leaders.js';
+import { intoNextFault } from './outage-text.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
 import { type SliceTimeline, stallMs } from './slice-timeline.js';
 
@@ -130,12 +131,16 @@ function settlingOf(
 /** The load ended before the cluster's leaders had settled, so the fault may have had more effects. */
 function unsettled(effect: FaultEffect & { outage: Outage }): FaultEffect {
   const reason = 'the load ended before the leaders had settled';
-  const doubt = effect.outage.periods.length > 0 ? { lowerBound: reason } : { uncertain: reason };
+  const hasOwnReason = (effect.outage.lowerBound ?? intoNextFault) !== intoNextFault;
+  const doubt =
+    effect.outage.periods.length > 0
+      ? { lowerBound: hasOwnReason ? effect.outage.lowerBound! : reason }
+      : { uncertain: reason };
   return {
     ...effect,
     backSeconds: null,
     inconclusive: reason,
-    outage: { ...doubt, ...effect.outage },
+    outage: { ...effect.outage, ...doubt },
   };
 }
 

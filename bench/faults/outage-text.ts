@@ -5,6 +5,9 @@ import { stallMs } from './slice-timeline.js';
 /** The definition of an outage, as the report prints it. */
 export const outageRule = `operations fail or get no reply for ${stallMs / 1000} s; full if none succeeds`;
 
+/** A reason why a fault's outage is a lower bound. It does not apply to the run, which counts both parts. */
+export const intoNextFault = 'continued into the next fault';
+
 /** Returns a phrase such as `no outage`, `outage of 2.0 s` or `partial outage of 12.3 s (only put)`. */
 export function outagePhrase(outage: Outage): string {
   if (outage.periods.length === 0)
@@ -17,6 +20,17 @@ export function outageValue(outage: Outage): string {
   if (outage.periods.length === 0)
     return outage.uncertain === undefined ? 'none' : `inconclusive (${outage.uncertain})`;
   return outageLength(outage) + detailsOf(outage, isPartial(outage) ? ['partial'] : []);
+}
+
+/** Describes an outage for a narrow column: `none`, `2.0 s`, `≥ 2.9 s (1.5 s full)` or `≈ 4.0 s (partial)`. */
+export function outageCell(outage: Outage): string {
+  const { seconds, fullSeconds, periods, uncertain } = outage;
+  if (periods.length === 0) return uncertain === undefined ? 'none' : 'inconclusive';
+  const full = seconds - fullSeconds >= 0.05 ? ` (${secondsText(fullSeconds)} full)` : '';
+  return (
+    outageLength(outage).replace('at least', '≥').replace('about', '≈') +
+    (isPartial(outage) ? ' (partial)' : full)
+  );
 }
 
 function outageLength({ seconds, lowerBound, uncertain }: Outage): string {
@@ -56,9 +70,11 @@ export function combinedOutage(faults: readonly FaultReport[] = []): Outage | un
   if (outages.length === 0 && faults.every(({ state }) => state !== 'not-begun')) return undefined;
   const periods: OutagePeriod[] = [];
   for (const period of outages.flatMap((one) => one.periods).sort((a, b) => a.fromSeconds - b.fromSeconds)) {
-    const until = periods.at(-1)?.toSeconds ?? -1;
-    if (period.toSeconds > until)
-      periods.push({ ...period, fromSeconds: Math.max(until, period.fromSeconds) });
+    const last = periods.at(-1);
+    if (last === undefined || period.fromSeconds > last.toSeconds) periods.push({ ...period });
+    else if (period.toSeconds <= last.toSeconds) continue;
+    else if (period.isFull === last.isFull) last.toSeconds = period.toSeconds;
+    else periods.push({ ...period, fromSeconds: last.toSeconds });
   }
   const hit = outages.filter((one) => one.periods.length > 0);
   const hasMissed = faults.some(
@@ -70,7 +86,7 @@ export function combinedOutage(faults: readonly FaultReport[] = []): Outage | un
       : hasMissed || faults.every(({ state }) => state === 'failed')
         ? 'a fault did not run as planned'
         : outages.find((one) => one.uncertain !== undefined)?.uncertain;
-  const lowerBound = hit.find((one) => one.lowerBound !== undefined)?.lowerBound;
+  const lowerBound = hit.find((one) => (one.lowerBound ?? intoNextFault) !== intoNextFault)?.lowerBound;
   const isLimited = hit.length > 0 && hit.every((one) => one.onlyOperations !== undefined);
   const limits = new Set(hit.map((one) => JSON.stringify(one.onlyOperations)));
   return {

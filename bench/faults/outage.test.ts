@@ -219,6 +219,13 @@ describe('several faults', () => {
     expect(outagePhrase(combinedOutage(reports)!)).toBe('outage of 4.0 s');
   });
 
+  test('split an outage that lasts from one into the next, and the run adds up the parts', () => {
+    const reports = simulate([fault(10, 11), fault(13, 14), fault(16, 17)], failing(10, 18));
+    expect(secondsOf(reports)).toEqual(['3.0', '3.0', '2.0']);
+    expect(outagePhrase(outageOf(reports))).toBe('outage of at least 3.0 s (continued into the next fault)');
+    expect(outagePhrase(combinedOutage(reports)!)).toBe('outage of 8.0 s');
+  });
+
   test('do not rule out an outage if one of them did not run', () => {
     for (const state of ['failed', 'not-begun'] as const) {
       const reports = simulate([fault(5, 6), { ...fault(10, 12), state }], () => false);

@@ -2,7 +2,7 @@
 // full while no operation succeeds, and partial otherwise. The definition looks at operations instead of at
 // throughput, because a few stuck clients hardly change the throughput, and a slow network changes it a lot.
 import type { Outage, OutagePeriod } from '../../results/schema.js';
-import { outageSeconds } from './outage-text.js';
+import { intoNextFault, outageSeconds } from './outage-text.js';
 import { type SliceTimeline, sliceMs, stallMs, type Unserved } from './slice-timeline.js';
 
 const secondSlices = 1000 / sliceMs;
@@ -72,7 +72,7 @@ export class Outages {
     this.#stretches = this.#join([...found, ...this.#silences()]);
   }
 
-  /** Returns the outage of a fault: every stretch that was in progress at `fromMs` or began before `limitMs`. */
+  /** Returns the outage of a fault: the part of every stretch between `fromMs` and `limitMs`. */
   of({ fromMs, toMs, limitMs }: Span & { limitMs: number }): Outage {
     const own: Stretch[] = [];
     for (const stretch of this.#stretches) {
@@ -83,10 +83,21 @@ export class Outages {
       if (stretch.fromMs >= limitMs || (isNext && stretch.fromMs > fromMs)) break;
       own.push({ ...stretch, fromMs: Math.max(fromMs, stretch.fromMs) });
     }
-    const periods = own.flatMap((stretch) => this.#periodsOf(stretch));
+    // The part after `limitMs` belongs to the next fault, or each fault of a dense schedule would get all later ones.
+    const periods = own
+      .flatMap((stretch) => this.#periodsOf(stretch))
+      .filter(({ fromSeconds }) => fromSeconds < limitMs / 1000)
+      .map((period) => ({ ...period, toSeconds: Math.min(period.toSeconds, limitMs / 1000) }));
     const { endMs, operations } = this.#run;
     const hit = operations.filter((_, index) => own.some((stretch) => stretch.operations.has(index)));
     const last = own.at(-1);
+    const isOpen = last !== undefined && this.#isBridged(last.toMs, endMs);
+    const lowerBound =
+      last !== undefined && last.toMs > limitMs
+        ? intoNextFault
+        : isOpen
+          ? 'not over when the load ended'
+          : undefined;
     const sparse = own.some(({ isSparse }) => isSparse) ? 'few operations failed' : undefined;
     const doubt = this.#doubt({ fromMs, toMs }) ?? sparse;
     return {
@@ -94,8 +105,7 @@ export class Outages {
       periods,
       ...(own.reduce((sum, { count }) => sum + count, 0) >= onlyCountMin &&
         hit.length < operations.length && { onlyOperations: hit }),
-      ...(last !== undefined &&
-        this.#isBridged(last.toMs, endMs) && { lowerBound: 'not over when the load ended' }),
+      ...(lowerBound !== undefined && { lowerBound }),
       ...(doubt !== undefined && { uncertain: doubt }),
     };
   }

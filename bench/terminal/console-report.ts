@@ -11,7 +11,13 @@ import type {
   Verdict,
 } from '../../results/schema.js';
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
-import { faultLines, faultRules, faultTable, faultTableNotes } from '../faults/fault-report.js';
+import {
+  detailedFaultsMax,
+  faultLines,
+  faultRules,
+  faultTable,
+  faultTableNotes,
+} from '../faults/fault-report.js';
 import { coloursFor, formatBytes, formatCount, formatLatencyMs, formatPercentileMs } from '../formats.js';
 import { formatMetric, metricValue, parseMetric } from '../statistics/index.js';
 import { missAdvice } from '../verdict/judge-store.js';
@@ -197,14 +203,11 @@ function failoverLines(results: Results): string[] {
   });
 }
 
-/** More faults than this are easier to read as a table than as sentences. */
-const faultLinesMax = 4;
-
 function faultSection({ faults = [] }: Results): string[] {
   if (faults.length === 0) return [];
   const rows = faultTable(faults).map((row) => row.map((cell) => oneLine(cell)));
   const lines =
-    faults.length <= faultLinesMax
+    faults.length <= detailedFaultsMax
       ? faultLines(faults).map((line) => (line.startsWith(' ') ? indented(line) : line))
       : [
           'Faults:',

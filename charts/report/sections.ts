@@ -1,6 +1,11 @@
 // The report's tables and lists, built from results.json. Sections that do not apply to a run are omitted.
 
-import { faultRules } from '../../bench/faults/fault-report.js';
+import {
+  detailedFaultsMax,
+  faultRules,
+  faultTable,
+  faultTableNotes,
+} from '../../bench/faults/fault-report.js';
 import { outageValue } from '../../bench/faults/outage-text.js';
 import { recoveryOf } from '../../bench/faults/recovery-checks.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
@@ -195,7 +200,17 @@ export function faultsSection({ faults = [] }: Results): Html {
     state: faults.every(({ state, message }) => state === 'done' && message === null),
   };
   const shown = (row: readonly string[]): string[] => row.filter((_, i) => !isRedundant[headings[i]!]);
-  return section('Faults', table(shown(headings), rows.map(shown)), html`<p>${faultRules}</p>`);
+  const details = table(shown(headings), rows.map(shown));
+  const rules = html`<p>${faultRules}</p>`;
+  if (faults.length <= detailedFaultsMax) return section('Faults', details, rules);
+  const [shortHeadings = [], ...shortRows] = faultTable(faults);
+  return section(
+    'Faults',
+    table(shortHeadings, shortRows),
+    ...faultTableNotes(faults).map((note) => html`<p>${note}</p>`),
+    rules,
+    html`<details><summary>All measurements</summary>${details}</details>`,
+  );
 }
 
 export function clusterSection({ topology }: Results): Html {
