@@ -117,6 +117,11 @@ describe('the outage of a fault from 10 s to 20 s', () => {
       ({ seconds }) => seconds >= 10 && { tookSeconds: Infinity },
       'outage of at least 20.0 s (not over when the load ended)',
     ],
+    [
+      'all stalled once before the fault, and then one client hangs',
+      either(paused(3, 4), (one) => one.client === 0 && paused(10, 14)(one)),
+      'partial outage of 4.0 s',
+    ],
     ['5% of operations always fail', flaky, 'no outage'],
     ['5% always fail, and then all hang', either(paused(10, 13), flaky), 'outage of 3.0 s'],
     [

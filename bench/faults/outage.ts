@@ -133,23 +133,26 @@ export class Outages {
   }
 
   /**
-   * If operations failed or stalled even before the first fault, keeps only those with clearly more than that
+   * If operations kept failing or stalling even before the first fault, keeps only those with clearly more than that
    * in both the second before and the second after them. The limit allows for four standard deviations of a
    * Poisson count, and grows with the throughput.
    */
   #aboveBaseline(unserved: readonly Unserved[]): Unserved[] {
     const { timeline, baseline } = this.#run;
     const later = unserved.filter(({ toUs }) => toUs > baseline.toMs * 1000);
-    const earlier = unserved.filter(
-      ({ toUs }) => toUs > baseline.fromMs * 1000 && toUs <= baseline.toMs * 1000,
-    );
-    if (!this.#hasBaseline || earlier.length === 0) return later;
-    // The mean number that is in flight at some time in a second.
-    const usual =
-      earlier.reduce((sum, { count, fromUs, toUs }) => sum + count * (1000 + (toUs - fromUs) / 1000), 0) /
-      (baseline.toMs - baseline.fromMs);
-    const usualOk = Math.max(1, this.#rateOf(baseline));
+    if (!this.#hasBaseline || later.length === unserved.length) return later;
     const inFlight = inFlightCounter(unserved);
+    const [first, last] = slicesOf(baseline);
+    const counts = Array.from({ length: Math.max(1, last - first - secondSlices + 1) }, (_, i) =>
+      inFlight(first + i, first + i + secondSlices),
+    ).sort((a, b) => a - b);
+    // A single burst, such as a slow start, raises the mean but not the lower quartile. It must not hide an outage.
+    const usual = Math.min(
+      counts.reduce((sum, count) => sum + count) / counts.length,
+      2 * counts[counts.length >> 2]!,
+    );
+    if (usual === 0) return later;
+    const usualOk = Math.max(1, this.#rateOf(baseline));
     const isExcess = (from: number): boolean => {
       const expected = usual * Math.max(1, timeline.okBetween(from, from + secondSlices) / usualOk);
       return inFlight(from, from + secondSlices) > 1.1 * expected + 4 * Math.sqrt(expected) + 1;

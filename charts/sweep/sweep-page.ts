@@ -39,7 +39,7 @@ body.report.sweep { display: block; max-width: 980px; }
 .sweep #stores td { white-space: normal; text-align: left; }
 .sweep #stores th { text-align: left; }
 .sweep :is(#results, #faults) :is(td, th) { text-align: right; }
-.sweep #faults .wide td { min-width: 0; white-space: normal; }
+.report.sweep #faults .wide td:nth-child(n) { min-width: 0; white-space: normal; }
 `;
 
 export function sweepPage({ sweep, figures, otherFiles, style }: SweepPageContent): string {
