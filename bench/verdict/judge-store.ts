@@ -1,6 +1,7 @@
 // Verdict rules about the store: it failed, was unavailable for a while, violated a guarantee, or lacked the
 // keys that were read.
 import { formatCount } from '../formats.js';
+import { describeViolations } from '../verify/index.js';
 import { errorText, type Reason, type VerdictInput } from './verdict-input.js';
 
 /**
@@ -71,10 +72,9 @@ function endReasons({ end, plannedSeconds, measuredSeconds }: VerdictInput): Rea
  */
 function brokenReasons({ verification }: VerdictInput): Reason[] {
   if (verification === undefined) return [];
-  const { broken, violations, reads, unseenReads, expected } = verification;
+  const { broken, reads, unseenReads, expected } = verification;
   if (broken.length > 0) {
-    const counts = Object.entries(violations).filter(([, count]) => count > 0);
-    const found = counts.map(([kind, count]) => `${kind} ${count}`).join(', ');
+    const found = describeViolations(broken, verification);
     return [
       {
         advice: 'See violations.csv',

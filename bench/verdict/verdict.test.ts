@@ -97,7 +97,7 @@ describe('the verdict', () => {
       'the store violated a guarantee',
       { verification: { ...verification, violations: { 'lost-write': 3 }, broken: ['no-lost-writes'] } },
       'INVALID',
-      /broke a guarantee \(no-lost-writes\): lost-write 3/i,
+      /broke a guarantee \(no-lost-writes\): 3 keys lost acknowledged writes/i,
     ],
     [
       'reads could not be verified',
