@@ -117,7 +117,7 @@ describe('incr', () => {
     });
     expect(verification.lostWrites!.count).toBe(verification.counters!.lost);
     expect(verification.proofs![0]!.sentence).toMatch(
-      /^the final read returned \d+ at .* s, although the counter started at \d+ and got \d+ acknowledged increments$/,
+      /^the final read returned \d+ at .* s, although the counter started at \d+ and got \d+ acknowledged increments, the last at /,
     );
   });
 

@@ -68,7 +68,7 @@ describe('compare-and-set', () => {
     const { found, sentences, lostWrites } = check(...race);
     expect(found).toEqual(['lost-write', 'conflicting-cas']);
     expect(sentences['conflicting-cas']).toBe(
-      'client 3 changed v1.1 to v3.1 at 5.00 s, although client 2 also changed v1.1 to v2.1, so one of the two updates was lost',
+      'client 3 changed v1.1 to v3.1 at 5.00 s, although client 2 changed v1.1 to v2.1 too, so one of the two updates was lost',
     );
     expect(lostWrites).toMatchObject({ count: 1, keys: 1, overwritten: 2 });
   });
@@ -83,7 +83,9 @@ describe('compare-and-set', () => {
       'both before and afterwards',
     );
     expect(check(...refused, put(3, 6)).found).toEqual(['false-mismatch']);
-    expect(check(...mismatch(0, 2, [2])).found).toEqual(['false-mismatch']);
+    expect(check(...mismatch(0, 2, [2])).sentences['false-mismatch']).toContain(
+      'failed to create the key with v2.1',
+    );
   });
 
   test('a write with an unknown outcome explains one failed comparison, but not two', () => {

@@ -72,8 +72,7 @@ export class Prover {
 
   /** Shows two compare-and-sets that both replaced the same value. */
   conflicting({ at, otherAt }: { at: number; otherAt: number }): ProofBody {
-    const { client, value } = this.#shown(otherAt);
-    const reason = `although ${client} also changed ${value}, so one of the two updates was lost`;
+    const reason = `although ${this.#action(otherAt)} too, so one of the two updates was lost`;
     return this.#proof(at, reason, [otherAt, ...[at, otherAt].flatMap((one) => this.#evidenceOf(one))]);
   }
 
@@ -108,12 +107,19 @@ export class Prover {
 
   #proof(at: number, reason: string, others: readonly number[]): ProofBody {
     const indices = [...new Set([at, ...others])].filter((index) => index >= 0).sort((a, b) => a - b);
-    const { client, f, value, callSeconds } = this.#shown(at);
-    const object = f === 'delete' ? 'the key' : (value ?? 'nothing');
     return {
-      sentence: `${subjectOf(client, f)} ${object} at ${callSeconds.toFixed(2)} s, ${reason}`,
+      sentence: `${this.#action(at)} at ${this.#shown(at).callSeconds.toFixed(2)} s, ${reason}`,
       operations: indices.map((index) => ({ ...this.#shown(index), isViolation: index === at })),
     };
+  }
+
+  /** Returns a clause such as `client 3 read v1.7`. */
+  #action(at: number): string {
+    const { kind, value: ids, expected } = this.#operations;
+    const { client, f, value } = this.#shown(at);
+    if (kind[at]! >= kindCas && isNothing(expected[at]!))
+      return `${client} ${f === 'cas' ? 'created' : 'failed to create'} the key with ${nameOf(ids[at]!)}`;
+    return `${subjectOf(client, f)} ${f === 'delete' ? 'the key' : (value ?? 'nothing')}`;
   }
 
   #completion(at: number, read: number): string {
@@ -161,7 +167,7 @@ export function counterProof(
   const times = timesOf(final);
   const value = Number.isNaN(final.value) ? 'corrupt' : found;
   return {
-    sentence: `${subjectOf(finalRead, 'read')} ${found} at ${times.callSeconds.toFixed(2)} s, although ${facts}`,
+    sentence: `${subjectOf(finalRead, 'read')} ${found} at ${times.callSeconds.toFixed(2)} s, although ${facts}, the last at ${timesOf(last).callSeconds.toFixed(2)} s`,
     operations: [
       { client, f: 'incr', value: null, ...timesOf(last), isViolation: false },
       { client: finalRead, f: 'read', value, ...times, isViolation: true },
