@@ -22,7 +22,12 @@ describe('built-in drivers', () => {
     const rows = [...page.matchAll(/^\| \[`(\w+)`\]\S+ \| [^|]+ \| ([`\w ]+) \|/gm)];
     const listed = rows.map(([, name, operations]) => [name, operations!.replaceAll('`', '').split(' ')]);
     const drivers = await Promise.all(builtInDriverNames.map(async (name) => (await builtInDriver(name))!));
-    expect(listed).toEqual(drivers.map(({ name, operations }) => [name, [...(operations ?? ['any'])]]));
+    expect(listed).toEqual(
+      drivers.map(({ name, operations = ['any'], atomicOperations = [] }) => [
+        name,
+        [...operations, ...atomicOperations],
+      ]),
+    );
   });
 
   test('null accepts any operation name', () => {

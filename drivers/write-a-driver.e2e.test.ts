@@ -49,7 +49,7 @@ test('the example and its tests type-check', () => {
 });
 
 test.skipIf(redisMissing !== undefined)('the example passes the conformance tests, and runs', () => {
-  expect(run(join(root, 'node_modules/vitest/vitest.mjs'), 'run')).toMatch(/Tests {2}10 passed \(10\)/);
+  expect(run(join(root, 'node_modules/vitest/vitest.mjs'), 'run')).toMatch(/Tests {2}11 passed \(11\)/);
   // The endpoint is overridden, so that nothing is sent to the default address in the guide.
   const command = /^npx rkv (bench run --driver \.\/my-driver\.ts .*)$/m
     .exec(guide)![1]!
