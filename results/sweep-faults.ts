@@ -10,7 +10,7 @@ export const faultMetricNames = [
   'lost_writes',
   'stale_reads',
 ] as const;
-export type FaultMetric = (typeof faultMetricNames)[number];
+type FaultMetric = (typeof faultMetricNames)[number];
 const faultMetricSchema = z.enum(faultMetricNames);
 
 const boundSchema = z.enum(['at least', 'about']);

@@ -68,7 +68,7 @@ export function explainsSilence(
 }
 
 /** The definitions that a report prints with its faults. */
-export const faultRules = `Outage: ${outageRule}. Recovered: ${recoveryRule}.`;
+export const faultRules = `In an outage, ${outageRule}. Recovered means ${recoveryRule}.`;
 
 export function faultLines(faults: readonly FaultReport[] = []): string[] {
   return faults.length === 0 ? [] : ['Faults:', ...faults.map(lineOf)];

@@ -4,7 +4,7 @@ import type { FaultReport, Topology } from '../../results/schema.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { nodeText } from './planned-fault.js';
 
-export interface TimeSpan {
+interface TimeSpan {
   readonly fromSeconds: number;
   readonly toSeconds: number;
 }
@@ -16,7 +16,7 @@ interface NodeSpan extends TimeSpan {
 }
 
 /** A period with more leaders than the cluster had at the start. */
-export interface ExtraLeaders extends TimeSpan {
+interface ExtraLeaders extends TimeSpan {
   /** Every node that led at some time in the period. */
   readonly nodes: readonly string[];
 }

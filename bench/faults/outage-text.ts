@@ -3,7 +3,7 @@ import type { FaultReport, Outage, OutagePeriod } from '../../results/schema.js'
 import { stallMs } from './slice-timeline.js';
 
 /** The definition of an outage, as the report prints it. */
-export const outageRule = `operations fail or get no reply for ${stallMs / 1000} s; full if none succeeds`;
+export const outageRule = `operations fail or get no reply for ${stallMs / 1000} s; in a full one, none succeeds`;
 
 /** A reason why a fault's outage is a lower bound. It does not apply to the run, which counts both parts. */
 export const intoNextFault = 'continued into the next fault';

@@ -159,6 +159,11 @@ describe('the outage of a fault from 10 s to 20 s', () => {
     expect(outagePhrase(found)).toMatch(/^partial outage of about [7-9]\.\d s/);
   });
 
+  test('is over at a low rate once operations have succeeded for some seconds', () => {
+    const found = outageOf(simulate([fault(24, 26)], paused(24, 26), { perSecond: 3 }));
+    expect(outagePhrase(found)).toMatch(/^outage of about [12]\.\d s$/);
+  });
+
   test('is approximate at a low rate, and cannot be ruled out', () => {
     const found = outageOf(simulate([fault(10, 20)], failing(10, 16), { perSecond: 3 }));
     expect(outagePhrase(found)).toMatch(/^outage of about [56]\.\d s$/);

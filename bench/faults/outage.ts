@@ -27,7 +27,7 @@ export interface Span {
   toMs: number;
 }
 
-export interface OutageRun {
+interface OutageRun {
   timeline: SliceTimeline;
   /** The undisturbed load before the first fault. */
   baseline: Span;
@@ -91,7 +91,9 @@ export class Outages {
     const { endMs, operations } = this.#run;
     const hit = operations.filter((_, index) => own.some((stretch) => stretch.operations.has(index)));
     const last = own.at(-1);
-    const isOpen = last !== undefined && this.#isBridged(last.toMs, endMs);
+    const isOpen =
+      last !== undefined &&
+      (last.isSparse ? this.#isBridged(last.toMs, endMs) : endMs - last.toMs < gapMsMin);
     const lowerBound =
       last !== undefined && last.toMs > limitMs
         ? intoNextFault
