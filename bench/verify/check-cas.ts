@@ -12,14 +12,14 @@ import { type RegisterOperation, searchOrder } from './search-order.js';
 import type { ViolationKind } from './verification.js';
 import { zoneConflict } from './zone-conflict.js';
 
-export interface CasViolation {
+interface CasViolation {
   readonly kind: ViolationKind;
   /** The index of the operation that cannot have happened. */
   readonly at: number;
   prove(prover: Prover): ProofBody;
 }
 
-export interface CasHistory {
+interface CasHistory {
   readonly operations: KeyOperations;
   readonly writes: KeyWrites;
   readonly chains: CasChains;

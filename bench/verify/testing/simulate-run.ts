@@ -30,7 +30,7 @@ export interface Simulation {
   readonly defect?: { readonly kind: 'rolls back' | 'does not compare' | 'refuses'; readonly oneIn: number };
 }
 
-export interface SimulatedRun {
+interface SimulatedRun {
   readonly history: History;
   /** The number of acknowledged writes that the store forgot. */
   readonly rolledBack: number;
