@@ -7,7 +7,7 @@ import {
   leaderSpans,
   type NodeFault,
   usualLeaders,
-} from '../bench/faults/outage-leaders.js';
+} from '../bench/faults/leader-spans.js';
 import { combinedOutage, outageValue, secondsText } from '../bench/faults/outage-text.js';
 import { gapsIn } from '../bench/verify/guarantee-checks.js';
 import { counted } from '../results/format.js';

@@ -7,7 +7,7 @@ import {
   leaderSpans,
   type NodeFault,
   usualLeaders,
-} from '../bench/faults/outage-leaders.js';
+} from '../bench/faults/leader-spans.js';
 import { combinedOutage, outageCell } from '../bench/faults/outage-text.js';
 import { counted } from '../results/format.js';
 import type { Results, Topology } from '../results/schema.js';

@@ -13,7 +13,7 @@ import {
 } from '../../charts/page/page-run.js';
 import type { Annotation, Topology } from '../../results/schema.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
-import { type NodeFault, nodeFaultOf } from '../faults/outage-leaders.js';
+import { type NodeFault, nodeFaultOf } from '../faults/leader-spans.js';
 import type { WatchedWindow } from './run-watch.js';
 
 export class LiveRun {

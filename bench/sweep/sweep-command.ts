@@ -45,7 +45,7 @@ function options(yargs: Argv): Argv {
     hidden: ['ui'],
     help: {
       store:
-        'Store to compare; may be repeated. A kind (redis, valkey, memcached, etcd, postgres, mysql, rkv) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store',
+        'Store to compare; may be repeated. A kind (redis, valkey, memcached, etcd, postgres, mysql, rkv, or a cluster such as redis-sentinel) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store',
       duration: `Length of each run (default ${defaultDuration}, or until 15s after the last fault)`,
       connections:
         'Connections per load thread and server: shared (one), a number, or per-worker (the default)',

@@ -3,7 +3,7 @@
 store: redis-sentinel --min-replicas-to-write 1 --min-replicas-max-lag 2
 rate: 500
 workers: 50
-duration: 30s
+duration: 36s
 operations: { put: 1 }
 keyGenerator: partitioned_sequential_int:1000000
 verify: true

@@ -2,7 +2,7 @@
 store: redis-sentinel
 rate: 500
 workers: 50
-duration: 30s
+duration: 36s
 # Each key is written once, so no later write hides a loss.
 operations: { put: 1 }
 keyGenerator: partitioned_sequential_int:1000000
