@@ -96,8 +96,10 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
 async function measure(
   options: ConstructorParameters<typeof MeasuredRun>[0],
 ): Promise<RunOutcome | undefined> {
-  const { plan, store } = options;
+  const { plan, store, note } = options;
   if (!needProxy(plan.faults)) return new MeasuredRun(options).run();
+  if (plan.mode.kind === 'max')
+    note('The proxy for delay and reset faults lowers the maximum throughput; use --rate for a fixed load.');
   // A store that rkv did not start has a single endpoint, which may be listed more than once.
   const proxies = await FaultProxies.start(store?.nodes ?? plan.endpoints.slice(0, 1), plan.randomSeed);
   try {
