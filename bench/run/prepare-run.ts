@@ -20,7 +20,7 @@ import type { BenchConfigInput } from '../schema.js';
 import { clusterArgumentProblems } from '../stores/find-store.js';
 import { nodeNetworkMissing } from '../stores/node-network.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
-import { isolationProblems } from '../stores/own-network-problems.js';
+import { isolationNotes } from '../stores/own-network-problems.js';
 import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
 
@@ -66,11 +66,7 @@ export async function prepareRun(
     problems,
   );
   if (plan !== undefined)
-    problems.push(
-      ...networkProblems(plan),
-      ...isolationProblems(plan),
-      ...(await clusterArgumentProblems(plan.store?.launch)),
-    );
+    problems.push(...networkProblems(plan), ...(await clusterArgumentProblems(plan.store?.launch)));
   if (found !== undefined && plan !== undefined)
     problems.push(...endpointProblems(plan, found), ...proxyProblems(plan, found));
   if (problems.length > 0 || found === undefined || plan === undefined)
@@ -80,6 +76,7 @@ export async function prepareRun(
     ...prefixNotes(plan, found.driver),
     ...setupNotes(plan, found.driver),
     ...pathNotes(plan),
+    ...isolationNotes(plan),
     ...randomFaultNotes(plan.faults, plan.randomSeed),
     ...(await addressNotes(plan.endpoints)),
   ];

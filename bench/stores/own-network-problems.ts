@@ -1,27 +1,20 @@
-// Rejects what cannot work in a run with a partition, whose network namespace has no route to the host.
+// Finds what cannot work in a run with a partition, whose network namespace has no route to the host.
 import { statSync } from 'node:fs';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
+import { ConfigurationError } from '../configuration-error.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { isInOwnNetwork } from './own-network.js';
 
 const isolated = 'cannot be reached from the network namespace of a run with a partition';
 
-/** Finds the settings that connect to something outside of the run. */
-export function isolationProblems({ faults, sinks, serverMetrics }: BenchPlan): ConfigurationProblem[] {
+/** Warns about the settings that connect to something outside of the run. The run itself still works. */
+export function isolationNotes({ faults, sinks, serverMetrics }: BenchPlan): string[] {
   if (!needOwnNetwork(faults)) return [];
-  const problems: ConfigurationProblem[] = [];
-  if (sinks.some(({ kind }) => kind === 'otlp'))
-    problems.push({
-      path: 'sinks',
-      message: `an OTLP collector ${isolated}; use a prometheus or jsonl sink`,
-    });
-  if (serverMetrics.length > 0)
-    problems.push({
-      path: 'serverMetrics',
-      message: `the URL ${isolated}; remove it, or use a pause instead`,
-    });
-  return problems;
+  const hasCollector = sinks.some(({ kind }) => kind === 'otlp');
+  return [
+    ...(hasCollector ? [`An OTLP collector ${isolated}; use a prometheus or jsonl sink.`] : []),
+    ...(serverMetrics.length > 0 ? [`A --server-metrics URL ${isolated}, so it will have no data.`] : []),
+  ];
 }
 
 /** The command is run again inside the namespace, so it must be able to read its input twice. */

@@ -33,7 +33,7 @@ describe.skipIf(ownNetworkMissing() !== undefined)(
       withFolder(async (folder) => {
         const port = await freePort();
         const watched = ['--ui', '--sink', `prometheus:${port}`, '--results', folder];
-        const { child, output } = startRkv(['bench', 'run', ...load, ...watched], folder, {
+        const { child, output } = startRkv(['bench', 'check', ...load, ...watched], folder, {
           RUN_MARK: folder,
         });
         await until('the fault', () => /At .*partition/.test(output().stderr), 60_000);
@@ -46,7 +46,7 @@ describe.skipIf(ownNetworkMissing() !== undefined)(
         await expect(fetch(page)).rejects.toThrow();
       }));
 
-    test('rejects settings and commands that cannot work there', () =>
+    test('warns about settings and rejects commands that cannot work there', () =>
       withFolder(async (folder) => {
         const outside = `http://127.0.0.1:${await freePort()}`;
         const watched = ['--sink', `otlp:${outside}`, '--server-metrics', `${outside}/metrics`];
@@ -60,8 +60,8 @@ describe.skipIf(ownNetworkMissing() !== undefined)(
           runRkv(['bench', 'compare', config, config], folder),
         ]);
         expect(run).toMatchObject({
-          code: 3,
-          stderr: expect.stringMatching(/OTLP collector cannot.*URL cannot/s),
+          code: 0,
+          stdout: expect.stringMatching(/OTLP collector cannot.*URL cannot/s),
         });
         expect(compare).toMatchObject({
           code: 3,
