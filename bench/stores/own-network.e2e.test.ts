@@ -33,7 +33,7 @@ describe.skipIf(ownNetworkMissing() !== undefined)(
       withFolder(async (folder) => {
         const port = await freePort();
         const watched = ['--ui', '--sink', `prometheus:${port}`, '--results', folder];
-        const { child, output } = startRkv(['bench', 'check', ...load, ...watched], folder, {
+        const { child, output } = startRkv(['bench', 'run', ...load, ...watched], folder, {
           RUN_MARK: folder,
         });
         await until('the fault', () => /At .*partition/.test(output().stderr), 60_000);
@@ -56,7 +56,7 @@ describe.skipIf(ownNetworkMissing() !== undefined)(
           JSON.stringify({ faults: [{ at: '1s', kind: 'partition', target: 2, duration: '1s' }] }),
         );
         const [run, compare] = await Promise.all([
-          runRkv(['bench', 'run', ...load, ...watched], folder),
+          runRkv(['bench', 'check', ...load, ...watched], folder),
           runRkv(['bench', 'compare', config, config], folder),
         ]);
         expect(run).toMatchObject({
