@@ -168,10 +168,18 @@ function outagesOf(
   return new Map(
     begun.map((outcome) => {
       const toMs = overMs(outcome);
-      const limitMs = begun.find(({ fromMs }) => fromMs > toMs)?.fromMs ?? endMs;
+      const activeToMs = outcome.toMs ?? revivalMs(outcome, begun) ?? endMs;
+      const limitMs = begun.find(({ fromMs }) => fromMs > activeToMs)?.fromMs ?? endMs;
       return [outcome, outages.of({ fromMs: outcome.fromMs, toMs, limitMs })];
     }),
   );
+}
+
+/** Returns when later faults had restarted all the nodes that a `kill` left down, or undefined if they never did. */
+function revivalMs({ fault, fromMs }: FaultOutcome, begun: readonly FaultOutcome[]): number | undefined {
+  const restarts = begun.filter((one) => one.fault.kind === 'restart' && one.fromMs > fromMs);
+  const times = fault.nodes.map((node) => restarts.find((one) => one.fault.nodes.includes(node))?.toMs);
+  return times.length > 0 && times.every((one) => typeof one === 'number') ? Math.max(...times) : undefined;
 }
 
 /** Returns the start of the last period that follows a fault closely and began before `limitMs`, or 0. */

@@ -283,3 +283,17 @@ describe('a leader that is cut off from 5 s to 10 s and replaced at 7 s', () => 
     },
   );
 });
+
+test('slow replies before a fault do not hide the slow failures that it causes', () => {
+  const slow: Store = (one) => ({ tookSeconds: 0.8, fails: during(one, 9.5, 10) });
+  const { seconds } = outageOf(simulate([fault(10, 10.1)], slow, { perSecond: 20 }));
+  expect(seconds).toBeGreaterThan(0.3);
+});
+
+test('a node that stays down shares the outage of a later fault, until it is restarted', () => {
+  const kill = { ...fault(5, 5, { kind: 'kill', durationMs: null }), undoneFromMs: null, toMs: null };
+  const pause = fault(15, 18, { kind: 'pause', nodes: [1] });
+  const restart = { ...fault(10, 10.2, { kind: 'restart', durationMs: null }), undoneFromMs: null };
+  expect(outageOf(simulate([kill, pause], failing(15, 18))).seconds).toBeCloseTo(3, 0);
+  expect(outageOf(simulate([kill, restart, pause], failing(15, 18))).seconds).toBe(0);
+});

@@ -64,9 +64,12 @@ export class Outages {
       this.#hasBaseline && run.isConstant ? baseline : { fromMs: 0, toMs: endMs },
     );
     const unserved = timeline.unserved.filter((one) => one.hasFailed || !isDelayed(spanOf(one)));
-    // Stalls are judged apart from quick failures, so that a steady stream of errors cannot hide a stuck client.
+    // Quick failures, slow failures and stalls each have their own baseline. Otherwise a steady stream of errors could
+    // hide a stuck client, and a store that was already slow could hide its errors.
     const isLong = ({ fromUs, toUs }: Unserved): boolean => toUs - fromUs >= stallMs * 1000;
-    const found = [unserved.filter(isLong), unserved.filter((one) => !isLong(one))]
+    const failed = unserved.filter(({ hasFailed }) => hasFailed);
+    const stalled = unserved.filter(({ hasFailed }) => !hasFailed);
+    const found = [failed.filter((one) => !isLong(one)), failed.filter(isLong), stalled]
       .flatMap((own) => this.#aboveBaseline(own))
       .map((one) => ({ ...spanOf(one), operations: new Set([one.operation]), count: one.count }));
     this.#stretches = this.#join([...found, ...this.#silences()]);
