@@ -1,4 +1,4 @@
-# Kills one of three masters for good. Expect a recovery 1 to 3 s after the node timeout.
+# Kills one of three masters for good. Expect the outage to end 1 to 3 s after the node timeout.
 store: redis-cluster
 failureTimeout: 2s
 rate: 500
