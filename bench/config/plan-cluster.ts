@@ -127,8 +127,8 @@ export function faultContext(plan: FaultedPlan): FaultContext {
 
 function faultedStore({ cluster, store, driver }: FaultedPlan): FaultedStore {
   if (store?.launch !== undefined) {
-    const { nodes = 1, hasRoles = false } = store.launch.cluster ?? {};
-    return { type: 'started', nodes, hasRoles };
+    const { nodes = 1, hasRoles = false, nodesForFollower = 2 } = store.launch.cluster ?? {};
+    return { type: 'started', nodes, hasRoles, nodesForFollower };
   }
   if (cluster !== undefined)
     return { type: 'bundled', nodes: cluster.nodes, hasDataDir: cluster.dataDir !== undefined };

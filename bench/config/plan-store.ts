@@ -52,6 +52,7 @@ export interface PlannedLaunch {
 export interface PlannedTopology {
   nodes: number;
   nodesMin: number;
+  nodesForFollower: number;
   /** Null if the definition does not let rkv set it. */
   failureTimeoutMs: number | null;
   /** Whether rkv can ask a node for its role. */

@@ -112,7 +112,7 @@ export class FaultRunner {
     const { note, onChange } = this.#options;
     if (this.#ending.signal.aborted) return;
     const claim = await this.#claims.claim(outcome.fault);
-    if (this.#ending.signal.aborted) return;
+    if (typeof claim !== 'string' && this.#ending.signal.aborted) return;
     outcome.fromMs = this.#nowMs();
     if (typeof claim === 'string') {
       Object.assign(outcome, { state: 'failed', message: claim, toMs: outcome.fromMs });

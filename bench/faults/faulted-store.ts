@@ -3,7 +3,7 @@ import { type FaultKind, type FaultRole, rulesOf } from './planned-fault.js';
 
 export type FaultedStore =
   | { type: 'bundled'; nodes: number; hasDataDir: boolean }
-  | { type: 'started'; nodes: number; hasRoles: boolean }
+  | { type: 'started'; nodes: number; hasRoles: boolean; nodesForFollower?: number }
   | {
       type: 'running';
       /** The single endpoint counts as `node1`. */
@@ -40,6 +40,8 @@ export function roleProblem(role: FaultRole, kind: FaultKind, store: FaultedStor
     return `the bundled cluster has no ${role}, because every node coordinates requests; use minority, majority or a node such as node2`;
   if (store.nodes === 1)
     return role === 'follower' ? 'a single server has no follower; use leader' : undefined;
+  if (role === 'follower' && store.nodes < (store.nodesForFollower ?? 2))
+    return `with ${store.nodes} nodes, this cluster has only leaders; use --nodes ${store.nodesForFollower}, or target the leader`;
   return store.hasRoles
     ? undefined
     : `this store's definition has no cluster.role, so rkv cannot find a ${role}; add it, or name a node such as node2`;

@@ -51,7 +51,8 @@ export class NodeClaims {
     const held = planned.nodes.find((node) => this.#holders.has(node));
     if (held !== undefined)
       return `${nodeText(held)} is not available because of "${this.#holders.get(held)!.label}"`;
-    return `found no ${role === 'all' ? 'running node' : role} within ${waitMsMax / 1000} s`;
+    const until = this.#signal.aborted ? 'before the load ended' : `within ${waitMsMax / 1000} s`;
+    return `found no ${role === 'all' ? 'running node' : role} ${until}`;
   }
 
   #choose(fault: PlannedFault, roles: NodeRoles | undefined): readonly number[] | undefined {

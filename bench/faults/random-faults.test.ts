@@ -22,6 +22,7 @@ test('a random schedule is valid, runs one fault at a time, and is repeated by i
     etcd,
     { type: 'started', nodes: 1, hasRoles: false },
     { type: 'started', nodes: 6, hasRoles: true },
+    { type: 'started', nodes: 3, hasRoles: true, nodesForFollower: 6 },
     { type: 'bundled', nodes: 5, hasDataDir: false },
     { type: 'running', nodes: 1, reason: 'an endpoint is set' },
   );
@@ -57,6 +58,7 @@ test.each<[string, Parameters<typeof plan>[1], RegExp]>([
   ['5s join', {}, /only on the bundled cluster/],
   ['5s kill leader', { store: { type: 'bundled', nodes: 3, hasDataDir: false } }, /has no leader/],
   ['5s kill follower', { store: { ...etcd, nodes: 1 } }, /no follower/],
+  ['5s kill follower', { store: { ...etcd, nodesForFollower: 6 } }, /only leaders; use --nodes 6/],
   ['5s kill leader', { store: { ...etcd, hasRoles: false } }, /no cluster\.role/],
   ['5s partition node1 2s', { store: { ...etcd, nodes: 1 } }, /single server/],
   ['5s reset node2', { store: { type: 'running', nodes: 1, reason: '' } }, /only node1$/],

@@ -6,6 +6,7 @@ import { reasonOf } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
 import type { StoreReport, StoreTotals } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
+import type { PlannedLaunch } from '../config/plan-store.js';
 import { formatEndpoint } from '../formats.js';
 import type { DriverReference } from '../load/find-driver.js';
 import { type Measurement, redactCommand, redactText } from '../output/index.js';
@@ -154,7 +155,7 @@ export class StoreProbe {
       version: facts?.version ? shown(facts.version) : null,
       settings: Object.fromEntries(settings.map(([name, value]) => [name, shown(value!)])),
       started: started !== undefined,
-      command: launch && [isModule ? launch.definition : launch.program, ...redactCommand(launch.args)],
+      command: launch && commandOf(launch),
       pinning: started?.pinning ?? null,
       totals: measured && { ...ofStore, ...measured, ...this.#sizes },
       problem: this.#problem,
@@ -247,6 +248,14 @@ export class StoreProbe {
   #nowMs(): number {
     return performance.now() - this.#startedMs;
   }
+}
+
+/** Returns the value of `--store` that starts the same store. A program's path alone would start a single server. */
+function commandOf({ definition, program, args, cluster }: PlannedLaunch): string[] {
+  if (cluster === undefined) return [definition.includes('/') ? definition : program, ...redactCommand(args)];
+  const { nodes, failureTimeoutMs } = cluster;
+  const timeout = failureTimeoutMs === null ? [] : ['--failure-timeout', `${failureTimeoutMs}ms`];
+  return [definition, ...redactCommand(args), '--nodes', `${nodes}`, ...timeout];
 }
 
 function bundledFacts(

@@ -158,7 +158,7 @@ export class MeasuredRun {
     const sinks = await LiveSinks.open(plan.sinks, { id: files.id, driver: plan.driver }, note, own);
     parts.sinks = sinks;
     const faults = new RunFaults(this.#options, files.folder);
-    if (!signal.aborted) await Promise.all([storeProbe.open(), faults.open()]);
+    if (!signal.aborted) await Promise.all([storeProbe.open(), faults.open(signal)]);
     if (signal.aborted) return undefined;
     return Object.assign(parts, {
       versions,
@@ -226,9 +226,10 @@ export class MeasuredRun {
     const { plan, found, host, signal, note, store, watch, history } = this.#options;
     if (this.#verification !== undefined && !signal.aborted) {
       watch?.activity('verifying');
-      const unsettled = await faults.settle(signal);
-      note('Verifying: reading the written keys again ...');
-      await this.#verification.audit({ plan, found, host, signal, note, unsettled });
+      await faults.whenSettled(signal, (unsettled) => {
+        if (unsettled === undefined) note('Verifying: reading the written keys again ...');
+        return this.#verification!.audit({ plan, found, host, signal, note, unsettled });
+      });
     }
     faults.close();
     faults.saveLogs(files);

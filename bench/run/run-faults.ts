@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RkvError } from '../../platform/rkv-error.js';
 import type { Topology } from '../../results/fault-schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { type FaultOutcome, FaultRunner, type Undo } from '../faults/fault-runner.js';
@@ -19,6 +20,9 @@ const rolePollMs = { withFaults: 100, without: 1000 };
 /** These waits are in addition to ten failure timeouts. Sentinel takes up to 20 s to demote an old master. */
 const claimMsMax = 10_000;
 const settleMsMax = 30_000;
+/** A failover can still begin after its cause is over, so the roles must be stable this long plus two failure timeouts. */
+const quietMsMin = 3000;
+const readAttemptsMax = 3;
 
 export interface RunFaultsOptions {
   plan: BenchPlan;
@@ -35,6 +39,7 @@ export class RunFaults {
   readonly #folder: string;
   readonly #runner: FaultRunner;
   readonly #roles: RoleWatch | undefined;
+  #startedMs = 0;
 
   /** `folder` receives the output of commands. */
   constructor(options: RunFaultsOptions, folder: string) {
@@ -89,14 +94,32 @@ export class RunFaults {
     };
   }
 
-  /** Reads the roles that the nodes start with. */
-  async open(): Promise<void> {
-    await this.#roles?.ask();
+  /** Reads the roles that the nodes start with. Rejects with an RkvError if a fault needs a role that no node has. */
+  async open(signal: AbortSignal): Promise<void> {
+    const roles = this.#roles;
+    if (roles === undefined) return;
+    const byRole = this.#options.plan.faults.filter(({ role }) => role !== undefined && role !== 'all');
+    const deadlineMs = performance.now() + claimMsMax;
+    while (!signal.aborted) {
+      const { leaders, followers } = await roles.ask();
+      const unmet = byRole.find(
+        ({ role }) => leaders.length === 0 || (role === 'follower' && followers.length === 0),
+      );
+      if (unmet === undefined) return;
+      if (performance.now() > deadlineMs) {
+        const why = roles.problem === undefined ? '' : ` (cluster.role: ${roles.problem})`;
+        throw new RkvError(
+          `the fault "${unmet.label}" needs a ${leaders.length === 0 ? 'leader' : 'follower'}, but no node says that it is one${why}; name a node such as node2 instead`,
+        );
+      }
+      await sleep(rolePollMs.withFaults);
+    }
   }
 
   /** Call this after the live page has begun. `startedMs` is the start of the run on the `performance.now()` clock. */
   begin(startedMs: number): void {
     const { plan, watch } = this.#options;
+    this.#startedMs = startedMs;
     const mayHaveFaults = plan.faults.length > 0 || watch !== undefined;
     this.#roles?.begin(startedMs, mayHaveFaults ? rolePollMs.withFaults : rolePollMs.without);
     this.#runner.begin(startedMs);
@@ -113,28 +136,22 @@ export class RunFaults {
   }
 
   /**
-   * Waits until no deposed leader is left. Such a node still has the writes that the cluster is about to discard, so
-   * reading from it would hide their loss. Resolves with the problem if one is left at the deadline.
+   * Calls `read` for the final reads once the leaders have settled, and again if they change meanwhile. A leader that is
+   * deposed, or is about to be, still has the writes that the cluster will discard, so reading from it would hide their
+   * loss. If the leaders do not settle, `read` gets the reason and must not trust the store.
    */
-  async settle(signal: AbortSignal): Promise<string | undefined> {
+  async whenSettled(signal: AbortSignal, read: (unsettled?: string) => Promise<void>): Promise<void> {
     const roles = this.#roles;
-    if (roles === undefined) return undefined;
-    const expected = Math.max(1, roles.initial.filter((role) => role === 'leader').length);
-    const waitMs = settleMsMax + this.#timeoutsMs;
-    const deadlineMs = performance.now() + waitMs;
-    for (let isFirst = true; !signal.aborted; isFirst = false) {
-      const { leaders } = await roles.ask();
-      if (leaders.length <= expected) break;
-      const names = leaders
-        .toSorted((a, b) => a - b)
-        .map(nodeText)
-        .join(', ');
-      if (performance.now() > deadlineMs)
-        return `${names} were all still leaders ${waitMs / 1000} s after the load`;
-      if (isFirst) this.#options.note(`Waiting for the old leader to step down (leaders: ${names}) ...`);
-      await sleep(rolePollMs.withFaults);
+    if (roles === undefined) return read();
+    for (let attempt = 0; attempt < readAttemptsMax; attempt++) {
+      const unsettled = await this.#settle(roles, signal);
+      const changes = roles.changes.length;
+      await read(unsettled);
+      if (unsettled !== undefined || signal.aborted) return;
+      await roles.ask();
+      if (roles.changes.length === changes) return;
     }
-    return undefined;
+    return read('the leader kept changing after the load');
   }
 
   /** Saves the nodes' logs, which explain a failover and would be deleted with the store. */
@@ -148,6 +165,34 @@ export class RunFaults {
   /** Stops following the roles. */
   close(): void {
     this.#roles?.end();
+  }
+
+  async #settle(roles: RoleWatch, signal: AbortSignal): Promise<string | undefined> {
+    const expected = Math.max(1, roles.initial.filter((role) => role === 'leader').length);
+    const timeoutMs = this.#options.store?.topology?.failureTimeoutMs ?? 0;
+    const waitMs = settleMsMax + this.#timeoutsMs;
+    const deadlineMs = performance.now() + waitMs;
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      const { leaders } = await roles.ask();
+      const quietMs = performance.now() - this.#startedMs - this.#lastEventMs(roles);
+      if (leaders.length <= expected && quietMs >= quietMsMin + 2 * timeoutMs) break;
+      if (performance.now() > deadlineMs) {
+        const names = leaders.toSorted((a, b) => a - b).map(nodeText);
+        return `the leaders had not settled ${waitMs / 1000} s after the load (leaders: ${names.join(', ') || 'none'})`;
+      }
+      if (isFirst) this.#options.note('Waiting for the leaders to settle ...');
+      await sleep(rolePollMs.withFaults);
+    }
+    return undefined;
+  }
+
+  /** Returns when a fault or a role last changed, since the start of the run. */
+  #lastEventMs(roles: RoleWatch): number {
+    const begun = this.outcomes.filter(({ state, fault }) => state !== 'not-begun' && !isProxyFault(fault));
+    return Math.max(
+      ...begun.map(({ fromMs, toMs }) => toMs ?? fromMs),
+      ...roles.changes.slice(-1).map(({ atSeconds }) => atSeconds * 1000),
+    );
   }
 
   get #timeoutsMs(): number {

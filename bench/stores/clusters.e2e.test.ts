@@ -1,10 +1,11 @@
 // Clusters of `--store`: wrong input, a cluster from a module, and what is left after rkv is killed.
 import { readFileSync, readlinkSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ConfigurationError } from '../configuration-error.js';
 import { prepareRun } from '../run/prepare-run.js';
-import { until } from '../testing/run-rkv.js';
+import { until, withFolder } from '../testing/run-rkv.js';
 import { examplePath, partitionsMissing, processesIn, resultsOf, withRun } from '../testing/store-runs.js';
 import { missingProgram, redisMissing } from '../testing/stores.js';
 
@@ -58,6 +59,18 @@ describe.skipIf(missing !== undefined)(`a cluster of --store ${missing ?? ''}`, 
     expect(topology!.nodes.map(({ role }) => role)).toEqual(['leader', 'follower', 'follower']);
     expect(total.failed).toBe(0);
   });
+
+  test('has replicas that serve reads at once, and records how to start it again', () =>
+    withFolder(async (folder) => {
+      const config = join(folder, 'config.json');
+      await writeFile(
+        config,
+        JSON.stringify({ store: 'redis-cluster', driverOptions: { readFrom: 'replicas' } }),
+      );
+      const flags = ['--config', config, '--failure-timeout', '5s', '--max-operations', '50', '--verify'];
+      const { store } = await withRun(flags, (run) => resultsOf(run));
+      expect(store!.command!.join(' ')).toBe('redis-cluster --nodes 6 --failure-timeout 5000ms');
+    }));
 
   test('shows the log of a node that fails to start, and stops the others', async () => {
     const { code, stderr } = await withRun(

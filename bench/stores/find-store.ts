@@ -55,9 +55,10 @@ export async function findStore(text: string, pin: boolean): Promise<FoundStore>
   };
 }
 
-function topologyOf({ nodes, nodesMin = 1, failureSettings, role }: ClusterDefinition): PlannedTopology {
+function topologyOf(cluster: ClusterDefinition): PlannedTopology {
+  const { nodes, nodesMin = 1, nodesForFollower = 2, failureSettings, role } = cluster;
   const failureTimeoutMs = failureSettings === undefined ? null : failureTimeoutMsDefault;
-  return { nodes, nodesMin, failureTimeoutMs, hasRoles: role !== undefined };
+  return { nodes, nodesMin, nodesForFollower, failureTimeoutMs, hasRoles: role !== undefined };
 }
 
 /** Separates rkv's flags in `--store 'etcd --nodes 5'` from the program's. */
@@ -106,6 +107,7 @@ const definitionSchema = z.strictObject({
     .strictObject({
       nodes: z.number().int().min(1).max(64),
       nodesMin: z.number().int().min(1).optional(),
+      nodesForFollower: z.number().int().min(2).optional(),
       reservedFlags: z.array(z.string()).optional(),
       failureSettings: callback.optional(),
       endpoints: callback.optional(),

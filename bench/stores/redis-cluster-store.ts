@@ -25,6 +25,7 @@ export function asCluster(server: StoreDefinition): StoreDefinition {
     cluster: {
       nodes: 2 * mastersMin,
       nodesMin: mastersMin,
+      nodesForFollower: 2 * mastersMin,
       reservedFlags: memberReservedFlags,
       failureSettings: (timeoutMs) => [`cluster-node-timeout ${timeoutMs}`],
       role: replicationRole,
@@ -68,8 +69,22 @@ async function isFormed(node: StoreNodeOptions): Promise<boolean> {
     flags.filter((one) => one === 'master').length === nodes.length - replicas &&
     flags.filter((one) => one === 'slave').length === replicas &&
     String(await ask(node, 'CLUSTER', 'INFO')).includes('cluster_state:ok') &&
-    (await isReplicating(node, Math.min(1, replicas)))
+    (await isReplicating(node, Math.min(1, replicas))) &&
+    (await announcesReplicas(node))
   );
+}
+
+/**
+ * Redis leaves a replica out of CLUSTER SLOTS until it has received something. Flushing the masters, which are still
+ * empty, sends it a command now instead of with the first ping after 10 s.
+ */
+async function announcesReplicas(node: StoreNodeOptions): Promise<boolean> {
+  const { nodes } = node;
+  const ranges = (await ask(node, 'CLUSTER', 'SLOTS')) as readonly (readonly unknown[])[];
+  // Each range is its first slot, its last slot, and then its servers.
+  if (ranges.reduce((sum, range) => sum + range.length - 2, 0) === nodes.length) return true;
+  for (const master of nodes.slice(0, mastersOf(nodes.length))) await ask(master, 'FLUSHALL');
+  return false;
 }
 
 async function membersOf(node: StoreNodeOptions): Promise<string[]> {

@@ -1,6 +1,7 @@
 // Follows the roles of a cluster's nodes by asking each of them. It records what each node believes, so a leader
 // that is cut off stays a leader beside its successor until it steps down. A node that does not answer keeps its role.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { reasonOf } from '../../platform/rkv-error.js';
 import type { RoleChange } from '../../results/fault-schema.js';
 import type { NodeRoles } from '../faults/choose-nodes.js';
 import { nodeText } from '../faults/planned-fault.js';
@@ -16,6 +17,8 @@ interface RoleWatchOptions {
 
 export class RoleWatch {
   readonly changes: RoleChange[] = [];
+  /** Why the latest question that failed did so. */
+  problem: string | undefined;
   readonly #options: RoleWatchOptions;
   readonly #roles: (NodeRole | undefined)[] = [];
   /** For each node, the position in `changes` of its last election, counted from 1. */
@@ -59,10 +62,14 @@ export class RoleWatch {
     const asking =
       this.#asking.get(node) ??
       Promise.race([this.#options.role(node), sleep(replyMsMax, undefined, { ref: false })])
-        .catch(() => undefined)
+        .then(checkedRole)
+        .catch((error: unknown) => {
+          this.problem = reasonOf(error);
+          return undefined;
+        })
         .then((role) => {
           this.#asking.delete(node);
-          if (role === 'leader' || role === 'follower') this.#note(node, role);
+          if (role !== undefined) this.#note(node, role);
           return role;
         });
     this.#asking.set(node, asking);
@@ -79,4 +86,11 @@ export class RoleWatch {
     if (role === 'leader') this.#elected[node] = this.changes.length;
     this.#options.onChange(change);
   }
+}
+
+function checkedRole(role: unknown): NodeRole {
+  if (role === 'leader' || role === 'follower') return role;
+  throw new Error(
+    role === undefined ? 'no answer' : `returned "${String(role)}" instead of "leader" or "follower"`,
+  );
 }

@@ -69,6 +69,8 @@ export interface ClusterDefinition {
   /** The default for `--nodes`, and the smallest value that works (1 by default). */
   readonly nodes: number;
   readonly nodesMin?: number;
+  /** The smallest number of nodes with which the cluster has a follower (2 by default). */
+  readonly nodesForFollower?: number;
   /** Flags that the user must not pass to a cluster, in addition to the store's `reservedFlags`. */
   readonly reservedFlags?: readonly string[];
   /**
