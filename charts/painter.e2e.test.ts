@@ -23,14 +23,14 @@ describe('the painter thread', () => {
     for (const [i, svg] of svgs.entries()) expect((await svgToPng(svg)).equals(painted[i]!)).toBe(true);
   });
 
-  it('rejects an invalid SVG with the reason, and rejects all later calls', async () => {
+  it('rejects an invalid SVG with the reason, and still paints the others', async () => {
     const painter = startPainter();
     const svg = await golden('no-samples');
     const painted = await Promise.allSettled([svg, '<svg width="9"', svg].map((one) => painter.paint(one)));
     expect(painted).toMatchObject([
       { status: 'fulfilled' },
       { reason: { message: expect.stringContaining('SVG data parsing failed') } },
-      { reason: { message: 'the chart rendering thread has exited' } },
+      { status: 'fulfilled' },
     ]);
   });
 });

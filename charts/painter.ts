@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { svgToPng } from './paint.js';
 
 export interface Painter {
-  /** Converts an SVG to PNG. Calls are processed in order, and after one failure all later calls fail too. */
+  /** Converts an SVG to PNG. Calls are processed in order. */
   paint(svg: string): Promise<Uint8Array>;
   /** Stops the thread and abandons any pending calls. */
   close(): Promise<void>;
@@ -26,7 +26,9 @@ export function startPainter(): Painter {
       thread.postMessage(svg);
       const { done, value } = await replies.next();
       if (done) throw new Error('the chart rendering thread has exited');
-      return value[0];
+      const [reply] = value as [Uint8Array | { problem: string }];
+      if ('problem' in reply) throw new Error(reply.problem);
+      return reply;
     },
     close: async () => void (await thread.terminate()),
   };
