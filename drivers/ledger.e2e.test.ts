@@ -13,7 +13,7 @@ import { ClassicLevel } from 'classic-level';
 import { open as openLmdb } from 'lmdb';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Driver } from '../bench/driver.js';
-import { missingProgram, startEtcd, startNats, type TestStore } from '../bench/testing/stores.js';
+import { freePort, missingProgram, startEtcd, startNats, type TestStore } from '../bench/testing/stores.js';
 import { CuttingProxy } from './conformance/cutting-proxy.js';
 import { driverLedger, openDriver, type StoreCounts } from './conformance.js';
 import { dynamodbDriver } from './dynamodb.js';
@@ -90,21 +90,15 @@ describe.each(stores)('$driver.name', ({ driver, missing, start, count, proxyMod
   test.skipIf(missing)('opens with an endpoint down, and moves on when another one dies', async () => {
     const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
-    const members = await Promise.all(
-      [1, 2, 3].map((seed) => CuttingProxy.start(loopback(store.port), seed)),
-    );
-    onTestFinished(() => members[2]!.close());
-    members[0]!.close();
-    const { run, close } = await openDriver(
-      driver,
-      members.map(({ address }) => address),
-    );
+    // rkv warns once per address, so the dead endpoint needs a port that no earlier test has had.
+    const dead = loopback(await freePort());
+    const members = await Promise.all([1, 2].map((seed) => CuttingProxy.start(loopback(store.port), seed)));
+    onTestFinished(() => members[1]!.close());
+    const { run, close } = await openDriver(driver, [dead, ...members.map(({ address }) => address)]);
     onTestFinished(close);
-    expect(String(warn.mock.calls)).toMatch(
-      `Warning: cannot connect to 127.0.0.1:${members[0]!.address.port}`,
-    );
+    expect(String(warn.mock.calls)).toMatch(`Warning: cannot connect to 127.0.0.1:${dead.port}`);
     expect(await run('put', 1, Buffer.from('x'))).toEqual({ kind: 'ok' });
-    members[1]!.close();
+    members[0]!.close();
     expect(await run('get', 1)).toMatchObject({ kind: 'failed' });
     await expect
       .poll(() => run('get', 1), { timeout: 20_000 })
