@@ -1,5 +1,6 @@
 // Computes the range of integer keys that a generator produces. The range is used to preload the keys, and to
 // tell the user which keys a run will write.
+import type { GeneratorContext } from '../generators/index.js';
 import { findDefinition, type GeneratorSpec, memtierKeyRange } from '../generators/index.js';
 
 interface KeyRange {
@@ -69,3 +70,15 @@ function innerOf(spec: GeneratorSpec): GeneratorSpec | undefined {
   const nested = spec.filter((part) => typeof part === 'object');
   return nested.length > 1 ? undefined : (nested[0] ?? spec);
 }
+
+/** A context for generators that only list a range of keys, and so need no files, functions or randomness. */
+export const keyListingContext: GeneratorContext = {
+  seed: [1, 4, 3],
+  workerId: 1,
+  workers: 1,
+  pool: () => Buffer.alloc(0),
+  file: () => Buffer.alloc(0),
+  function: () => () => () => undefined,
+  inserted: { count: 0 },
+  progress: undefined,
+};

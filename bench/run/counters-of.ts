@@ -1,22 +1,10 @@
 // Lists the counters that a run may increment, so that `--verify` can read their initial values.
 import type { BenchPlan } from '../config/bench-plan.js';
-import { everyKeyOf } from '../config/key-range.js';
+import { everyKeyOf, keyListingContext } from '../config/key-range.js';
 import { counterGenerators } from '../config/plan-verification.js';
-import { createKeyGenerator, exhausted, type GeneratorContext, keyBytesMax } from '../generators/index.js';
+import { createKeyGenerator, exhausted, keyBytesMax } from '../generators/index.js';
 import { counterKeys } from '../load/atomic-operations.js';
 import { workerStreams } from '../random/index.js';
-
-/** A generator that lists a range of keys needs no files, functions or randomness. */
-const alone: GeneratorContext = {
-  seed: [1, 4, 3],
-  workerId: 1,
-  workers: 1,
-  pool: () => Buffer.alloc(0),
-  file: () => Buffer.alloc(0),
-  function: () => () => () => undefined,
-  inserted: { count: 0 },
-  progress: undefined,
-};
 
 /** Yields the keys with the run's key prefix. Generators that overlap yield a key more than once. */
 export function* countersOf(plan: BenchPlan): Generator<Buffer> {
@@ -24,7 +12,7 @@ export function* countersOf(plan: BenchPlan): Generator<Buffer> {
   const random = workerStreams(plan.randomAlgorithm, plan.randomSeed, 1).key;
   for (const spec of counterGenerators(plan)) {
     const everyKey = everyKeyOf(spec);
-    const keys = counterKeys(createKeyGenerator(everyKey ?? spec, alone));
+    const keys = counterKeys(createKeyGenerator(everyKey ?? spec, keyListingContext));
     const buffer = Buffer.concat([prefix], prefix.length + keyBytesMax(keys));
     do {
       const end = keys.write(random, buffer, prefix.length);

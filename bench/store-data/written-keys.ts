@@ -1,18 +1,18 @@
 // Works out which keys a run will write, as a sentence for the user and, if they are known in advance, as a
 // list.
+
 import { oneLine } from '../../results/format.js';
 import { type CommandPart, keySlot, type StoreCommand } from '../commands/command-template.js';
 import { stepsOf } from '../commands/get-or-put.js';
 import { onlyReads, writtenWords } from '../commands/written-words.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { everyKeyOf, keyRangeOf } from '../config/key-range.js';
+import { everyKeyOf, keyListingContext, keyRangeOf } from '../config/key-range.js';
 import { askedOf, type PlannedCommand, type PlannedOperation } from '../config/plan-operations.js';
 import { redactWrittenCommand } from '../config/redact-plan.js';
 import {
   createKeyGenerator,
   decimalEncoding,
   describeSpec,
-  type GeneratorContext,
   type GeneratorSpec,
 } from '../generators/index.js';
 import { counterPrefix } from '../load/atomic-operations.js';
@@ -142,7 +142,7 @@ export function describeKeys(
     const behind = prefix + before === '' ? '' : ` behind ${prefix}${before}`;
     return `keys of ${describeSpec(spec)}${behind}`;
   }
-  const keys = createKeyGenerator(spec, alone);
+  const keys = createKeyGenerator(spec, keyListingContext);
   const encoding = (keys.kind === 'integer' ? keys.encoding : undefined) ?? decimalEncoding;
   const nameOf = (integer: number): string => {
     const key = Buffer.alloc(encoding.sizeBytesMax);
@@ -172,15 +172,3 @@ function isInOrder([name, ...parameters]: GeneratorSpec): boolean {
   const inner = parameters.find((one) => typeof one === 'object');
   return inner === undefined || (inOrder.includes(name) && isInOrder(inner));
 }
-
-/** A dummy context. Integer generators and their converters do not use it. */
-const alone: GeneratorContext = {
-  seed: [1, 4, 3],
-  workerId: 1,
-  workers: 1,
-  pool: () => Buffer.alloc(0),
-  file: () => Buffer.alloc(0),
-  function: () => () => () => undefined,
-  inserted: { count: 0 },
-  progress: undefined,
-};
