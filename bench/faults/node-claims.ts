@@ -96,7 +96,7 @@ export class NodeClaims {
   }
 }
 
-/** Turns `kill leader 2s` into `kill leader (node1) 2s`. The nodes are appended to a label of the user's. */
+/** Turns `kill leader 2s` into `kill leader (node1) 2s`. The nodes are appended to a custom label. */
 function withNodes(fault: PlannedFault, nodes: readonly number[]): PlannedFault {
   const { kind, role, label } = fault;
   if (role === 'all') return { ...fault, nodes };

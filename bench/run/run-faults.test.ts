@@ -23,11 +23,12 @@ beforeEach(() => {
 });
 afterEach(() => vi.restoreAllMocks());
 
-function faultsOn(roles: () => readonly string[], faults: object[] = []) {
+function faultsOn(roles: () => readonly (string | undefined)[], faults: object[] = []) {
   const store = {
     nodes: [1, 2].map((port) => ({ host: '127.0.0.1', port })),
     topology: { failureTimeoutMs: 1000, failureSettings: [], role: async (node: number) => roles()[node] },
-    control: { pause: async () => async () => {} },
+    control: { pause: async () => async () => {}, kill: async () => {} },
+    lost: [],
   } as unknown as StartedStore;
   return new RunFaults({ plan: { faults } as unknown as BenchPlan, store, note: () => {} }, '');
 }
@@ -83,4 +84,25 @@ test('a role that no node has is reported before the load, with the reason', asy
   await expect(faultsOn(() => ['master', 'slave'], [pause]).open(signal)).rejects.toThrow(
     /needs a leader.*returned "slave" instead of "leader" or "follower"/,
   );
+});
+
+test.each([
+  [
+    'is not trusted, because it may still lead',
+    pause,
+    expect.stringContaining('node1 did not report its role'),
+  ],
+  ['is expected if a fault killed it', { ...pause, kind: 'kill', durationMs: null }, undefined],
+])('after a fault, a silent node %s', async (_, fault, unsettled) => {
+  stepMs = 1000;
+  let roles: (string | undefined)[] = ['leader', 'follower'];
+  const faults = faultsOn(() => roles, [fault]);
+  await begin(faults);
+  await vi.waitUntil(() => faults.outcomes[0]!.state !== 'not-begun', { timeout: 30_000 });
+  await faults.end();
+  roles = [undefined, 'leader'];
+  const read = vi.fn(async (_unsettled?: string) => {});
+  await faults.whenSettled(signal, read);
+  faults.close();
+  expect(read.mock.calls).toEqual([[unsettled]]);
 });

@@ -1,4 +1,4 @@
-// The faults of one run: sends each to the part that injects it, and follows the cluster's leaders meanwhile.
+// Injects the faults of one run, and tracks the cluster's leaders while it runs.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -136,7 +136,7 @@ export class RunFaults {
   }
 
   /**
-   * Calls `read` for the final reads once the leaders have settled, and again if they change meanwhile. A leader that is
+   * Calls `read` for the final reads once the leaders have settled, and again if they change during the reads. A leader that is
    * deposed, or is about to be, still has the writes that the cluster will discard, so reading from it would hide their
    * loss. If the leaders do not settle, `read` gets the reason and must not trust the store.
    */
@@ -157,8 +157,9 @@ export class RunFaults {
   /** Saves the nodes' logs, which explain a failover and would be deleted with the store. */
   saveLogs(files: Pick<RunFiles, 'attempt'>): void {
     const { store } = this.#options;
-    const isEventful = this.outcomes.length > 0 || store?.lost.length || this.#roles?.changes.length;
-    for (const { file, text } of (isEventful && store?.logs?.()) || [])
+    if (store?.logs === undefined) return;
+    if (this.outcomes.length + store.lost.length + (this.#roles?.changes.length ?? 0) === 0) return;
+    for (const { file, text } of store.logs())
       if (text !== '') files.attempt(file, () => writeFileSync(join(this.#folder, file), text));
   }
 
@@ -173,17 +174,37 @@ export class RunFaults {
     const waitMs = settleMsMax + this.#timeoutsMs;
     const deadlineMs = performance.now() + waitMs;
     for (let isFirst = true; !signal.aborted; isFirst = false) {
-      const { leaders } = await roles.ask();
+      const { leaders, followers } = await roles.ask();
       const quietMs = performance.now() - this.#startedMs - this.#lastEventMs(roles);
-      if (leaders.length <= expected && quietMs >= quietMsMin + 2 * timeoutMs) break;
+      // After a fault or an election, a running node that does not answer may be the old leader.
+      const silent = Number.isFinite(quietMs)
+        ? this.#runningNodes().filter((node) => !leaders.includes(node) && !followers.includes(node))
+        : [];
+      if (silent.length === 0 && leaders.length <= expected && quietMs >= quietMsMin + 2 * timeoutMs) break;
       if (performance.now() > deadlineMs) {
         const names = leaders.toSorted((a, b) => a - b).map(nodeText);
-        return `the leaders had not settled ${waitMs / 1000} s after the load (leaders: ${names.join(', ') || 'none'})`;
+        const state =
+          silent[0] === undefined
+            ? `leaders: ${names.join(', ') || 'none'}`
+            : `${nodeText(silent[0])} did not report its role: ${roles.problem}`;
+        return `the leaders had not settled ${waitMs / 1000} s after the load (${state})`;
       }
       if (isFirst) this.#options.note('Waiting for the leaders to settle ...');
       await sleep(rolePollMs.withFaults);
     }
     return undefined;
+  }
+
+  /** Returns the nodes that have not crashed and that no fault has left down. */
+  #runningNodes(): number[] {
+    const { nodes = [], lost = [] } = this.#options.store ?? {};
+    const begun = this.outcomes
+      .filter(({ state, fault }) => state !== 'not-begun' && !isProxyFault(fault))
+      .toSorted((a, b) => a.fromMs - b.fromMs);
+    return [...nodes.keys()].filter((node) => {
+      const last = begun.findLast(({ fault }) => fault.nodes.includes(node));
+      return last?.toMs !== null && !lost.includes(nodeText(node));
+    });
   }
 
   /** Returns when a fault or a role last changed, since the start of the run. */

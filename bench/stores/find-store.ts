@@ -72,7 +72,7 @@ function splitClusterFlags(words: readonly string[]): [own: string[], others: st
   return [own, others];
 }
 
-/** Rejects arguments that work for a single server but would break the cluster, or falsify its report. */
+/** Rejects arguments that work for a single server but would break the cluster, or make its report wrong. */
 export async function clusterArgumentProblems(
   launch: PlannedLaunch | undefined,
 ): Promise<ConfigurationProblem[]> {

@@ -17,13 +17,13 @@ interface RoleWatchOptions {
 
 export class RoleWatch {
   readonly changes: RoleChange[] = [];
-  /** Why the latest question that failed did so. */
+  /** The error of the most recent failed query. */
   problem: string | undefined;
   readonly #options: RoleWatchOptions;
   readonly #roles: (NodeRole | undefined)[] = [];
   /** For each node, the position in `changes` of its last election, counted from 1. */
   readonly #elected: number[] = [];
-  /** A node gets one question at a time, so that a late answer cannot overwrite a newer one. */
+  /** Each node has one query in flight at a time, so that a late reply cannot overwrite a newer one. */
   readonly #asking = new Map<number, Promise<NodeRole | undefined>>();
   #initial: readonly (NodeRole | undefined)[] = [];
   #startedMs: number | undefined;
