@@ -218,3 +218,13 @@ function oneOf<Name extends string, Value extends string>(
   const parse = (field: string) => values.find((value) => value === field);
   return { name, parse, expected: `one of ${values.join(', ')}` };
 }
+
+/** A row of measurements.csv. */
+export interface Measurement {
+  elapsedSeconds: number;
+  /** `generator`, `machine`, `load-thread-1`, or the address of a server's metrics. */
+  source: string;
+  metric: string;
+  unit: string;
+  value: number;
+}

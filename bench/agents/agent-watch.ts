@@ -1,9 +1,9 @@
 // Collects the metrics of one agent during the measured phase. Totals over all agents would hide an
 // overloaded one.
 import type { AgentReport } from '../../results/schema.js';
+import type { Measurement } from '../../results/tables.js';
 import type { FromLoadThread, LoadPlan, WindowReport } from '../load/load-plan.js';
 import { BusyShares, LoopDelays, measuredShare, type ResourceTotals } from '../load/resource-probe.js';
-import type { Measurement } from '../output/index.js';
 import { LatencyHistogram, latencyStatistics } from '../statistics/index.js';
 import type { AgentCard } from './protocol.js';
 

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Msg } from '@nats-io/transport-node';
 import * as z from 'zod';
+import type { Measurement } from '../../results/tables.js';
 import type { FromLoadThread, LoadPlan, ToLoadThread } from '../load/load-plan.js';
 import type { ResourceTotals } from '../load/resource-probe.js';
-import type { Measurement } from '../output/index.js';
 
 /** The NATS subjects. Replies go to inboxes. */
 export const subjects = {

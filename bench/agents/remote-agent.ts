@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { relative } from 'node:path';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { AgentReport } from '../../results/schema.js';
+import type { Measurement } from '../../results/tables.js';
 import { monotonicUs } from '../load/load-loop.js';
 import {
   type FromLoadThread,
@@ -14,7 +15,6 @@ import {
 } from '../load/load-plan.js';
 import type { LoadThread } from '../load/load-threads.js';
 import type { ResourceTotals } from '../load/resource-probe.js';
-import type { Measurement } from '../output/index.js';
 import { AgentWatch } from './agent-watch.js';
 import { Channel } from './channel.js';
 import { digestsOf, filesOfPlan } from './plan-files.js';

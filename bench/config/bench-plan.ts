@@ -13,7 +13,6 @@ import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
 import { randomAlgorithms } from '../random/index.js';
 import type { LoadMode } from '../schedule/index.js';
 import type { BenchConfig, BenchConfigInput } from '../schema.js';
-import { parseSink, type SinkSpec } from '../sinks/index.js';
 import { parseThreshold, type Threshold } from '../statistics/index.js';
 import type { PlannedTrace } from '../trace/trace.js';
 import { readFlags, readLayer } from './config-layer.js';
@@ -35,6 +34,7 @@ import {
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
+import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';
 

@@ -2,7 +2,8 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { reasonOfFailure, redactCommand } from '../output/index.js';
+import { reasonOfFailure } from '../../platform/file-failure.js';
+import { redactCommand } from '../output/index.js';
 import type { Undo } from './fault-runner.js';
 import { type CommandFault, faultOutputFile } from './planned-fault.js';
 

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { cpus, release, totalmem, type } from 'node:os';
 import { monitorEventLoopDelay, PerformanceObserver, performance } from 'node:perf_hooks';
 import type { Results } from '../../results/schema.js';
-import type { Measurement } from '../output/index.js';
+import type { Measurement } from '../../results/tables.js';
 import { SlicedWork, type Steps } from '../sliced-work.js';
 import type { LoadPlan, ThreadReport } from './load-plan.js';
 

@@ -1,8 +1,10 @@
 // An append-only result file. Rows are written before `append` returns, so a killed run leaves only whole
 // rows. On a full disk, rows are buffered in memory and written once there is space.
+
 import { closeSync, ftruncateSync, openSync, readSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
+import { reasonOfFailure } from '../../platform/file-failure.js';
 
 /** The maximum number of bytes buffered while the disk is full. Beyond it, the file is left incomplete. */
 const waitingBytesMax = 8 * 2 ** 20;
@@ -142,13 +144,4 @@ export function textCell(text: string): Cell {
   // Try ASCII first: compiling the Unicode pattern takes a millisecond, which would delay the load.
   const isWord = (/^[a-z_]/.test(text) || /^\p{L}/u.test(text)) && !mistaken.test(text);
   return text === '' || isNumber || isWord ? text : { quotedText: text };
-}
-
-/** Explains why a file could not be written. Rethrows anything that is not a file system error. */
-export function reasonOfFailure(error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-  if (code === 'ENOSPC') return 'the disk is full';
-  if (code === 'EDQUOT') return 'the disk quota is exceeded';
-  if (!/^E[A-Z0-9]+$/.test(code)) throw error;
-  return (error as Error).message;
 }

@@ -1,10 +1,9 @@
-export { type AppendedFile, reasonOfFailure } from './appended-file.js';
+export type { AppendedFile } from './appended-file.js';
 export { highestOfCounter, visitCounters } from './histogram-encoding.js';
 export { checkJunit, type JunitSuite, writeJunit } from './junit-file.js';
 export {
   collidingOperations,
   HistogramLog,
-  type Measurement,
   MeasurementsFile,
   SamplesFiles,
   ScheduleFile,

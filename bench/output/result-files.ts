@@ -6,6 +6,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
 import { type ErrorCount, type FaultReport, type Results, resultsSchema } from '../../results/schema.js';
+import type { Measurement } from '../../results/tables.js';
 import {
   faultColumns,
   fileLabel,
@@ -169,16 +170,6 @@ export class HistogramLog {
   close(): void {
     this.file.close();
   }
-}
-
-/** A row of measurements.csv. */
-export interface Measurement {
-  elapsedSeconds: number;
-  /** `generator`, `machine`, `load-thread-1`, or the address of a server's metrics. */
-  source: string;
-  metric: string;
-  unit: string;
-  value: number;
 }
 
 /**

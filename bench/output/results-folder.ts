@@ -3,8 +3,8 @@
 import { lstat, mkdir, mkdtemp, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { customAlphabet } from 'nanoid';
+import { reasonOfFailure } from '../../platform/file-failure.js';
 import { RkvError } from '../../platform/rkv-error.js';
-import { reasonOfFailure } from './appended-file.js';
 
 /** The alphabet omits characters that are easily confused, so that an id can be read aloud. */
 const randomPart = customAlphabet('23456789abcdefghjkmnpqrstuvwxyz', 4);

@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import type { MachineLoad } from '../../results/schema.js';
-import type { Measurement } from '../output/index.js';
+import type { Measurement } from '../../results/tables.js';
 import { SlicedWork, type Steps } from '../sliced-work.js';
 
 /** Cumulative counters in milliseconds. A field is null if the system does not report it. */

@@ -1,8 +1,9 @@
 // Scrapes servers' Prometheus metrics once per interval for measurements.csv. A failure is reported once per
 // server, and the next interval retries. The load never waits for a scrape.
 import type { Results } from '../../results/schema.js';
+import type { Measurement } from '../../results/tables.js';
 import { splitHttpCredentials } from '../input/http-login.js';
-import { type Measurement, redactText } from '../output/index.js';
+import { redactText } from '../output/index.js';
 import { parsePrometheusText } from './prometheus-text.js';
 
 const timeoutMs = 1000;

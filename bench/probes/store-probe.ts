@@ -5,11 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { oneLine } from '../../results/format.js';
 import type { StoreReport, StoreTotals } from '../../results/schema.js';
+import type { Measurement } from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedLaunch } from '../config/plan-store.js';
 import { formatEndpoint } from '../formats.js';
 import type { DriverReference } from '../load/find-driver.js';
-import { type Measurement, redactCommand, redactText } from '../output/index.js';
+import { redactCommand, redactText } from '../output/index.js';
 import { inspectors } from './inspectors/index.js';
 import type {
   OpenInspector,

@@ -1,6 +1,6 @@
 // Turns successive readings of a store into rows of measurements.csv, and into totals for the measured phase.
 import type { StoreTotals } from '../../results/schema.js';
-import type { Measurement } from '../output/index.js';
+import type { Measurement } from '../../results/tables.js';
 import type { StoreReading } from './inspectors/store-inspector.js';
 
 export interface TimedReading extends StoreReading {

@@ -2,6 +2,7 @@
 // results. However the run ends, its faults are undone and its files are complete for what was measured.
 
 import type { Results, Verdict } from '../../results/schema.js';
+import type { Measurement } from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { describeLoad } from '../config/describe-load.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
@@ -14,7 +15,7 @@ import { plannedMs } from '../load/load-plan.js';
 import { type LoadHost, type LoadProbe, LoadThreads, type ThreadEnd } from '../load/load-threads.js';
 import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
 import { recordedMax } from '../load/trace-recorder.js';
-import { type Measurement, type TraceFile, writeViolationsFile } from '../output/index.js';
+import { type TraceFile, writeViolationsFile } from '../output/index.js';
 import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
 import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
 import type { StoreProbe } from '../probes/store-probe.js';

@@ -1,8 +1,14 @@
 // Opens a run's files before it starts and appends to them after each window. A write error does not stop the
 // run; the file is listed in results.json and in the report.
 
+import { reasonOfFailure } from '../../platform/file-failure.js';
 import type { ErrorCount, Results } from '../../results/schema.js';
-import { failureClasses, type LatencyRow, type PercentileRow } from '../../results/tables.js';
+import {
+  failureClasses,
+  type LatencyRow,
+  type Measurement,
+  type PercentileRow,
+} from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { ConfigurationError } from '../configuration-error.js';
 import type { ThreadReport } from '../load/load-plan.js';
@@ -12,10 +18,8 @@ import {
   collidingOperations,
   createResultsFolder,
   HistogramLog,
-  type Measurement,
   MeasurementsFile,
   ResultsFolderError,
-  reasonOfFailure,
   SamplesFiles,
   ScheduleFile,
   TraceFile,

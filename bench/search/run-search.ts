@@ -4,11 +4,12 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { reasonOfFailure } from '../../platform/file-failure.js';
 import { type Conclusion, combineOutcomes } from '../../results/checks.js';
 import type { Results, ThresholdOutcome } from '../../results/schema.js';
 import { writeWholeFile } from '../../results/write-whole-file.js';
 import { ConfigurationError } from '../configuration-error.js';
-import { reasonOfFailure, unwritableFolder } from '../output/index.js';
+import { unwritableFolder } from '../output/index.js';
 import { concludeRun } from '../run/conclude-run.js';
 import { parseThreshold, type Threshold, unitOf } from '../statistics/index.js';
 import { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from '../verdict/verdict.js';

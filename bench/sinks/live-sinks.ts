@@ -2,9 +2,10 @@
 // is printed, and its failures are counted in results.json.
 import { reasonOf } from '../../platform/rkv-error.js';
 import type { Results } from '../../results/schema.js';
+import { addressText, type SinkSpec } from '../config/sink-spec.js';
 import { redactText } from '../output/index.js';
+import { openSink } from './open-sink.js';
 import type { Sink, SinkRun, WindowFigures } from './sink.js';
-import { addressText, openSink, type SinkSpec } from './sink-kinds.js';
 
 /** How long the end of a run waits for its sinks to flush. */
 const endMsMax = 10_000;

@@ -5,10 +5,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { parseSink } from '../config/sink-spec.js';
 import { LatencyHistogram } from '../statistics/index.js';
 import { LiveSinks } from './live-sinks.js';
 import { windowFigures } from './sink.js';
-import { parseSink } from './sink-kinds.js';
 
 describe('--sink', () => {
   test.each([

@@ -7,13 +7,13 @@ import { cellName } from '../../results/sweep-text.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { readLayer } from '../config/config-layer.js';
 import type { BenchFlags } from '../config/flags.js';
+import { parseStoreSpec } from '../config/plan-store.js';
 import { configOf } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../run/prepare-run.js';
 import type { BenchConfigInput } from '../schema.js';
-import { parseStoreSpec } from '../stores/index.js';
 import { loadFacts, redacted, sharedLoad } from './describe-sweep.js';
 import {
   fillPlaceholders,

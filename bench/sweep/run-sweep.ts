@@ -2,6 +2,7 @@
 // loses only the run in progress.
 import { existsSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
+import { reasonOfFailure } from '../../platform/file-failure.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { counted } from '../../results/format.js';
 import { readJson } from '../../results/read-run.js';
@@ -22,7 +23,7 @@ import { writeWholeFile } from '../../results/write-whole-file.js';
 import { progressText, turnRunner, turns } from '../compare/interleave.js';
 import { ConfigurationError } from '../configuration-error.js';
 import { formatDurationMs } from '../formats.js';
-import { ResultsFolderError, reasonOfFailure, unwritableFolder } from '../output/index.js';
+import { ResultsFolderError, unwritableFolder } from '../output/index.js';
 import { analyzeSweep } from './analyze-sweep.js';
 import { environmentOf, redacted, storeFacts } from './describe-sweep.js';
 import type { SweepPlan } from './plan-sweep.js';

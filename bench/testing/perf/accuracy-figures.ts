@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readRun } from '../../../results/read-run.js';
-import type { Comparison } from '../../compare/index.js';
+import type { Comparison } from '../../compare/comparison.js';
 import { Xoshiro128 } from '../../random/index.js';
 import { checkHistory, History, kindPut, kindRead, sawNothing, valueId } from '../../verify/index.js';
 import { rkv } from '../run-rkv.js';

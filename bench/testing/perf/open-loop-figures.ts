@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { Results } from '../../../results/schema.js';
 import { runArrivals } from '../../schedule/arrivals.js';
-import type { SearchReport } from '../../search/index.js';
+import type { SearchReport } from '../../search/run-search.js';
 import { rkv, withFolder } from '../run-rkv.js';
 import { freePort, startStore } from '../stores.js';
 import type { BareClientReport } from './bare-client.js';

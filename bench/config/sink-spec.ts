@@ -1,6 +1,4 @@
-// The kinds of live sinks and their syntax in a configuration. To add one, write its file in this folder and add an entry to
-// the table. Sinks are imported lazily, so that a run loads only the libraries that it uses.
-import type { Sink, SinkRun } from './sink.js';
+// The kinds of live sinks and their syntax in a configuration. bench/report/sinks/open-sink.ts opens them.
 
 /** The fields of a sink's address, with defaults filled in. */
 type SinkAddress = Readonly<Record<string, string | number>>;
@@ -10,7 +8,7 @@ type SinkAddress = Readonly<Record<string, string | number>>;
  * because they appear in `rkv bench check --json` and in the plan hash that is checked when a search is
  * resumed.
  */
-export type SinkSpec = { readonly kind: string } & SinkAddress;
+export type SinkSpec = { readonly kind: SinkName } & SinkAddress;
 
 interface SinkKind {
   readonly example: string;
@@ -18,20 +16,17 @@ interface SinkKind {
   readonly form: string;
   /** Returns undefined if the address is invalid. */
   parse(text: string): SinkAddress | undefined;
-  open(address: string, run: SinkRun): Promise<Sink>;
 }
 
-const kinds: Readonly<Record<string, SinkKind>> = {
+export type SinkName = 'prometheus' | 'otlp' | 'jsonl';
+
+const kinds: Readonly<Record<SinkName, SinkKind>> = {
   prometheus: {
     example: 'prometheus:9464',
     form: 'PORT or HOST:PORT',
     parse(text) {
       const [, host = '127.0.0.1', port] = /^(?:(.+):)?(\d{1,5})$/.exec(text) ?? [];
       return port === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
-    },
-    async open(address, run) {
-      const { PrometheusSink } = await import('./prometheus-sink.js');
-      return PrometheusSink.open(address, run);
     },
   },
   otlp: {
@@ -45,38 +40,25 @@ const kinds: Readonly<Record<string, SinkKind>> = {
         url.pathname = `${url.pathname.replace(/\/$/, '')}/v1/metrics`;
       return { url: url.href };
     },
-    async open(address, run) {
-      const { OtlpSink } = await import('./otlp-sink.js');
-      return OtlpSink.open(address, run);
-    },
   },
   jsonl: {
     example: 'jsonl:windows.jsonl',
     form: 'a file, or - for standard output',
     parse: (text) => ({ file: text }),
-    async open(address, run) {
-      const { JsonLinesSink } = await import('./json-lines-sink.js');
-      return new JsonLinesSink(address, run);
-    },
   },
 };
 
 /** Parses a sink such as `prometheus:9464`. Returns an error message if it is invalid. */
 export function parseSink(text: string): SinkSpec | string {
   const [, name = '', rest = ''] = /^([^:]*):(.+)$/.exec(text) ?? [];
-  const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
+  const kind = Object.hasOwn(kinds, name) ? kinds[name as SinkName] : undefined;
   if (kind === undefined) {
     const examples = Object.values(kinds).map(({ example }) => example);
     return `unknown sink "${text}"; use a form such as ${examples.join(', ')}`;
   }
   const address = kind.parse(rest);
-  if (address !== undefined) return { kind: name, ...address };
+  if (address !== undefined) return { kind: name as SinkName, ...address };
   return `sink "${text}": expected ${kind.form} after "${name}:", not "${rest}"; for example ${kind.example}`;
-}
-
-/** Rejects when the sink cannot be opened, for example because its port is taken. */
-export async function openSink(spec: SinkSpec, run: SinkRun): Promise<Sink> {
-  return kinds[spec.kind]!.open(addressText(spec), run);
 }
 
 /** Formats the address as in a configuration, such as `127.0.0.1:9464`. */

@@ -1,1 +1,0 @@
-export { parseStoreSpec } from '../config/plan-store.js';
