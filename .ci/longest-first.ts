@@ -15,7 +15,7 @@ const longest = [
   'bench/run/bench.e2e',
   'bin/smoke',
   'server/storage/lmdb/bad-disk',
-  'bench/search/search',
+  'bench/experiments/search/search',
   'charts/report/report',
 ];
 

@@ -1,13 +1,13 @@
 // Implements `import { runBench } from 'rkv'`. It does the same as `rkv bench run`, but prints nothing,
 // handles no signals and never exits the process.
 import { fileURLToPath } from 'node:url';
+import { ConfigurationError } from '../platform/configuration-error.js';
 import type { Results } from '../results/schema.js';
-import { ConfigurationError } from './configuration-error.js';
-import type { Driver } from './driver.js';
+import type { Driver } from './config/driver.js';
+import type { BenchConfigInput } from './config/schema.js';
+import type { WindowFigures } from './report/sinks/index.js';
 import { prepareRun } from './run/prepare-run.js';
 import { runBench as runPlan } from './run/run-bench.js';
-import type { BenchConfigInput } from './schema.js';
-import type { WindowFigures } from './sinks/index.js';
 
 /** The same keys as in a configuration file. The driver may also be a module URL or a `Driver` object. */
 export type EmbeddedConfig = Omit<BenchConfigInput, 'driver'> & {

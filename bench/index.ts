@@ -1,8 +1,9 @@
 // The public API of the `rkv` package.
 import type { runBench as run } from './embedding.js';
 
+export { type PortedDriver, type PortedResult, portedDriver } from '../drivers/ported/ported-driver.js';
+export { ConfigurationError, type ConfigurationProblem } from '../platform/configuration-error.js';
 export type { Results } from '../results/schema.js';
-export { ConfigurationError, type ConfigurationProblem } from './configuration-error.js';
 export {
   type DrawKey,
   type DrawValue,
@@ -12,11 +13,10 @@ export {
   type Outcome,
   type Session,
   type WorkerOptions,
-} from './driver.js';
+} from './config/driver.js';
+export { type BenchConfigInput, defineBench } from './config/schema.js';
 export type { EmbeddedConfig, EmbeddedOptions, EmbeddedRun } from './embedding.js';
-export { type PortedDriver, type PortedResult, portedDriver } from './ported/ported-driver.js';
-export { type BenchConfigInput, defineBench } from './schema.js';
-export type { OperationFigures, WindowFigures } from './sinks/index.js';
+export type { OperationFigures, WindowFigures } from './report/sinks/index.js';
 export {
   type ClusterDefinition,
   defineStore,

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const require = createRequire(import.meta.url);
-const sourceFolders = ['server', 'bench', 'drivers', 'charts', 'results', 'bin', 'platform'];
+const sourceFolders = ['server', 'bench', 'drivers', 'charts', 'results', 'results/text', 'bin', 'platform'];
 const page = 'charts/page';
 const staging = '.build-staging';
 /** Lists the inputs of the build in dist/, with their modification times. */
@@ -57,7 +57,7 @@ function findCompiler() {
 
 function listSources() {
   const compiled = sourceFolders.flatMap((folder) =>
-    // The subfolders of results/ hold the output of runs.
+    // The other subfolders of results/ hold the output of runs.
     fs
       .readdirSync(folder, { recursive: folder !== 'results' })
       .filter((file) => /\.(ts|css|html)$/.test(file) && !file.endsWith('.test.ts'))

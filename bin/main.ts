@@ -3,12 +3,12 @@
 import { createRequire } from 'node:module';
 import yargs, { type CommandModule } from 'yargs';
 import { hideBin } from 'yargs/helpers';
+import { splitToolWords } from '../bench/cli/from/tool-words.js';
 import { redactUrlsIn } from '../bench/config/store-url.js';
-import { coloursFor } from '../bench/formats.js';
-import { splitToolWords } from '../bench/from/tool-words.js';
 import { ExitCode } from '../platform/exit-codes.js';
 import { RkvError } from '../platform/rkv-error.js';
 import { postponeMemoryReducer, withSmallYoungGeneration } from '../platform/v8-flags.js';
+import { coloursFor } from '../results/text/formats.js';
 import { type CommandLoaders, commandGroups } from './command-groups.js';
 import { describeUnknown } from './unknown-arguments.js';
 

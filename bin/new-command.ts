@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CommandModule } from 'yargs';
-import { ConfigurationError } from '../bench/configuration-error.js';
+import { ConfigurationError } from '../platform/configuration-error.js';
 import { reasonOf } from '../platform/rkv-error.js';
 
 const kinds = ['driver', 'bench', 'storage', 'vnode', 'app'] as const;
@@ -121,7 +121,7 @@ function manifestText(name: string): string {
 function driverText(name: string): string {
   return readFileSync(join(root, 'drivers', 'template.ts'), 'utf8')
     .replace(/^(?:\/\/.*\n)+/, '')
-    .replace("'../bench/driver.js'; // in your own file: from 'rkv'", "'rkv';")
+    .replace("'../bench/config/driver.js'; // in your own file: from 'rkv'", "'rkv';")
     .replace("name: 'template'", `name: '${name}'`);
 }
 

@@ -40,7 +40,7 @@ describe('the npm package', () => {
         'LICENSE',
         'dist/bench/index.d.ts',
         'dist/drivers/conformance.js',
-        'dist/server/storage/conformance.js',
+        'dist/results/text/formats.js',
         'dist/charts/page/uplot.LICENSE',
         'platform/user-modules/tsconfig.rkv-paths.json',
       ]),

@@ -12,7 +12,7 @@ import {
   ticketMismatch,
   ticketMissing,
   ticketOk,
-} from '../bench/driver.js';
+} from '../bench/config/driver.js';
 
 export { driverLedger, type LedgerOptions, type StoreCounts } from './conformance/ledger.js';
 

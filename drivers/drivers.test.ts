@@ -6,7 +6,7 @@ import { driverConformance, openDriver } from './conformance.js';
 import { builtInDriver, builtInDriverNames } from './index.js';
 import { memoryDriver } from './memory.js';
 import { nullDriver } from './null.js';
-import { redisDriver } from './redis.js';
+import { redisDriver } from './redis/redis.js';
 import template from './template.js';
 
 describe('built-in drivers', () => {

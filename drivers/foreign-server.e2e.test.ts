@@ -2,16 +2,16 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import type { Driver } from '../bench/driver.js';
+import type { Driver } from '../bench/config/driver.js';
 import { openDriver } from './conformance.js';
-import { dynamodbDriver } from './dynamodb.js';
-import { etcdDriver } from './etcd.js';
-import { httpDriver } from './http.js';
-import { memcachedDriver } from './memcached.js';
-import { mysqlDriver } from './mysql.js';
-import { natsDriver } from './nats.js';
-import { postgresDriver } from './postgres.js';
-import { redisDriver } from './redis.js';
+import { dynamodbDriver } from './dynamodb/dynamodb.js';
+import { etcdDriver } from './etcd/etcd.js';
+import { httpDriver } from './http/http.js';
+import { memcachedDriver } from './memcached/memcached.js';
+import { natsDriver } from './nats/nats.js';
+import { redisDriver } from './redis/redis.js';
+import { mysqlDriver } from './sql/mysql.js';
+import { postgresDriver } from './sql/postgres.js';
 
 /** Serves each connection with `serve` while `use` runs. */
 async function withServer(

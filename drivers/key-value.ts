@@ -10,7 +10,7 @@ import type {
   Session,
   StoreMaintenance,
   WorkerOptions,
-} from '../bench/driver.js';
+} from '../bench/config/driver.js';
 
 export type Endpoint = DriverOptions['endpoints'][number];
 export type Failed = Extract<Outcome, { kind: 'failed' }>;

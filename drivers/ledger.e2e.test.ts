@@ -12,16 +12,16 @@ import { connect } from '@nats-io/transport-node';
 import { ClassicLevel } from 'classic-level';
 import { open as openLmdb } from 'lmdb';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { Driver } from '../bench/driver.js';
+import type { Driver } from '../bench/config/driver.js';
 import { freePort, missingProgram, startEtcd, startNats, type TestStore } from '../bench/testing/stores.js';
 import { CuttingProxy } from './conformance/cutting-proxy.js';
 import { driverLedger, openDriver, type StoreCounts } from './conformance.js';
-import { dynamodbDriver } from './dynamodb.js';
-import { etcdDriver } from './etcd.js';
-import { httpDriver } from './http.js';
-import { leveldbDriver } from './leveldb.js';
-import { lmdbDriver } from './lmdb.js';
-import { natsDriver } from './nats.js';
+import { dynamodbDriver } from './dynamodb/dynamodb.js';
+import { leveldbDriver } from './embedded/leveldb.js';
+import { lmdbDriver } from './embedded/lmdb.js';
+import { etcdDriver } from './etcd/etcd.js';
+import { httpDriver } from './http/http.js';
+import { natsDriver } from './nats/nats.js';
 import { haproxyMissing, ledgerProblems, runLedger, startHaproxy } from './testing/ledger.js';
 
 interface Store {

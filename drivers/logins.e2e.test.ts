@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { userWithPassword } from '../server/security/users.js';
 import { startTestServer } from '../server/testing/test-server.js';
 import { openDriver } from './conformance.js';
-import { redisDriver } from './redis.js';
+import { redisDriver } from './redis/redis.js';
 import { rkvDriver } from './rkv.js';
 
 const endings: (() => Promise<unknown> | unknown)[] = [];

@@ -1,6 +1,6 @@
 // The memory driver: a Map that the workers of a load thread share. It uses only the promise-based driver interface, so it
 // measures the cost of that interface.
-import { defineDriver, type Outcome } from '../bench/driver.js';
+import { defineDriver, type Outcome } from '../bench/config/driver.js';
 import { parseCounter } from '../bench/verify/index.js';
 import { notACounter } from './key-value.js';
 

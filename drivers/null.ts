@@ -1,6 +1,11 @@
 // The null driver: every operation succeeds at once, whatever its name. It measures the load generator alone: choosing
 // operations, generating keys and values, reading the clock and recording results.
-import { defineDriver, type TicketedContext, type TicketedSession, ticketOk } from '../bench/driver.js';
+import {
+  defineDriver,
+  type TicketedContext,
+  type TicketedSession,
+  ticketOk,
+} from '../bench/config/driver.js';
 
 /** The number of batches per event loop turn. It is low enough that timers and messages are still handled promptly. */
 const batchesPerTurn = 512;

@@ -9,7 +9,7 @@ import {
   defineDriver,
   type TicketedContext,
   type TicketedSession,
-} from '../bench/driver.js';
+} from '../bench/config/driver.js';
 import { machineLimitMessage } from '../platform/machine-limits.js';
 import { reasonOf } from '../platform/rkv-error.js';
 import {
@@ -20,11 +20,11 @@ import {
   type RoutingTable,
   routeOf,
 } from '../server/client/index.js';
-import { openKeyScan } from './key-scan.js';
 import { readSettings } from './key-value.js';
-import type { ServerAccess } from './resp/ask-server.js';
-import type { RespConnection } from './resp/connection.js';
-import { openRespSession, respOperations } from './resp/session.js';
+import { openKeyScan } from './redis/key-scan.js';
+import type { ServerAccess } from './redis/resp/ask-server.js';
+import type { RespConnection } from './redis/resp/connection.js';
+import { openRespSession, respOperations } from './redis/resp/session.js';
 import { placeOf } from './wire/connect-errors.js';
 import { loginOf, loginSettings, secureOptionsOf } from './wire/login.js';
 import { connectionsPerNode } from './wire/session.js';

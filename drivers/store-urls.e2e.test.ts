@@ -19,9 +19,9 @@ import {
 } from '../bench/testing/stores.js';
 import { createAuthority, opensslMissing } from '../server/testing/certificates.js';
 import { openDriver } from './conformance.js';
-import { httpDriver } from './http.js';
-import { postgresDriver } from './postgres.js';
-import { redisDriver } from './redis.js';
+import { httpDriver } from './http/http.js';
+import { redisDriver } from './redis/redis.js';
+import { postgresDriver } from './sql/postgres.js';
 
 function open(driver: typeof redisDriver, url: string, more = {}) {
   const address = parseStoreUrl(url);

@@ -2,7 +2,7 @@
 import { createServer } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { Driver, Outcome, Session } from '../bench/driver.js';
+import type { Driver, Outcome, Session } from '../bench/config/driver.js';
 import {
   freePort,
   missingProgram,
@@ -15,12 +15,12 @@ import {
   type TestStore,
 } from '../bench/testing/stores.js';
 import { driverConformance, openDriver } from './conformance.js';
-import { dynamodbDriver } from './dynamodb.js';
-import { etcdDriver } from './etcd.js';
-import { httpDriver } from './http.js';
-import { memcachedDriver } from './memcached.js';
-import { natsDriver } from './nats.js';
-import { postgresDriver } from './postgres.js';
+import { dynamodbDriver } from './dynamodb/dynamodb.js';
+import { etcdDriver } from './etcd/etcd.js';
+import { httpDriver } from './http/http.js';
+import { memcachedDriver } from './memcached/memcached.js';
+import { natsDriver } from './nats/nats.js';
+import { postgresDriver } from './sql/postgres.js';
 
 interface Case {
   driver: Driver;

@@ -2,7 +2,7 @@
 // operations with calls to your store, and run it with `rkv bench run --driver ./my-driver.ts`.
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import type { Driver } from '../bench/driver.js'; // in your own file: from 'rkv'
+import type { Driver } from '../bench/config/driver.js'; // in your own file: from 'rkv'
 
 export default {
   name: 'template',

@@ -4,7 +4,7 @@ import { readServerTls } from '../server/security/server-tls.js';
 import { type Authority, createAuthority, opensslMissing } from '../server/testing/certificates.js';
 import { startTestServer, type TestServer } from '../server/testing/test-server.js';
 import { openDriver } from './conformance.js';
-import { redisDriver } from './redis.js';
+import { redisDriver } from './redis/redis.js';
 import { rkvDriver } from './rkv.js';
 
 describe.skipIf(opensslMissing)('on a server that serves TLS', () => {

@@ -171,7 +171,7 @@ const generatorSpecSchema: z.ZodType<GeneratorSpecRow> = z.lazy(() =>
 
 const thinkTimeSchema = z.object({ kind: z.enum(['constant', 'exponential']), meanMs: z.number() });
 
-/** One segment of the rate profile, in operations per second. See bench/schedule/rate-profile.ts. */
+/** One segment of the rate profile, in operations per second. See bench/workload/schedule/rate-profile.ts. */
 const rateSpanSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('hold'), seconds: z.number(), rate: z.number() }),
   z.object({ kind: z.literal('ramp'), seconds: z.number(), fromRate: z.number(), toRate: z.number() }),

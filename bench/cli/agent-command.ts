@@ -3,7 +3,14 @@
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { CommandModule } from 'yargs';
-import { Agent, connectNats, leaveNats, natsUrl, redactUrl, untilDisconnected } from '../agents/index.js';
+import {
+  Agent,
+  connectNats,
+  leaveNats,
+  natsUrl,
+  redactUrl,
+  untilDisconnected,
+} from '../load/agents/index.js';
 import { untilInterrupted } from '../run/interruption.js';
 
 interface AgentArguments {

@@ -1,18 +1,18 @@
 // Registers the subcommands of `rkv bench`.
 import type { CommandModule } from 'yargs';
-import { compareCommand } from '../compare/compare-command.js';
-import { fromCommand } from '../from/from-command.js';
-import { verifyCommand } from '../history/verify-command.js';
-import { replayCommand } from '../replay/replay-command.js';
-import { traceCommand } from '../replay/trace-command.js';
-import { runCommand } from '../run/run-command.js';
-import { historyCommand } from '../runs/history-command.js';
-import { runsCommand } from '../runs/runs-command.js';
-import { showCommand } from '../runs/show-command.js';
-import { searchCommand } from '../search/search-command.js';
-import { sweepCommand } from '../sweep/sweep-command.js';
+import { compareCommand } from '../experiments/compare/compare-command.js';
+import { searchCommand } from '../experiments/search/search-command.js';
+import { sweepCommand } from '../experiments/sweep/sweep-command.js';
+import { historyCommand } from '../experiments/trend/history-command.js';
 import { checkCommand } from './check-command.js';
+import { fromCommand } from './from/from-command.js';
 import { driversCommand, listCommand } from './list-command.js';
+import { replayCommand } from './replay/replay-command.js';
+import { traceCommand } from './replay/trace-command.js';
+import { runCommand } from './run-command.js';
+import { runsCommand } from './runs-command.js';
+import { showCommand } from './show-command.js';
+import { verifyCommand } from './verify-command.js';
 
 export const benchCommand: CommandModule = {
   command: 'bench',

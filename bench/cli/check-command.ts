@@ -1,7 +1,9 @@
 // `rkv bench check` validates a configuration as `run` does, and prints the plan or every problem.
 
 import type { Argv, CommandModule } from 'yargs';
-import { commandText } from '../commands/command-template.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
+import { redactCommand } from '../../platform/redact.js';
+import { formatDurationMs, formatEndpoint } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { declareFlags } from '../config/declare-flags.js';
 import { describeMode, describeOrder, describePhases, describeWorkers } from '../config/describe-load.js';
@@ -10,13 +12,11 @@ import type { PlannedStep } from '../config/plan-operations.js';
 import { redactPlan, redactWrittenCommand, withWrittenCommand } from '../config/redact-plan.js';
 import { ResolvedConfig } from '../config/resolved-config.js';
 import { workloadHash } from '../config/workload-hash.js';
-import { ConfigurationError } from '../configuration-error.js';
-import { formatDurationMs, formatEndpoint } from '../formats.js';
-import { describeSpec } from '../generators/index.js';
-import { redactCommand } from '../output/index.js';
+import { prepareTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
 import { checkWorkload, prepareRun } from '../run/prepare-run.js';
-import { prepareTests, testSeriesOf } from '../run/redis-benchmark-suite.js';
 import { RunFiles } from '../run/run-files.js';
+import { commandText } from '../workload/custom-commands/command-template.js';
+import { describeSpec } from '../workload/generators/index.js';
 
 type CheckArguments = RunArguments & { file?: string | undefined };
 

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { ConfigurationProblem } from '../configuration-error.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 
 const files: readonly [name: string, content: string][] = [

@@ -4,14 +4,14 @@ import type { CommandModule } from 'yargs';
 import { builtInDriver, builtInDriverNames } from '../../drivers/index.js';
 import { namedWorkloads, recordsDefault } from '../config/workloads.js';
 import { redisBenchmark, redisTests } from '../config/workloads-redis-benchmark.js';
+import { randomAlgorithms } from '../statistics/random/index.js';
 import {
   type AnyDefinition,
   describeSpec,
   expectationOf,
   keyGeneratorDefinitions,
   valueGeneratorDefinitions,
-} from '../generators/index.js';
-import { randomAlgorithms } from '../random/index.js';
+} from '../workload/generators/index.js';
 
 interface ListArguments {
   what: string | undefined;

@@ -5,20 +5,15 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Results, resultsSchema } from '../../results/schema.js';
-import { compareSides } from '../compare/compare-sides.js';
-import { concludeRun } from '../run/conclude-run.js';
-import { historyOf } from '../runs/history.js';
-import { runMarkdown } from '../runs/run-markdown.js';
-import { concludeSearch } from '../search/conclude-search.js';
-import { nextStep } from '../search/next-step.js';
-import { trialOf } from '../search/run-search.js';
-import {
-  type Metric,
-  parseMetric,
-  parseThreshold,
-  type Threshold,
-  withThresholds,
-} from '../statistics/index.js';
+import { compareSides } from '../experiments/compare/compare-sides.js';
+import { concludeSearch } from '../experiments/search/conclude-search.js';
+import { nextStep } from '../experiments/search/next-step.js';
+import { trialOf } from '../experiments/search/run-search.js';
+import { historyOf } from '../experiments/trend/history.js';
+import { concludeRun } from '../judge/conclude-run.js';
+import { parseThreshold, type Threshold, withThresholds } from '../judge/threshold.js';
+import { runMarkdown } from '../report/run-markdown.js';
+import { type Metric, parseMetric } from '../statistics/index.js';
 import { runRkv, startRkv, until, withFolder } from '../testing/run-rkv.js';
 
 /** A linearizable store in files. `run` and `open` are statements that make it misbehave. */

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import type { Argv, CommandModule } from 'yargs';
 import { RkvError } from '../../platform/rkv-error.js';
 import { runFlags } from '../config/flags.js';
-import { openBrowser, openOnPort } from '../live/open-page.js';
-import { openPageServer } from '../live/page-server.js';
+import { openBrowser, openOnPort } from '../report/live/open-page.js';
+import { openPageServer } from '../report/live/page-server.js';
 import { untilInterrupted } from '../run/interruption.js';
 import { ResultsFolder } from './ui-results.js';
 

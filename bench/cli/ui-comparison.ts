@@ -2,9 +2,14 @@
 import { type ComparedValue, type PageComparison, toneOf } from '../../charts/page/page-run.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import { formatChangeInterval } from '../../results/findings.js';
-import { compareFolders } from '../compare/compare-folders.js';
-import type { MetricComparison, SideComparison } from '../compare/comparison.js';
-import { comparisonRow, levelText, methodNotes, unmetChecks } from '../compare/comparison-text.js';
+import { compareFolders } from '../experiments/compare/compare-folders.js';
+import type { MetricComparison, SideComparison } from '../experiments/compare/comparison.js';
+import {
+  comparisonRow,
+  levelText,
+  methodNotes,
+  unmetChecks,
+} from '../experiments/compare/comparison-text.js';
 import { type Metric, parseMetric } from '../statistics/index.js';
 
 const headings = { rate: 'Throughput', p50: 'p50', p99: 'p99', errors: 'Errors' };

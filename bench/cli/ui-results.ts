@@ -16,9 +16,9 @@ import { RkvError, reasonOf } from '../../platform/rkv-error.js';
 import { readJson } from '../../results/read-run.js';
 import { plannedRuns, type Sweep, sweepFileName, sweepSchema } from '../../results/sweep.js';
 import { cellName, sweepTitle } from '../../results/sweep-text.js';
-import type { StoredRuns } from '../live/page-server.js';
-import { readPageRun, summaryOf } from '../live/stored-run.js';
-import { readRuns, type StoredRun } from '../runs/stored-runs.js';
+import { readRuns, type StoredRun } from '../experiments/stored-runs.js';
+import type { StoredRuns } from '../report/live/page-server.js';
+import { readPageRun, summaryOf } from '../report/live/stored-run.js';
 import { type ListedRun, pageComparison } from './ui-comparison.js';
 
 export class ResultsFolder implements StoredRuns {

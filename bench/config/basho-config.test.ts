@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { nullDriver } from '../../drivers/null.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { readBashoConfig } from './basho-config.js';
 import { resolveBenchPlan } from './bench-plan.js';
+import type { BenchConfigInput } from './schema.js';
 
 const riakcPb = `{mode, max}.
 

@@ -1,8 +1,9 @@
 // Translates a basho_bench configuration. Keys keep their names, which config-layer.ts understands, and
 // Erlang terms become lists, strings and numbers. A key that has no effect gets a warning, and an unknown key
 // is an error.
+
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
 import { ErlangSyntaxError, type ErlangTerm, parseErlangTerms, showTerm } from './erlang-terms.js';
 
 interface BashoConfig {

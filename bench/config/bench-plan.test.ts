@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Driver } from '../driver.js';
-import type { BenchConfigInput } from '../schema.js';
 import { parseEndpoint, resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
 import { describeLoad } from './describe-load.js';
+import type { Driver } from './driver.js';
+import type { BenchConfigInput } from './schema.js';
 
 const driver: Driver = { name: 'x', bundledCluster: true, open: () => ({ run: () => ({ kind: 'ok' }) }) };
 

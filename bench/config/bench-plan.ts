@@ -3,19 +3,18 @@
 // errors are found here, before anything starts.
 
 import { isDeepStrictEqual } from 'node:util';
+import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
-import type { Outcomes } from '../commands/outcomes.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
 import type { PlannedFault } from '../faults/index.js';
 import { planFaults } from '../faults/plan-faults.js';
-import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
-import { randomAlgorithms } from '../random/index.js';
-import type { LoadMode } from '../schedule/index.js';
-import type { BenchConfig, BenchConfigInput } from '../schema.js';
-import { parseThreshold, type Threshold } from '../statistics/index.js';
-import type { PlannedTrace } from '../trace/trace.js';
+import { parseThreshold, type Threshold } from '../judge/threshold.js';
+import { randomAlgorithms } from '../statistics/random/index.js';
+import type { Outcomes } from '../workload/custom-commands/outcomes.js';
+import type { GeneratorSpec, OperationOrder } from '../workload/generators/index.js';
+import type { LoadMode } from '../workload/schedule/index.js';
+import type { PlannedTrace } from '../workload/trace/trace.js';
 import { readFlags, readLayer } from './config-layer.js';
+import type { Driver } from './driver.js';
 import { type DefaultedSetting, defaultFlags, runFlags } from './flags.js';
 import { faultContext, type PlannedCluster, readCluster, readLaunch } from './plan-cluster.js';
 import { connectionsProblems, type PlannedConnections, planConnections } from './plan-connections.js';
@@ -34,6 +33,7 @@ import {
 import { resolveLoadMode, resolveSpans } from './plan-schedule.js';
 import { driverOfStore, type PlannedStore } from './plan-store.js';
 import { type PlannedVerification, planVerification, verificationProblems } from './plan-verification.js';
+import type { BenchConfig, BenchConfigInput } from './schema.js';
 import { parseSink, type SinkSpec } from './sink-spec.js';
 import { mergedOptions, optionsKeptByEndpoint } from './store-options.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';

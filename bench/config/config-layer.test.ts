@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { type BenchConfigInput, benchConfigSchema } from '../schema.js';
 import { readFlags, readLayer } from './config-layer.js';
 import { type BenchFlags, otherNameOf, settingFlags, settingOf } from './flags.js';
+import { type BenchConfigInput, benchConfigSchema } from './schema.js';
 
 /** Returns the settings that the flags produce, keyed by name. */
 function settingsOf(flags: BenchFlags & Record<string, unknown>) {

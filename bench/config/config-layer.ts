@@ -3,10 +3,10 @@
 // same pass.
 import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
-import type { ConfigurationProblem } from '../configuration-error.js';
-import { type BenchConfig, type BenchConfigInput, benchConfigSchema, type WrittenConfig } from '../schema.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { describeIssue } from './describe-issue.js';
 import { type BenchFlags, flagText, otherNameOf, readFlag, settingFlags, settingOf } from './flags.js';
+import { type BenchConfig, type BenchConfigInput, benchConfigSchema, type WrittenConfig } from './schema.js';
 import { withNumbersRead } from './written-numbers.js';
 
 interface ConfigLayer {

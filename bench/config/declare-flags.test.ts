@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import yargs from 'yargs';
-import { ConfigurationError } from '../configuration-error.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { declareFlags } from './declare-flags.js';
 
 function parse(...words: string[]): Record<string, unknown> {

@@ -1,7 +1,7 @@
 // Registers the `rkv bench run` flags with yargs, for `run` and the commands that share them.
 import { isDeepStrictEqual } from 'node:util';
 import type { Argv, Options } from 'yargs';
-import { ConfigurationError } from '../configuration-error.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import {
   dashed,
   type Flag,

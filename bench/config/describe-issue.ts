@@ -2,9 +2,9 @@
 // name.
 
 import type { z } from 'zod';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
-import { benchConfigSchema } from '../schema.js';
+import { benchConfigSchema } from './schema.js';
 
 type Issue = z.core.$ZodIssue;
 

@@ -1,7 +1,7 @@
 // Describes a plan's load for the start of a run and for `rkv bench check`.
-import { formatDurationMs } from '../formats.js';
-import type { OperationOrder } from '../generators/index.js';
-import { isConstant, type LoadMode } from '../schedule/index.js';
+import { formatDurationMs } from '../../results/text/formats.js';
+import type { OperationOrder } from '../workload/generators/index.js';
+import { isConstant, type LoadMode } from '../workload/schedule/index.js';
 import type { BenchPlan } from './bench-plan.js';
 
 /** Returns text such as `10 workers, 1000/s, constant arrivals, 20s, put 10 / get 2`. */

@@ -1,9 +1,9 @@
 // Declares each flag of `rkv bench run` once. Types, help, parsing, defaults and configuration aliases are
 // derived from this table, and other `bench` commands share it. A new flag needs an entry here and a setting
-// in bench/schema.ts.
+// in bench/config/schema.ts.
 import { readNumber } from '../../platform/numbers.js';
-import type { BenchConfig, BenchConfigInput } from '../schema.js';
 import { endpointsOf } from './endpoint-list.js';
+import type { BenchConfig, BenchConfigInput } from './schema.js';
 
 /** The section headings of `--help-all`, in order. */
 export const groups = {

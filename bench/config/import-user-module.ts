@@ -1,6 +1,7 @@
 // Loads a user's driver, configuration or generator, and reports a failure as a configuration error.
+
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { loadUserModule } from '../../platform/user-modules/load-user-module.js';
-import { ConfigurationError } from '../configuration-error.js';
 
 export { moduleExtensions } from '../../platform/user-modules/load-user-module.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type GeneratorSpec, keyGeneratorDefinitions, keysAre } from '../generators/index.js';
 import { integersFrom, keyBytesFrom } from '../testing/generator-context.js';
+import { type GeneratorSpec, keyGeneratorDefinitions, keysAre } from '../workload/generators/index.js';
 import { everyKeyOf, keyRangeOf } from './key-range.js';
 
 const small: readonly GeneratorSpec[] = [

@@ -1,7 +1,7 @@
 // Computes the range of integer keys that a generator produces. The range is used to preload the keys, and to
 // tell the user which keys a run will write.
-import type { GeneratorContext } from '../generators/index.js';
-import { findDefinition, type GeneratorSpec, memtierKeyRange } from '../generators/index.js';
+import type { GeneratorContext } from '../workload/generators/index.js';
+import { findDefinition, type GeneratorSpec, memtierKeyRange } from '../workload/generators/index.js';
 
 interface KeyRange {
   readonly first: number;

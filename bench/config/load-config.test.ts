@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import type { ConfigurationError } from '../configuration-error.js';
+import type { ConfigurationError } from '../../platform/configuration-error.js';
 import { readLayer } from './config-layer.js';
 import { loadConfig } from './load-config.js';
 

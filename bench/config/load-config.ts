@@ -2,11 +2,11 @@
 // content is validated later, together with the flags.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
+import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { decodeText, TextEncodingError } from '../../platform/decode-text.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
 import { readBashoConfig } from './basho-config.js';
 import { importUserModule, moduleExtensions } from './import-user-module.js';
+import type { BenchConfigInput } from './schema.js';
 
 const configBytesMax = 16 * 1024 * 1024;
 type Reader = (text: string, file: string) => LoadedConfig | Promise<LoadedConfig>;

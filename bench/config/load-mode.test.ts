@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
-import type { BenchConfigInput } from '../schema.js';
 import { resolveBenchPlan } from './bench-plan.js';
+import type { BenchConfigInput } from './schema.js';
 
 test.each<[string, string, BenchConfigInput, number, number]>([
   ['a plain run on servers that rkv starts', 'rkv', {}, 2000, 60_000],

@@ -1,6 +1,6 @@
 // Plans the cluster that rkv starts for a run, and the faults that are injected during the run.
-import type { ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import { formatDurationMs } from '../../results/text/formats.js';
 import { type FaultedStore, kindProblem, roleProblem } from '../faults/faulted-store.js';
 import type { FaultContext } from '../faults/plan-faults.js';
 import {
@@ -12,10 +12,10 @@ import {
   type PlannedFault,
   rulesOf,
 } from '../faults/planned-fault.js';
-import { formatDurationMs } from '../formats.js';
-import type { BenchConfig, consistencies, durabilities } from '../schema.js';
+import type { Driver } from './driver.js';
 import { runFlags } from './flags.js';
 import type { PlannedLaunch, PlannedStore } from './plan-store.js';
+import type { BenchConfig, consistencies, durabilities } from './schema.js';
 
 const nodesMax = 64;
 

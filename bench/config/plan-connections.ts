@@ -1,6 +1,6 @@
 // Resolves the `connections` setting: `shared`, `per-worker`, or a number of shared connections per server.
-import type { ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import type { Driver } from './driver.js';
 
 export interface PlannedConnections {
   connections: 'shared' | 'per-worker';

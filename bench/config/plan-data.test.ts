@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Driver } from '../driver.js';
-import type { BenchConfigInput } from '../schema.js';
 import { resolveBenchPlan } from './bench-plan.js';
 import { readFlags } from './config-layer.js';
+import type { Driver } from './driver.js';
 import { pathNotes, prefixNotes } from './plan-data.js';
+import type { BenchConfigInput } from './schema.js';
 
 const openMaintenance = async () => ({ close: () => {} });
 const openTicketed = () => Promise.reject(new Error('not opened'));

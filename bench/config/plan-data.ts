@@ -1,15 +1,14 @@
 // Plans and validates what happens to the store before and after the load: setup, preload, teardown and
 // cleanup.
 
-import { commandText, keySlot, type StoreCommand } from '../commands/command-template.js';
-import { isSqlDialect } from '../commands/sql-text.js';
-import { joinTransactions, setupSessionWarning } from '../commands/sql-text-script.js';
-import { onlyReads, writtenWords } from '../commands/written-words.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
-import { describeSpec, type GeneratorSpec } from '../generators/index.js';
-import { redactText } from '../output/index.js';
-import type { BenchConfig } from '../schema.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import { redactText } from '../../platform/redact.js';
+import { commandText, keySlot, type StoreCommand } from '../workload/custom-commands/command-template.js';
+import { isSqlDialect } from '../workload/custom-commands/sql-text.js';
+import { joinTransactions, setupSessionWarning } from '../workload/custom-commands/sql-text-script.js';
+import { onlyReads, writtenWords } from '../workload/custom-commands/written-words.js';
+import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
+import type { Driver } from './driver.js';
 import { everyKeyOf } from './key-range.js';
 import {
   askedOf,
@@ -20,6 +19,7 @@ import {
   readCommand,
   readGenerator,
 } from './plan-operations.js';
+import type { BenchConfig } from './schema.js';
 
 export interface PlannedPreload {
   keyGenerator: GeneratorSpec;

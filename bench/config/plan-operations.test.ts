@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { memcachedDriver } from '../../drivers/memcached.js';
-import { redisDriver } from '../../drivers/redis.js';
-import { isGetOrPut } from '../commands/get-or-put.js';
-import type { Driver } from '../driver.js';
-import type { BenchConfigInput } from '../schema.js';
+import { memcachedDriver } from '../../drivers/memcached/memcached.js';
+import { redisDriver } from '../../drivers/redis/redis.js';
+import { isGetOrPut } from '../workload/custom-commands/get-or-put.js';
 import { resolveBenchPlan } from './bench-plan.js';
+import type { Driver } from './driver.js';
+import type { BenchConfigInput } from './schema.js';
 import { workloadHash } from './workload-hash.js';
 
 const driverWith = (...operations: string[]): Driver => ({ name: 'custom', operations });

@@ -1,12 +1,12 @@
 // Plans the operations of a run, with their generators and order. Conflicts with the driver or the rest of
 // the plan are reported as problems, which bench-plan.ts collects.
+
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
-import { type CommandTemplate, parseCommand } from '../commands/command-template.js';
-import { getOrPut, isGetOrPut, stepsOf } from '../commands/get-or-put.js';
-import { type Outcomes, outcomeProblem, withReportedCodes } from '../commands/outcomes.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
-import type { AtomicOperation, Driver } from '../driver.js';
-import { formatDurationMs } from '../formats.js';
+import { formatDurationMs } from '../../results/text/formats.js';
+import { type CommandTemplate, parseCommand } from '../workload/custom-commands/command-template.js';
+import { getOrPut, isGetOrPut, stepsOf } from '../workload/custom-commands/get-or-put.js';
+import { type Outcomes, outcomeProblem, withReportedCodes } from '../workload/custom-commands/outcomes.js';
 import {
   describeSpec,
   GeneratorError,
@@ -18,10 +18,11 @@ import {
   orderedChoice,
   parseSpec,
   type Transitions,
-} from '../generators/index.js';
-import type { LoadMode, ThinkTime } from '../schedule/index.js';
-import type { BenchConfig } from '../schema.js';
+} from '../workload/generators/index.js';
+import type { LoadMode, ThinkTime } from '../workload/schedule/index.js';
+import type { AtomicOperation, Driver } from './driver.js';
 import { readThinkTime } from './plan-schedule.js';
+import type { BenchConfig } from './schema.js';
 
 export interface PlannedOperation {
   /** The label in reports and file names. */

@@ -1,7 +1,7 @@
 // Plans the phases of a run (warm-up, measurement, cool-down) and the schedule of its operations.
-import type { ConfigurationProblem } from '../configuration-error.js';
-import { type LoadMode, type ThinkTime, withLead } from '../schedule/index.js';
-import type { BenchConfig } from '../schema.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import { type LoadMode, type ThinkTime, withLead } from '../workload/schedule/index.js';
+import type { BenchConfig } from './schema.js';
 
 /** One minute, which is the duration that the Riak Core Lite tutorial uses. */
 const defaultDurationMs = 60_000;

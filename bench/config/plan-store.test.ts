@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ConfigurationError } from '../configuration-error.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { parseStoreSpec } from './plan-store.js';
 
 const runs = { seed: 38, numRuns: Number(process.env.FUZZ_RUNS ?? 1000) };

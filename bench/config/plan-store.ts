@@ -1,9 +1,9 @@
 // Parses the value of `--store`: `[LABEL=]KIND|PATH|URL [ARGS...]`. This module does not access the disk. The
 // program is located later by bench/stores/find-store.ts.
 import { basename, extname } from 'node:path';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { suggestion } from '../../platform/nearest-name.js';
-import { ConfigurationError } from '../configuration-error.js';
-import { redactText } from '../output/secret-texts.js';
+import { redactText } from '../../platform/redact.js';
 import { moduleExtensions } from './import-user-module.js';
 import { driverOfUrl, isStoreUrl, redactStoreUrl } from './store-url.js';
 

@@ -1,14 +1,14 @@
 // Resolves the `verify` setting, and rejects loads that cannot be verified.
 import { isDeepStrictEqual } from 'node:util';
-import type { Outcomes } from '../commands/outcomes.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
-import { describeSpec, type GeneratorSpec, keysAre } from '../generators/index.js';
-import type { BenchConfig } from '../schema.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import type { Expectation, ValueScope } from '../verify/index.js';
+import type { Outcomes } from '../workload/custom-commands/outcomes.js';
+import { describeSpec, type GeneratorSpec, keysAre } from '../workload/generators/index.js';
+import type { Driver } from './driver.js';
 import { everyKeyOf, keyRangeOf } from './key-range.js';
 import type { PlannedPreload } from './plan-data.js';
 import { askedOf, type PlannedOperation } from './plan-operations.js';
+import type { BenchConfig } from './schema.js';
 
 /** The parts of a plan that decide whether and how it can be verified. */
 interface VerifiedPlan {

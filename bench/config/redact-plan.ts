@@ -1,11 +1,12 @@
 // Converts a plan to the configuration stored in result files, redacting credentials in options, headers,
 // paths and commands.
+
+import { redactCommand, redactedMarker, redactText } from '../../platform/redact.js';
 import type { Results } from '../../results/schema.js';
-import { commandText } from '../commands/command-template.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
-import { redactCommand, redactedMarker, redactText } from '../output/index.js';
-import type { PlannedTrace } from '../trace/trace.js';
+import { commandText } from '../workload/custom-commands/command-template.js';
+import type { PlannedTrace } from '../workload/trace/trace.js';
 import type { BenchPlan } from './bench-plan.js';
 import type { PlannedCommand } from './plan-operations.js';
 import { redactOptions } from './secret-options.js';

@@ -1,6 +1,6 @@
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { type LoadedConfig, loadConfig } from './load-config.js';
+import type { BenchConfigInput } from './schema.js';
 
 export type ConfigSource = string | BenchConfigInput | ResolvedConfig | undefined;
 

@@ -1,5 +1,5 @@
 // Redacts a driver's options before they go into results.json, because results are shared and archived.
-import { isSecretName, redactedMarker } from '../output/index.js';
+import { isSecretName, redactedMarker } from '../../platform/redact.js';
 
 type Options = Record<string, unknown>;
 

@@ -1,8 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { builtInDriver } from '../../drivers/index.js';
-import type { BenchConfigInput } from '../schema.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 import { configOf } from './redact-plan.js';
+import type { BenchConfigInput } from './schema.js';
 
 async function planOf(config: BenchConfigInput) {
   return resolveBenchPlan((await builtInDriver(driverNameOf(config)))!, config);

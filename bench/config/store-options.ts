@@ -1,6 +1,6 @@
 // Merges the driver options from a store URL with those from the layers of a configuration.
-import type { Driver } from '../driver.js';
-import type { BenchConfig } from '../schema.js';
+import type { Driver } from './driver.js';
+import type { BenchConfig } from './schema.js';
 import { isStoreUrl, parseStoreUrl } from './store-url.js';
 
 type Options = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { redisDriver } from '../../drivers/redis.js';
+import { redisDriver } from '../../drivers/redis/redis.js';
 import { driverNameOf, resolveBenchPlan } from './bench-plan.js';
 import { driverOfUrl, isStoreUrl, parseStoreUrl, redactStoreUrl, type StoreAddress } from './store-url.js';
 

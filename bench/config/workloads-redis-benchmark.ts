@@ -1,9 +1,10 @@
 // The built-in tests of redis-benchmark as workloads, such as `redis-benchmark:set`. They use that tool's
 // commands and defaults: 50 connections, 3-byte values, and a single key unless a key count is given.
+
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { suggestion } from '../../platform/nearest-name.js';
 import { readNumber } from '../../platform/numbers.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import type { BenchConfigInput } from './schema.js';
 
 type Operation = Exclude<NonNullable<BenchConfigInput['operations']>, Record<string, number>>[number];
 type OwnOperation = Omit<Extract<Operation, { name: string }>, 'name'>;

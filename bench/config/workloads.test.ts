@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { memoryDriver } from '../../drivers/memory.js';
-import { redisDriver } from '../../drivers/redis.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
-import type { BenchConfigInput } from '../schema.js';
+import { redisDriver } from '../../drivers/redis/redis.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { resolveBenchPlan } from './bench-plan.js';
+import type { Driver } from './driver.js';
+import type { BenchConfigInput } from './schema.js';
 import { namedWorkloads, workloadConfig } from './workloads.js';
 
 const scanning: Driver = {

@@ -2,10 +2,11 @@
 // and the flags. This file has the core workloads of YCSB (Cooper et al., "Benchmarking Cloud Serving Systems
 // with YCSB", SoCC 2010), with its key names and distributions. A record is one value of 1000 bytes, whereas
 // YCSB has ten fields of 100 bytes and updates only one of them.
+
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { suggestion } from '../../platform/nearest-name.js';
 import { readNumber } from '../../platform/numbers.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import type { BenchConfigInput } from './schema.js';
 import {
   type ChosenTest,
   redisBenchmark,

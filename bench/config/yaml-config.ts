@@ -1,7 +1,7 @@
 // Reads a YAML configuration. This module is loaded on demand because the parser is large.
 import { type Document, isScalar, parseDocument } from 'yaml';
-import type { ConfigurationProblem } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
+import type { BenchConfigInput } from './schema.js';
 
 interface YamlConfig {
   config: BenchConfigInput;

@@ -1,7 +1,7 @@
 // Presents the measured faults of a run as shaded spans for charts and as lines of the console report.
 import { percent } from '../../results/format.js';
 import type { Annotation, FaultReport } from '../../results/schema.js';
-import { formatCount, formatLatencyMs } from '../formats.js';
+import { formatCount, formatLatencyMs } from '../../results/text/formats.js';
 import { recoveryRule } from './fault-effect.js';
 import { outageCell, outagePhrase, outageRule, secondsText } from './outage-text.js';
 import { recoveryOf } from './recovery-checks.js';

@@ -1,6 +1,6 @@
 // Injects the planned faults on time, and undoes each after its duration or when the run ends for any reason.
 // Faults may overlap, but membership changes run one at a time. A fault that fails is reported, and the run
-// continues. The actions are in perform-command.ts, bench/stores/perform-fault.ts and bench/proxy.
+// continues. The actions are in perform-command.ts, bench/stores/perform-fault.ts and bench/stores/proxy.
 import { reasonOf } from '../../platform/rkv-error.js';
 import { type FaultedNodes, NodeClaims } from './node-claims.js';
 import { isProxyFault, type PlannedFault, rulesOf } from './planned-fault.js';

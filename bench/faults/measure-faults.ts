@@ -2,7 +2,7 @@
 // from the previous fault, the two are measured as a group. A group shares one baseline and one recovery,
 // because the effects of its faults cannot be separated.
 import type { FaultReport, Outage, Topology } from '../../results/schema.js';
-import { isConstant, type LoadMode } from '../schedule/index.js';
+import { isConstant, type LoadMode } from '../workload/schedule/index.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { extraLeaders, leaderSpans, nodeFaultOf, usualLeaders } from './leader-spans.js';

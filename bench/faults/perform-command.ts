@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reasonOfFailure } from '../../platform/file-failure.js';
-import { redactCommand } from '../output/index.js';
+import { redactCommand } from '../../platform/redact.js';
 import type { Undo } from './fault-runner.js';
 import { type CommandFault, faultOutputFile } from './planned-fault.js';
 

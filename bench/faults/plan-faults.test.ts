@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { redisDriver } from '../../drivers/redis.js';
+import { redisDriver } from '../../drivers/redis/redis.js';
 import { rkvDriver } from '../../drivers/rkv.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { resolveBenchPlan } from '../config/bench-plan.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
-import type { BenchConfigInput } from '../schema.js';
+import type { Driver } from '../config/driver.js';
+import type { BenchConfigInput } from '../config/schema.js';
 import { parseFaultText } from './parse-fault.js';
 
 type Faults = NonNullable<BenchConfigInput['faults']>;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { ConfigurationProblem } from '../../platform/configuration-error.js';
 import { readLayer } from '../config/config-layer.js';
-import type { ConfigurationProblem } from '../configuration-error.js';
 import type { FaultedStore } from './faulted-store.js';
 import { parseFaultText } from './parse-fault.js';
 import { planFaults, randomFaultNotes } from './plan-faults.js';

@@ -1,6 +1,6 @@
 // Expands a `random` fault into a schedule. The schedule depends only on the seed, the time span, the kinds and the
 // shape of the store, so the same command repeats it. One fault runs at a time, and it never hits a majority.
-import { createRandom, type Random, type Seed } from '../random/index.js';
+import { createRandom, type Random, type Seed } from '../statistics/random/index.js';
 import { type FaultedStore, kindProblem, roleProblem } from './faulted-store.js';
 import { type FaultConfig, nodeText, type RandomKind, rulesOf } from './planned-fault.js';
 

@@ -1,11 +1,17 @@
 // Generates values for command placeholders other than the key and the value, such as numbers and timestamps.
 // These placeholders are called fields. Each field has one slot (a range of bytes in a buffer) per worker.
 // Runs without fields do not use this module.
-import type { CommandField, CommandPart, StoreCommand } from '../commands/command-template.js';
-import { firstFieldSlot, keySlot } from '../commands/command-template.js';
-import { stepsOf } from '../commands/get-or-put.js';
+
+import type { ByteSlots } from '../config/driver.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
-import type { ByteSlots } from '../driver.js';
+import type { Random } from '../statistics/random/index.js';
+import type {
+  CommandField,
+  CommandPart,
+  StoreCommand,
+} from '../workload/custom-commands/command-template.js';
+import { firstFieldSlot, keySlot } from '../workload/custom-commands/command-template.js';
+import { stepsOf } from '../workload/custom-commands/get-or-put.js';
 import {
   createKeyGenerators,
   createValueGenerators,
@@ -15,8 +21,7 @@ import {
   keyBytesMax,
   type ValueGenerator,
   writeDecimal,
-} from '../generators/index.js';
-import type { Random } from '../random/index.js';
+} from '../workload/generators/index.js';
 
 /** A slot is large enough for the digits of any integer. */
 const slotBytesMin = 24;

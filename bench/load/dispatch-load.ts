@@ -7,7 +7,7 @@ import {
   type DispatchCounts,
   OpenLoopDispatch,
   PerWorkerDispatch,
-} from '../schedule/index.js';
+} from '../workload/schedule/index.js';
 import { type LoadPlan, type ScheduleReport, threadOperationsMax } from './load-plan.js';
 import type { Workload } from './workload.js';
 

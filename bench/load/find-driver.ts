@@ -3,10 +3,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
 import { builtInDriver, builtInDriverNames } from '../../drivers/index.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { nearestName, suggestion } from '../../platform/nearest-name.js';
+import type { Driver } from '../config/driver.js';
 import { importUserModule, moduleExtensions } from '../config/import-user-module.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
 
 /**
  * The name of a built-in driver, the absolute path of a driver module, or a driver object. An object cannot

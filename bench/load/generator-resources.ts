@@ -2,15 +2,15 @@
 import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { importUserModule } from '../config/import-user-module.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
 import {
   type GeneratorContext,
   type GeneratorFunction,
   type GeneratorResources,
   generatorFileBytesLimit,
   resourcesOf,
-} from '../generators/index.js';
+} from '../workload/generators/index.js';
 import type { LoadPlan } from './load-plan.js';
 
 export interface LoadedResources {

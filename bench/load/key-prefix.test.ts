@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseCommand } from '../commands/command-template.js';
-import type { ByteSlots } from '../driver.js';
+import type { ByteSlots } from '../config/driver.js';
 import { basePlan } from '../testing/run-loops.js';
+import { parseCommand } from '../workload/custom-commands/command-template.js';
 import type { LoadPlan } from './load-plan.js';
 import { Workload } from './workload.js';
 

@@ -2,7 +2,7 @@
 // a time, so a load thread that wakes up meanwhile may have to wait for a core. At low rates, optimized code saves less
 // CPU time than compiling it costs.
 import { scaleOptimizationThreshold } from '../../platform/v8-flags.js';
-import { endRate, startRate } from '../schedule/index.js';
+import { endRate, startRate } from '../workload/schedule/index.js';
 import type { LoadPlan } from './load-plan.js';
 
 /** Up to this many operations per second, the load threads are mostly asleep. */

@@ -1,13 +1,14 @@
 // The load plan and the other messages between the main thread and its load threads. They are all plain data,
 // so that they can be sent to a thread or to another machine.
-import type { Outcomes } from '../commands/outcomes.js';
+
+import type { Routes } from '../../drivers/wire/routes.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
-import type { GeneratorSpec, OperationOrder } from '../generators/index.js';
-import type { Routes } from '../proxy/routes.js';
-import type { LoadMode } from '../schedule/index.js';
-import type { RecordedChunk } from '../trace/index.js';
-import type { PlannedTrace } from '../trace/trace.js';
 import type { ValueDefect, ValueScope } from '../verify/index.js';
+import type { Outcomes } from '../workload/custom-commands/outcomes.js';
+import type { GeneratorSpec, OperationOrder } from '../workload/generators/index.js';
+import type { LoadMode } from '../workload/schedule/index.js';
+import type { RecordedChunk } from '../workload/trace/index.js';
+import type { PlannedTrace } from '../workload/trace/trace.js';
 import type { DriverReference } from './find-driver.js';
 
 export interface LoadPlan {

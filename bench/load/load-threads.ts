@@ -6,7 +6,7 @@ import { ExitCode } from '../../platform/exit-codes.js';
 import { RkvError } from '../../platform/rkv-error.js';
 import type { AgentReport } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import type { RecordedChunk } from '../trace/index.js';
+import type { RecordedChunk } from '../workload/trace/index.js';
 import { isPaced } from './dispatch-load.js';
 import { compileLate, isSlowLoad } from './late-compiling.js';
 import { monotonicUs } from './load-loop.js';

@@ -1,7 +1,7 @@
 // Starts the worker thread for a load. Loading its code takes a while, so a spare thread can be started in
 // advance.
 import { Worker } from 'node:worker_threads';
-import { thrownAt } from '../thrown-at.js';
+import { thrownAt } from '../../platform/thrown-at.js';
 import type { LoadPlan } from './load-plan.js';
 import type { TimerLine } from './precise-timer.js';
 import type { ServedLoad } from './serve-load.js';

@@ -1,7 +1,7 @@
 // The behavior that both load loops must share: steps, retries, timeouts and the end of a run. One scripted store serves
 // both, and its log of requests is the oracle.
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { type Outcome, type TicketedContext, ticketMissing, ticketOk } from '../driver.js';
+import { type Outcome, type TicketedContext, ticketMissing, ticketOk } from '../config/driver.js';
 import { basePlan, completeAll, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
 import { LoadClock } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';

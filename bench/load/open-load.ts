@@ -1,6 +1,6 @@
 // Assembles a load from its plan and driver: the workload, the schedule, the recorders and the matching load
 // loop.
-import type { Driver, DriverOptions, Session, WorkerOptions } from '../driver.js';
+import type { Driver, DriverOptions, Session, WorkerOptions } from '../config/driver.js';
 import { SliceCounts } from '../faults/index.js';
 import { createDispatch, ScheduleMeter } from './dispatch-load.js';
 import { loadGeneratorResources, resourcesOfPlan } from './generator-resources.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Driver, DriverOptions } from '../driver.js';
+import type { Driver, DriverOptions } from '../config/driver.js';
 import { basePlan } from '../testing/run-loops.js';
 import { openingMax, openSessions, startingAt } from './open-load.js';
 import { Workload } from './workload.js';

@@ -2,8 +2,8 @@
 // that identifies it, so a read can tell which write it saw. Times are on the machine's monotonic clock, so
 // that they can be compared across threads.
 import { crc32 } from 'node:zlib';
-import type { TicketedOperation } from '../driver.js';
-import { spreadInteger } from '../random/index.js';
+import type { TicketedOperation } from '../config/driver.js';
+import { spreadInteger } from '../statistics/random/index.js';
 import {
   earlierValueId,
   foreignValueId,

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { type BenchPlan, resolveBenchPlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
+import { type Driver, type Outcome, ticketMissing } from '../config/driver.js';
+import type { BenchConfigInput } from '../config/schema.js';
 import { workloadHash } from '../config/workload-hash.js';
-import { type Driver, type Outcome, ticketMissing } from '../driver.js';
-import type { BenchConfigInput } from '../schema.js';
 import { basePlan, errorCodes, runPromises, runTickets, sum } from '../testing/run-loops.js';
 import type { LoadPlan, WindowReport } from './load-plan.js';
 import { Workload } from './workload.js';

@@ -1,9 +1,9 @@
 // The load loop for drivers that implement `open`. Each worker awaits its operation, then starts the next one
 // immediately or at the time that the `Dispatch` sets. If the driver throws or returns an invalid outcome,
 // the operation counts as failed and the run continues.
-import type { DrawKey, DrawValue, Session } from '../driver.js';
-import { exhausted } from '../generators/index.js';
-import type { Dispatch } from '../schedule/index.js';
+import type { DrawKey, DrawValue, Session } from '../config/driver.js';
+import { exhausted } from '../workload/generators/index.js';
+import type { Dispatch } from '../workload/schedule/index.js';
 import { casCreateStep, casReplaceStep, casWithoutValue } from './atomic-operations.js';
 import { progressOf } from './dispatch-load.js';
 import { LoadLoop, type LoadLoopOptions } from './load-loop.js';

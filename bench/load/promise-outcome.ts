@@ -1,8 +1,8 @@
 // Validates what a driver's `run` returned, and passes it to the recorder in a verified run.
 import { reasonOf } from '../../platform/rkv-error.js';
-import { missingFailure, missingReply, type Outcomes } from '../commands/outcomes.js';
-import type { Outcome } from '../driver.js';
-import { thrownAt } from '../thrown-at.js';
+import { thrownAt } from '../../platform/thrown-at.js';
+import type { Outcome } from '../config/driver.js';
+import { missingFailure, missingReply, type Outcomes } from '../workload/custom-commands/outcomes.js';
 import type { LoadClock } from './load-loop.js';
 import type { AttemptEnd, OperationRecorder } from './operation-recorder.js';
 import type { Workload } from './workload.js';

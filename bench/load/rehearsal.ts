@@ -1,7 +1,7 @@
 // Runs a short load against a no-op driver before the real one. Otherwise the first operations would be late,
 // because code is parsed and compiled on first use.
 import { nullDriver } from '../../drivers/null.js';
-import type { Driver } from '../driver.js';
+import type { Driver } from '../config/driver.js';
 import { LoadClock, monotonicUs } from './load-loop.js';
 import type { LoadPlan } from './load-plan.js';
 import { type LoadParts, type OpenLoad, openLoad } from './open-load.js';

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { cpus, release, totalmem, type } from 'node:os';
 import { monitorEventLoopDelay, PerformanceObserver, performance } from 'node:perf_hooks';
+import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
 import type { Results } from '../../results/schema.js';
 import type { Measurement } from '../../results/tables.js';
-import { SlicedWork, type Steps } from '../sliced-work.js';
 import type { LoadPlan, ThreadReport } from './load-plan.js';
 
 export interface ResourceTotals {

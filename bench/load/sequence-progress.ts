@@ -1,7 +1,7 @@
 // Saves the positions of sequential key generators between runs.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { GeneratorContext } from '../generators/index.js';
+import type { GeneratorContext } from '../workload/generators/index.js';
 
 const saveEveryMs = 1000;
 

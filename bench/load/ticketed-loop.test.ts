@@ -1,6 +1,6 @@
 // These tests run in real time, but their assertions hold on a machine of any speed.
 import { describe, expect, test } from 'vitest';
-import { type TicketedContext, ticketMissing, ticketOk } from '../driver.js';
+import { type TicketedContext, ticketMissing, ticketOk } from '../config/driver.js';
 import { completeAll, errorCodes, expectSeamless, runTickets, sum } from '../testing/run-loops.js';
 import type { LoadPlan } from './load-plan.js';
 import type { TicketedLoop } from './ticketed-loop.js';

@@ -3,7 +3,7 @@
 // the operation's state. The clock is read once when replies arrive and once before the next requests are
 // sent. A worker starts its next operation immediately, with the next batch, or at the time that the
 // `Dispatch` sets.
-import { missingFailure, missingReply } from '../commands/outcomes.js';
+
 import {
   type DriverOptions,
   type TicketedContext,
@@ -12,9 +12,10 @@ import {
   ticketMismatch,
   ticketMissing,
   ticketOk,
-} from '../driver.js';
-import { exhausted } from '../generators/index.js';
-import type { Dispatch } from '../schedule/index.js';
+} from '../config/driver.js';
+import { missingFailure, missingReply } from '../workload/custom-commands/outcomes.js';
+import { exhausted } from '../workload/generators/index.js';
+import type { Dispatch } from '../workload/schedule/index.js';
 import { casCreateStep, casReplaceStep, casWithoutValue, ExpectedValues } from './atomic-operations.js';
 import { BusyPoll } from './busy-poll.js';
 import { progressOf } from './dispatch-load.js';

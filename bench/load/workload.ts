@@ -2,10 +2,11 @@
 // its own random streams, so the generated data depend only on the seed, the worker and the operation's
 // position in the sequence. They do not depend on the driver or its speed.
 import assert from 'node:assert/strict';
-import { isGetOrPut, stepsOf } from '../commands/get-or-put.js';
-import type { Outcomes } from '../commands/outcomes.js';
+import type { ByteSlots, TicketedOperation } from '../config/driver.js';
 import type { PlannedOperation } from '../config/plan-operations.js';
-import type { ByteSlots, TicketedOperation } from '../driver.js';
+import { type Random, type WorkerStreams, workerStreams } from '../statistics/random/index.js';
+import { isGetOrPut, stepsOf } from '../workload/custom-commands/get-or-put.js';
+import type { Outcomes } from '../workload/custom-commands/outcomes.js';
 import {
   createKeyGenerators,
   createValueGenerators,
@@ -20,9 +21,8 @@ import {
   RandomPools,
   type ValueGenerator,
   writeDecimal,
-} from '../generators/index.js';
-import { type Random, type WorkerStreams, workerStreams } from '../random/index.js';
-import { keyStart, type Trace, TraceCommandSlots } from '../trace/index.js';
+} from '../workload/generators/index.js';
+import { keyStart, type Trace, TraceCommandSlots } from '../workload/trace/index.js';
 import { casRequests, counterKeys } from './atomic-operations.js';
 import { CommandFields } from './command-fields.js';
 import { type LoadedResources, noResources } from './generator-resources.js';

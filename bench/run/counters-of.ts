@@ -2,9 +2,9 @@
 import type { BenchPlan } from '../config/bench-plan.js';
 import { everyKeyOf, keyListingContext } from '../config/key-range.js';
 import { counterGenerators } from '../config/plan-verification.js';
-import { createKeyGenerator, exhausted, keyBytesMax } from '../generators/index.js';
 import { counterKeys } from '../load/atomic-operations.js';
-import { workerStreams } from '../random/index.js';
+import { workerStreams } from '../statistics/random/index.js';
+import { createKeyGenerator, exhausted, keyBytesMax } from '../workload/generators/index.js';
 
 /** Yields the keys with the run's key prefix. Generators that overlap yield a key more than once. */
 export function* countersOf(plan: BenchPlan): Generator<Buffer> {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { memoryDriver } from '../../drivers/memory.js';
 import { resultsSchema } from '../../results/schema.js';
-import type { Driver, Outcome } from '../driver.js';
+import type { Driver, Outcome } from '../config/driver.js';
 import { type EmbeddedConfig, runBench } from '../embedding.js';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 import { missingProgram, postgresMissing } from '../testing/stores.js';

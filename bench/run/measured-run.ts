@@ -3,26 +3,26 @@
 
 import type { Results, Verdict } from '../../results/schema.js';
 import type { Measurement } from '../../results/tables.js';
+import { formatEndpoint } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { describeLoad } from '../config/describe-load.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import type { PlannedFault } from '../faults/index.js';
-import { formatEndpoint } from '../formats.js';
-import type { RunWatch } from '../live/run-watch.js';
+import { withThresholds } from '../judge/threshold.js';
 import { finishInTime, openInTime, terminateInTime } from '../load/end-in-time.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { plannedMs } from '../load/load-plan.js';
 import { type LoadHost, type LoadProbe, LoadThreads, type ThreadEnd } from '../load/load-threads.js';
 import { type ResourceTotals, versionFacts } from '../load/resource-probe.js';
 import { recordedMax } from '../load/trace-recorder.js';
-import { type TraceFile, writeViolationsFile } from '../output/index.js';
-import { type MachineReading, MachineWatch } from '../probes/machine-watch.js';
-import { ServerMetricsProbe } from '../probes/server-metrics-probe.js';
-import type { StoreProbe } from '../probes/store-probe.js';
-import { LiveSinks, type Sink } from '../sinks/index.js';
-import { withThresholds } from '../statistics/index.js';
+import { type TraceFile, writeViolationsFile } from '../report/files/index.js';
+import type { RunWatch } from '../report/live/run-watch.js';
+import { LiveSinks, type Sink } from '../report/sinks/index.js';
+import type { LiveView } from '../report/terminal/live-view.js';
+import { type MachineReading, MachineWatch } from '../stores/probes/machine-watch.js';
+import { ServerMetricsProbe } from '../stores/probes/server-metrics-probe.js';
+import type { StoreProbe } from '../stores/probes/store-probe.js';
 import type { StartedStore } from '../stores/started-store.js';
-import type { LiveView } from '../terminal/live-view.js';
 import { RunCollector } from './run-collector.js';
 import { RunFaults, type RunFaultsOptions } from './run-faults.js';
 import { RunFiles } from './run-files.js';
@@ -293,7 +293,7 @@ export class MeasuredRun {
 async function followRing({ cluster, endpoints }: BenchPlan, live: LiveView | undefined) {
   if (cluster === undefined || live?.showsRing !== true) return undefined;
   // Import on demand, so that other runs do not load the server's code.
-  const { ClusterWatch } = await import('../live/cluster-watch.js');
+  const { ClusterWatch } = await import('../report/live/cluster-watch.js');
   return new ClusterWatch(endpoints, (ring) => live.ring(ring));
 }
 

@@ -1,28 +1,29 @@
 // Turns a configuration and flags into a plan and its driver. All problems are reported together, before
 // anything starts.
+
+import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { type BenchPlan, driverNameOf, resolveStorePlan } from '../config/bench-plan.js';
 import { readFlags } from '../config/config-layer.js';
+import type { Driver } from '../config/driver.js';
 import { addressNotes } from '../config/endpoint-addresses.js';
 import type { BenchFlags } from '../config/flags.js';
 import { pathNotes, prefixNotes, setupNotes } from '../config/plan-data.js';
 import { type ConfigSource, ResolvedConfig } from '../config/resolved-config.js';
+import type { BenchConfigInput } from '../config/schema.js';
 import { workloadConfig } from '../config/workloads.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import type { Driver } from '../driver.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { randomFaultNotes } from '../faults/plan-faults.js';
-import { exhausted, GeneratorError } from '../generators/index.js';
 import { type FoundDriver, findDriver } from '../load/find-driver.js';
 import { loadGeneratorResources, resourcesOfPlan } from '../load/generator-resources.js';
 import { Workload } from '../load/workload.js';
-import { proxyProblems } from '../proxy/proxy-problems.js';
-import type { BenchConfigInput } from '../schema.js';
 import { clusterArgumentProblems } from '../stores/find-store.js';
 import { nodeNetworkMissing } from '../stores/node-network.js';
 import { ownNetworkMissing } from '../stores/own-network.js';
 import { isolationNotes } from '../stores/own-network-problems.js';
+import { proxyProblems } from '../stores/proxy/proxy-problems.js';
 import { selectStore } from '../stores/select-store.js';
 import { headerBytes } from '../verify/index.js';
+import { exhausted, GeneratorError } from '../workload/generators/index.js';
 
 export interface PreparedRun {
   found: FoundDriver;

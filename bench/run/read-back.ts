@@ -2,8 +2,8 @@
 // keys that are still unread, so a store that is recovering or has lost an endpoint still gets checked.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { reasonOf } from '../../platform/rkv-error.js';
+import { formatDurationMs } from '../../results/text/formats.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { formatDurationMs } from '../formats.js';
 import type { AuditPlan, OperationsReport } from '../load/load-plan.js';
 import { type LoadContext, runUnmeasured } from '../load/unmeasured-load.js';
 

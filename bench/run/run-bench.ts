@@ -1,23 +1,23 @@
 // Runs a plan from start to finish. It sets up servers, agents and preloaded records, and delegates the load
 // to MeasuredRun. Servers that it started are always stopped.
 
-import type { RemoteAgents } from '../agents/index.js';
 import { workloadHash } from '../config/workload-hash.js';
 import { needProxy } from '../faults/planned-fault.js';
+import type { RemoteAgents } from '../load/agents/index.js';
 import { localHost } from '../load/load-threads.js';
 import { startSpareWorker } from '../load/load-worker.js';
-import { StoreProbe } from '../probes/store-probe.js';
-import { FaultProxies } from '../proxy/fault-proxies.js';
-import { StoreData } from '../store-data/store-data.js';
+import { storeDataLines } from '../report/terminal/console-report.js';
 import { checkOwnNetwork } from '../stores/own-network-problems.js';
+import { StoreProbe } from '../stores/probes/store-probe.js';
+import { FaultProxies } from '../stores/proxy/fault-proxies.js';
 import { startStore } from '../stores/start-store.js';
 import type { StartedStore } from '../stores/started-store.js';
-import { storeDataLines } from '../terminal/console-report.js';
 import { drawCharts } from './draw-charts.js';
 import { MeasuredRun, type RunOptions, type RunOutcome } from './measured-run.js';
 import { checkWorkload } from './prepare-run.js';
 import { RunFiles, writeResults } from './run-files.js';
 import { RunVerification } from './run-verification.js';
+import { StoreData } from './store-data/store-data.js';
 import { warmUpServers } from './warm-up-servers.js';
 
 interface RunBenchOptions extends RunOptions {
@@ -52,7 +52,7 @@ export async function runBench(options: RunBenchOptions): Promise<RunOutcome | u
     });
     if (signal.aborted) return undefined;
     if (plan.agents !== undefined) {
-      const { reserveAgents } = await import('../agents/index.js');
+      const { reserveAgents } = await import('../load/agents/index.js');
       const { endpoints } = plan;
       agents = await reserveAgents({ ...plan.agents, endpoints, driver: found.reference, signal, note });
       if (agents === undefined) return undefined;

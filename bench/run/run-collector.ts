@@ -1,14 +1,20 @@
 // Collects the load threads' windows. Complete windows go to the files and sinks, and running totals are kept
 // for the verdict and the live view.
+
+import { SlicedWork, type Steps } from '../../platform/sliced-work.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import { SliceTimeline } from '../faults/index.js';
-import type { RunWatch } from '../live/run-watch.js';
 import { plannedMs, type ThreadReport, type WindowReport } from '../load/load-plan.js';
 import { BusyShares, LoopDelays, measuredShare } from '../load/resource-probe.js';
-import { type LiveSinks, windowFigures } from '../sinks/index.js';
-import { SlicedWork, type Steps } from '../sliced-work.js';
+import type { RunWatch } from '../report/live/run-watch.js';
+import { type LiveSinks, windowFigures } from '../report/sinks/index.js';
+import {
+  historyMax,
+  type LiveOperation,
+  type LiveState,
+  type LiveWindow,
+} from '../report/terminal/live-block.js';
 import { LatencyHistogram, latencyStatistics, SilenceWatch, type WindowSample } from '../statistics/index.js';
-import { historyMax, type LiveOperation, type LiveState, type LiveWindow } from '../terminal/live-block.js';
 import { CollectedWindow, limitedShare, type MergedWindow, WindowMerger } from './collected-window.js';
 import type { RunFiles } from './run-files.js';
 import { RunTotals } from './run-totals.js';

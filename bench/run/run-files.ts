@@ -1,7 +1,9 @@
 // Opens a run's files before it starts and appends to them after each window. A write error does not stop the
 // run; the file is listed in results.json and in the report.
 
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { reasonOfFailure } from '../../platform/file-failure.js';
+import type { Steps } from '../../platform/sliced-work.js';
 import type { ErrorCount, Results } from '../../results/schema.js';
 import {
   failureClasses,
@@ -10,7 +12,7 @@ import {
   type PercentileRow,
 } from '../../results/tables.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { ConfigurationError } from '../configuration-error.js';
+import { concludeRun } from '../judge/conclude-run.js';
 import type { ThreadReport } from '../load/load-plan.js';
 import {
   type AppendedFile,
@@ -29,12 +31,10 @@ import {
   writeFaultsFile,
   writePercentilesFile,
   writeResultsFile,
-} from '../output/index.js';
-import type { Steps } from '../sliced-work.js';
+} from '../report/files/index.js';
 import { type LatencyHistogram, latencyRow } from '../statistics/index.js';
-import type { RecordedOperation } from '../trace/index.js';
+import type { RecordedOperation } from '../workload/trace/index.js';
 import type { CollectedOperation, CollectedSchedule, CollectedWindow } from './collected-window.js';
-import { concludeRun } from './conclude-run.js';
 
 export class RunFiles {
   readonly id: string;

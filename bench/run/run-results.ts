@@ -1,5 +1,6 @@
 // Assembles results.json from a run's counters.
 
+import { redactText } from '../../platform/redact.js';
 import type {
   AgentReport,
   Annotation,
@@ -12,20 +13,19 @@ import type {
   SteadyState,
   Verdict,
 } from '../../results/schema.js';
+import { formatEndpoint } from '../../results/text/formats.js';
 import { type BenchPlan, startsStore } from '../config/bench-plan.js';
 import { configOf, redactOutcome } from '../config/redact-plan.js';
 import { explainsSilence, faultAnnotations } from '../faults/fault-report.js';
 import type { FaultOutcome } from '../faults/fault-runner.js';
 import { faultReports } from '../faults/measure-faults.js';
-import { formatEndpoint } from '../formats.js';
+import { runningVerdictOf, type VerdictInput, verdictOf } from '../judge/verdict.js';
 import { endsOfAll } from '../load/load-plan.js';
 import type { ThreadEnd } from '../load/load-threads.js';
 import { machineFacts, type ResourceTotals } from '../load/resource-probe.js';
-import { redactText } from '../output/index.js';
-import { capacities, type MachineReading, machineLoad } from '../probes/machine-watch.js';
-import { isConstant } from '../schedule/index.js';
 import { latencyStatistics, type Silence, steadyStateOf } from '../statistics/index.js';
-import { runningVerdictOf, type VerdictInput, verdictOf } from '../verdict/verdict.js';
+import { capacities, type MachineReading, machineLoad } from '../stores/probes/machine-watch.js';
+import { isConstant } from '../workload/schedule/index.js';
 import type { RunCollector } from './run-collector.js';
 
 interface ResultsInput {

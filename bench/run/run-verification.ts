@@ -4,7 +4,6 @@ import { counted } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import type { BenchPlan } from '../config/bench-plan.js';
 import type { PlannedVerification } from '../config/plan-verification.js';
-import { writeHistory } from '../history/write-history.js';
 import type { FoundDriver } from '../load/find-driver.js';
 import { monotonicUs } from '../load/load-loop.js';
 import { keyLengthBytes, type OperationsReport, operationNumbers, valueDefects } from '../load/load-plan.js';
@@ -32,6 +31,7 @@ import {
 } from '../verify/index.js';
 import { countersOf } from './counters-of.js';
 import { type FinalReadsContext, readBack } from './read-back.js';
+import { writeHistory } from './write-history.js';
 
 type VerificationResult = NonNullable<Results['verification']>;
 

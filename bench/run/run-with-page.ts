@@ -1,7 +1,7 @@
 // `rkv bench run --ui` shows the run live in a browser, and repeats it whenever the user asks for that on the
 // page.
-import type { LivePage } from '../live/live-page.js';
-import { openBrowser, openOnPort } from '../live/open-page.js';
+import type { LivePage } from '../report/live/live-page.js';
+import { openBrowser, openOnPort } from '../report/live/open-page.js';
 import { hasOuterProcess } from '../stores/own-network.js';
 import { browseOutside } from '../stores/own-network-channel.js';
 import type { RunOutcome } from './measured-run.js';
@@ -26,7 +26,7 @@ export async function runWithPage(
   { port, signal, note }: PageOptions,
   run: (on: RunOnPage) => Promise<RunOutcome | undefined>,
 ): Promise<RunOutcome | undefined> {
-  const { LivePage } = await import('../live/live-page.js');
+  const { LivePage } = await import('../report/live/live-page.js');
   const page = await openOnPort({ port, flag: '--ui', note }, LivePage.open);
   note(`Live page: ${page.url}`);
   (hasOuterProcess() ? browseOutside : openBrowser)(page.url);

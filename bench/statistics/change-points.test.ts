@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Xoshiro128 } from '../random/index.js';
 import { changePoints } from './change-points.js';
+import { Xoshiro128 } from './random/index.js';
 
 /** Generates heavy-tailed values like latencies: one run in ten is much slower. */
 function noisy(random: Xoshiro128, length: number): number[] {

@@ -1,6 +1,6 @@
 // Detects lasting, statistically significant changes in a series. The permutations are seeded, so the same
 // series always gives the same result.
-import { Xoshiro128 } from '../random/index.js';
+import { Xoshiro128 } from './random/index.js';
 
 export interface ChangePoint {
   /** The index of the first value after the change. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Xoshiro128 } from '../random/index.js';
 import { changeWithin, differentStretch } from './different-stretch.js';
+import { Xoshiro128 } from './random/index.js';
 
 const limits = { relativeMin: 0.05, absoluteMin: 0 };
 const random = new Xoshiro128([3, 4, 5]);

@@ -31,4 +31,3 @@ export {
 } from './significance.js';
 export { type Silence, SilenceWatch } from './silences.js';
 export { hasSettled, settlingWindows, steadyStateOf, type WindowSample, windowsMin } from './steady-state.js';
-export { checkThreshold, parseThreshold, type Threshold, withThresholds } from './threshold.js';

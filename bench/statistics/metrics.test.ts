@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Results } from '../../results/schema.js';
+import { checkThreshold, parseThreshold, type Threshold } from '../judge/threshold.js';
 import { formatMetric, type Metric, metricValue, parseMetric } from './metric.js';
-import { checkThreshold, parseThreshold, type Threshold } from './threshold.js';
 
 const latencies = {
   count: 10,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Xoshiro128 } from '../random/index.js';
+import { Xoshiro128 } from './random/index.js';
 import { holm, relabelP, signFlipP } from './significance.js';
 
 describe('the sign-flip test', () => {

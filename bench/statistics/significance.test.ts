@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { normal } from '../compare/testing/synthetic-runs.js';
-import { Xoshiro128 } from '../random/index.js';
+import { normal } from '../experiments/compare/testing/synthetic-runs.js';
+import { Xoshiro128 } from './random/index.js';
 import {
   differenceInterval,
   type Interval,

@@ -1,6 +1,6 @@
 // Significance tests and confidence intervals: permutation tests, t intervals, the Wilson interval and a
 // trend test. All randomness is seeded, so the same samples always give the same result.
-import { Xoshiro128 } from '../random/index.js';
+import { Xoshiro128 } from './random/index.js';
 
 /** Up to this many permutations are enumerated. If there are more, this many are sampled at random. */
 const permutationsMax = 65_536;

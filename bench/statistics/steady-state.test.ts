@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createRandom } from '../random/index.js';
+import { createRandom } from './random/index.js';
 import { mannKendall } from './significance.js';
 import { hasSettled, steadyStateOf, type WindowSample } from './steady-state.js';
 

@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ConfigurationError } from '../configuration-error.js';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import { prepareRun } from '../run/prepare-run.js';
 import { until, withFolder } from '../testing/run-rkv.js';
 import { examplePath, partitionsMissing, processesIn, resultsOf, withRun } from '../testing/store-runs.js';

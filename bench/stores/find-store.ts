@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import * as z from 'zod';
+import { ConfigurationError, type ConfigurationProblem } from '../../platform/configuration-error.js';
 import { readFlags } from '../config/config-layer.js';
 import { dashed, flagNames, flagOf } from '../config/flags.js';
 import { importUserModule } from '../config/import-user-module.js';
@@ -11,8 +12,7 @@ import {
   type PlannedTopology,
   parseStoreSpec,
 } from '../config/plan-store.js';
-import { ConfigurationError, type ConfigurationProblem } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import type { BenchConfigInput } from '../config/schema.js';
 import { builtInStores } from './built-in-stores.js';
 import { failureTimeoutMsDefault } from './node-group.js';
 import type { ClusterDefinition, StoreDefinition } from './store-definition.js';

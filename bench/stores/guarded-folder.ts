@@ -8,7 +8,7 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { RkvError, reasonOf } from '../../platform/rkv-error.js';
-import { processTree } from '../probes/process-usage.js';
+import { processTree } from './probes/process-usage.js';
 
 /** How long a process may take to handle its stop signal before it is killed. */
 const stopMsMax = 5000;

@@ -1,7 +1,7 @@
 // Finds what cannot work in a run with a partition, whose network namespace has no route to the host.
 import { statSync } from 'node:fs';
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import type { BenchPlan } from '../config/bench-plan.js';
-import { ConfigurationError } from '../configuration-error.js';
 import { needOwnNetwork } from '../faults/index.js';
 import { isInOwnNetwork } from './own-network.js';
 

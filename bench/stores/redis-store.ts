@@ -1,7 +1,7 @@
 // A single Redis or Valkey server, and what the Sentinel and Cluster topologies share.
 import { join } from 'node:path';
-import { askServer } from '../../drivers/resp/ask-server.js';
-import { ErrorReply, type ReplyValue } from '../../drivers/resp/reply-value.js';
+import { askServer } from '../../drivers/redis/resp/ask-server.js';
+import { ErrorReply, type ReplyValue } from '../../drivers/redis/resp/reply-value.js';
 import type { NodeRole, StoreDefinition, StoreNodeOptions } from './store-definition.js';
 
 interface Endpoint {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { BenchConfigInput } from '../schema.js';
+import type { BenchConfigInput } from '../config/schema.js';
 import { selectStore } from './select-store.js';
 
 const merged = async (...layers: BenchConfigInput[]): Promise<BenchConfigInput> =>

@@ -1,8 +1,9 @@
 // Decides which configuration layer selects the store. Both `store` and an endpoint say which store to
 // measure, so the highest-priority layer that has either setting wins.
+
+import { ConfigurationError } from '../../platform/configuration-error.js';
 import type { PlannedStore } from '../config/plan-store.js';
-import { ConfigurationError } from '../configuration-error.js';
-import type { BenchConfigInput } from '../schema.js';
+import type { BenchConfigInput } from '../config/schema.js';
 import { findStore } from './find-store.js';
 
 type Layer = BenchConfigInput | undefined;

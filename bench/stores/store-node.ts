@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { redactText } from '../../platform/redact.js';
 import { RkvError } from '../../platform/rkv-error.js';
-import { redactText } from '../output/index.js';
 import { GuardedFolder, type GuardedProcess } from './guarded-folder.js';
 import type { StoreDefinition, StoreNodeOptions } from './store-definition.js';
 

@@ -1,5 +1,6 @@
 // Helpers for testing key and value generators: a fixed context, seeded randomness and a chi-square test.
 
+import { createRandom, type Random } from '../statistics/random/index.js';
 import {
   createKeyGenerator,
   createValueGenerators,
@@ -7,8 +8,7 @@ import {
   type KeyGenerator,
   RandomPools,
   type ValueGenerator,
-} from '../generators/index.js';
-import { createRandom, type Random } from '../random/index.js';
+} from '../workload/generators/index.js';
 
 const seed = [1, 4, 3] as const;
 

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { benchConfigSchema } from '../schema.js';
+import { benchConfigSchema } from '../config/schema.js';
 import { benchJsonSchema } from './json-schema.js';
 
 const published = new URL('../config/rkv-bench.schema.json', import.meta.url);

@@ -1,6 +1,6 @@
 // Generates the JSON Schema that editors use for YAML and JSON configurations, through `"$schema"`.
 import * as z from 'zod';
-import { benchConfigSchema } from '../schema.js';
+import { benchConfigSchema } from '../config/schema.js';
 
 /**
  * Returns the content of rkv-bench.schema.json. rkv also accepts snake_case keys, but the schema does not

@@ -1,7 +1,7 @@
 // A test harness that runs the load loops in this thread against scripted drivers, and helpers to inspect
 // their windows.
 import { expect } from 'vitest';
-import { type Session, type TicketedContext, type TicketedSession, ticketOk } from '../driver.js';
+import { type Session, type TicketedContext, type TicketedSession, ticketOk } from '../config/driver.js';
 import { createDispatch, ScheduleMeter } from '../load/dispatch-load.js';
 import { LoadClock, monotonicUs } from '../load/load-loop.js';
 import {

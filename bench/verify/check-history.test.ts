@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Xoshiro128 } from '../random/index.js';
+import { Xoshiro128 } from '../statistics/random/index.js';
 import { checkHistory } from './check-history.js';
 import {
   earlierValueId,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Xoshiro128 } from '../random/index.js';
+import { Xoshiro128 } from '../statistics/random/index.js';
 import { checkRegister } from './check-register.js';
 import { type RegisterOperation, searchOrder } from './search-order.js';
 

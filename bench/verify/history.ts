@@ -2,7 +2,7 @@
 // along with all of their operations. The history of each remaining key is therefore complete, and any
 // violation in it is real.
 import assert from 'node:assert/strict';
-import { spreadInteger } from '../random/index.js';
+import { spreadInteger } from '../statistics/random/index.js';
 
 export const kindRead = 0;
 export const kindPut = 1;

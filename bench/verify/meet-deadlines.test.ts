@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Xoshiro128 } from '../random/index.js';
+import { Xoshiro128 } from '../statistics/random/index.js';
 import { type Block, meetDeadlines } from './meet-deadlines.js';
 
 /** Tries every order of the blocks, each starting as early as it can. Unknown puts are blocks that may be left out. */

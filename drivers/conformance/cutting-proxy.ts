@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { Xoshiro128 } from '../../bench/random/index.js';
+import { Xoshiro128 } from '../../bench/statistics/random/index.js';
 
 export interface Address {
   readonly host: string;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Driver, Outcome } from '../../bench/driver.js';
+import type { Driver, Outcome } from '../../bench/config/driver.js';
 import { driverLedger, ledgerProblems, runLedger } from './ledger.js';
 
 const counts = { applied: 0, requests: 0 };

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { Driver } from '../../bench/driver.js';
+import type { Driver } from '../../bench/config/driver.js';
 import { type BenchConfigInput, runBench } from '../../bench/index.js';
 import { type Address, CuttingProxy } from './cutting-proxy.js';
 

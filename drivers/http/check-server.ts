@@ -1,6 +1,6 @@
 // Sends one read-only request to each server before the load starts. An address that redirects, requires credentials or is
 // not a store then gives one clear error instead of a run full of failures.
-import type { TicketedContext } from '../../bench/driver.js';
+import type { TicketedContext } from '../../bench/config/driver.js';
 import { warnUnreachable } from '../failover.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, UnreachableError, WireConnection, type WireProtocol } from '../wire/connection.js';

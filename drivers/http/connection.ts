@@ -1,7 +1,7 @@
 // An HTTP/1.1 connection with one request in flight. A server may close the connection after a reply or while
 // it is idle. That is not a failure, and the next request reconnects. A request fails if the connection
 // closes while the request is in flight.
-import type { TicketedContext } from '../../bench/driver.js';
+import type { TicketedContext } from '../../bench/config/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';
 import type { SocketAddress } from '../wire/open-socket.js';

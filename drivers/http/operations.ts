@@ -1,6 +1,7 @@
 // Turns the operations of a run into request templates for one endpoint.
-import type { Outcomes } from '../../bench/commands/outcomes.js';
-import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/driver.js';
+
+import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/config/driver.js';
+import type { Outcomes } from '../../bench/workload/custom-commands/outcomes.js';
 import type { SocketAddress } from '../wire/open-socket.js';
 import { type RequestWord, requestWord } from '../wire/request-builder.js';
 import { type Headers, type HttpRequest, httpRequest, writtenRequest } from './request.js';

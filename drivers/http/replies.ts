@@ -1,8 +1,8 @@
 // Classifies HTTP replies. 2xx is a success. So is 304, which occurs only if the user has added a conditional
 // header.
 import { brotliDecompressSync, unzipSync } from 'node:zlib';
-import { missingFailure } from '../../bench/commands/outcomes.js';
-import { type TicketedContext, ticketOk } from '../../bench/driver.js';
+import { type TicketedContext, ticketOk } from '../../bench/config/driver.js';
+import { missingFailure } from '../../bench/workload/custom-commands/outcomes.js';
 import { isDefiniteStatus } from '../definite-failures.js';
 import { describeReply } from './describe-reply.js';
 import type { Exchange } from './operations.js';

@@ -1,7 +1,7 @@
 // Builds HTTP/1.1 requests, including custom commands, which consist of a method, a path, and curl's -H and
 // -d options. Generated keys and values are percent-encoded in a path or query, and sent unchanged in a body.
 // They can never break out of their path segment or header line.
-import { bytesOfText } from '../../bench/commands/raw-bytes.js';
+import { bytesOfText } from '../../bench/workload/custom-commands/raw-bytes.js';
 import type { TextRequest } from '../wire/byte-writer.js';
 import {
   isAllowed,

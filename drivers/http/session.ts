@@ -1,6 +1,6 @@
 // Runs the workers of a load thread against HTTP servers. Each worker has its own connection, and sends the
 // requests of an operation one at a time. Every request is sent at most once.
-import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
+import type { TicketedContext, TicketedSession } from '../../bench/config/driver.js';
 import { Failover } from '../failover.js';
 import { writeRequest } from '../wire/byte-writer.js';
 import { UnreachableError, type WireConnection } from '../wire/connection.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ByteSlots } from '../../bench/driver.js';
+import type { ByteSlots } from '../../bench/config/driver.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { builtInWriter } from './command-writer.js';
 

@@ -1,6 +1,6 @@
 // A fast path that writes the built-in operations in the text protocol, without the templates of custom
 // commands.
-import type { ByteSlots } from '../../bench/driver.js';
+import type { ByteSlots } from '../../bench/config/driver.js';
 import { type ByteWriter, TextHead, ViewedSource } from '../wire/byte-writer.js';
 import { isKey } from './command.js';
 

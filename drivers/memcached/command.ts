@@ -1,6 +1,6 @@
 // Validates and encodes commands of memcached's text protocol, such as `set {key} 0 60 {value}`. The value is the last word, and
 // the driver inserts its length. Validation is strict because memcached runs the value of a malformed line as commands.
-import { bytesOfText } from '../../bench/commands/raw-bytes.js';
+import { bytesOfText } from '../../bench/workload/custom-commands/raw-bytes.js';
 import type { TextRequest } from '../wire/byte-writer.js';
 import {
   bytesOf,

@@ -6,7 +6,7 @@ import {
   type StoreMaintenance,
   ticketFailed,
   ticketOk,
-} from '../../bench/driver.js';
+} from '../../bench/config/driver.js';
 
 const itemsLine = /^STAT curr_items (\d+)/;
 

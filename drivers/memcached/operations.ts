@@ -6,7 +6,7 @@ import {
   ticketMismatch,
   ticketMissing,
   ticketOk,
-} from '../../bench/driver.js';
+} from '../../bench/config/driver.js';
 import { type RequestWord, requestWord } from '../wire/request-builder.js';
 import { type MemcachedCommand, memcachedCommand } from './command.js';
 import { type BuiltInWriter, builtInWriter } from './command-writer.js';

@@ -5,7 +5,7 @@ import {
   type TicketedSession,
   ticketFailed,
   ticketMissing,
-} from '../../bench/driver.js';
+} from '../../bench/config/driver.js';
 import { placeOf } from '../wire/connect-errors.js';
 import { wordHasher } from '../wire/request-builder.js';
 import { connectionsPerNode } from '../wire/session.js';

@@ -1,7 +1,7 @@
 // Runs the workers of a load thread on one memcached server: writes the commands of each operation, and turns replies into
 // outcomes. In a pool, the session writes only the commands and keys that belong to its server.
-import { type TicketedContext, type TicketedSession, ticketMissing } from '../../bench/driver.js';
-import { writeDecimal } from '../../bench/generators/index.js';
+import { type TicketedContext, type TicketedSession, ticketMissing } from '../../bench/config/driver.js';
+import { writeDecimal } from '../../bench/workload/generators/index.js';
 import { type TextRequest, writeRequest } from '../wire/byte-writer.js';
 import type { Login, SecureOptions } from '../wire/login.js';
 import { bytesOf, RequestBuilder, textOf } from '../wire/request-builder.js';

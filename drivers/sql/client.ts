@@ -1,7 +1,7 @@
 // An authenticated connection made by a store's client library. Table maintenance queries it directly. For the load, rkv
 // takes over its socket and speaks the protocol itself.
 import type { Socket } from 'node:net';
-import type { DriverOptions } from '../../bench/driver.js';
+import type { DriverOptions } from '../../bench/config/driver.js';
 
 export type SqlEndpoint = DriverOptions['endpoints'][number];
 

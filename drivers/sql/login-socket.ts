@@ -1,7 +1,7 @@
 // The socket on which a client library authenticates before rkv takes it over. It reads into one reused buffer, so the load
 // allocates nothing per read.
 import { Socket } from 'node:net';
-import { routeTo } from '../../bench/proxy/routes.js';
+import { routeTo } from '../wire/routes.js';
 
 /** Builds the default endpoint from a client's environment variables. `host` may be a name, an address or a socket path. */
 export function endpointFromEnvironment(

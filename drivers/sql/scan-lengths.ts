@@ -1,6 +1,6 @@
 // Provides the LIMIT parameter of each `scan` as `ByteSlots`, with one entry per worker. The limit is derived
 // from the generated value, which need not be a number.
-import type { ByteSlots, TicketedContext } from '../../bench/driver.js';
+import type { ByteSlots, TicketedContext } from '../../bench/config/driver.js';
 
 /** This leaves room for the digits of any safe integer. */
 const slotBytes = 20;

@@ -1,6 +1,6 @@
 // Runs the workers of one load thread on a SQL server. Each worker has its own connection, because a server
 // runs the statements of a connection one at a time.
-import type { TicketedSession } from '../../bench/driver.js';
+import type { TicketedSession } from '../../bench/config/driver.js';
 import { openWireSession } from '../wire/session.js';
 import { SqlWorker, type SqlWorkerOptions } from './worker.js';
 

@@ -1,15 +1,15 @@
 // Turns a run's operations into SQL statements. Invariant: generated keys and values become parameters, never part of the
 // text. The protocol decides how a parameter is encoded.
 
-import { valueSlot } from '../../bench/commands/command-template.js';
+import type { ByteSlots, TicketedContext, TicketedOperation } from '../../bench/config/driver.js';
+import { valueSlot } from '../../bench/workload/custom-commands/command-template.js';
 import {
   changesSession,
   isSqlQuery,
   type SqlDialect,
   sqlKeywords,
   transactionBoundary,
-} from '../../bench/commands/sql-text.js';
-import type { ByteSlots, TicketedContext, TicketedOperation } from '../../bench/driver.js';
+} from '../../bench/workload/custom-commands/sql-text.js';
 import { ViewedSource } from '../wire/byte-writer.js';
 
 export interface SqlParameter {

@@ -2,7 +2,7 @@
 // Invariants: an operation is reported ok only once no transaction is open, and a failure is definite only if nothing
 // that the operation sent can have been committed.
 import type { Socket } from 'node:net';
-import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/driver.js';
+import { type TicketedContext, ticketMissing, ticketOk } from '../../bench/config/driver.js';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { ByteWriter } from '../wire/byte-writer.js';
 import { noTicket, WireConnection, type WireProtocol } from '../wire/connection.js';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, startStore } from '../../bench/testing/stores.js';
-import { askServer, type ServerAccess } from '../resp/ask-server.js';
-import type { ReplyValue } from '../resp/reply-value.js';
+import { askServer, type ServerAccess } from '../redis/resp/ask-server.js';
+import type { ReplyValue } from '../redis/resp/reply-value.js';
 
 export const masterName = 'mymaster';
 const deadlineMs = 60_000;

@@ -2,7 +2,7 @@
 // request. Short keys and values are copied in 32-bit words, because Buffer.copy would allocate an object and
 // a byte loop takes four times as long. The last word may run past the end of the data, and the next write
 // overwrites those extra bytes.
-import type { ByteSlots } from '../../bench/driver.js';
+import type { ByteSlots } from '../../bench/config/driver.js';
 
 /** The buffer starts small, because a thread may have thousands of connections. It doubles when full. */
 const initialBytes = 512;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { TicketedContext } from '../../bench/driver.js';
+import type { TicketedContext } from '../../bench/config/driver.js';
 import { ByteWriter } from './byte-writer.js';
 import { WireConnection } from './connection.js';
 

@@ -5,7 +5,7 @@
 // Invariant: a request is written at most once. If its connection is lost, the operation fails and is never
 // resent.
 import type { Socket } from 'node:net';
-import type { TicketedContext } from '../../bench/driver.js';
+import type { TicketedContext } from '../../bench/config/driver.js';
 import { reasonOf } from '../../platform/rkv-error.js';
 import { SocketWriter } from '../../platform/socket-writer.js';
 import type { ByteWriter } from './byte-writer.js';

@@ -1,8 +1,8 @@
 // Opens the TCP, Unix or TLS socket of a wire connection.
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { routeTo } from '../../bench/proxy/routes.js';
 import { type SecureOptions, serverNameOf } from './login.js';
+import { routeTo } from './routes.js';
 
 export interface SocketAddress {
   /** A host name, an IP address or the path of a Unix socket. */

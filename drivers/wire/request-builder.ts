@@ -1,8 +1,9 @@
 // Builds the template of a text-protocol request once, from literal text, generated parts and length
 // prefixes. A `ticket` is a worker's index within its load thread, and selects the bytes generated for that
 // worker's current operation.
-import { bytesOfText } from '../../bench/commands/raw-bytes.js';
-import type { ByteSlots } from '../../bench/driver.js';
+
+import type { ByteSlots } from '../../bench/config/driver.js';
+import { bytesOfText } from '../../bench/workload/custom-commands/raw-bytes.js';
 import {
   ByteWriter,
   type DrawnPart,

@@ -1,7 +1,7 @@
 // Runs all workers of a load thread, on shared connections or on one connection per worker. The driver
 // chooses the connection and writes the request. Each batch of requests goes to a socket in one write. A
 // `ticket` is a worker's index within the thread.
-import type { TicketedContext, TicketedSession } from '../../bench/driver.js';
+import type { TicketedContext, TicketedSession } from '../../bench/config/driver.js';
 import type { ByteWriter } from './byte-writer.js';
 import { UnreachableError, type WireConnection } from './connection.js';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import template from '../../bin/templates/storage.js';
-import { storageConformance } from '../storage/conformance.js';
 import { emptyRecordView, StorageError } from '../storage/index.js';
 import { recordOf } from '../storage/record.js';
 import { SimulatedCluster } from '../testing/simulation/cluster/simulated-cluster.js';
+import { storageConformance } from '../testing/storage-conformance.js';
 import { DefinedStorage } from './defined-storage.js';
 import type { StorageDefinition } from './storage-definition.js';
 

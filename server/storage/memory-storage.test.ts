@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { storageConformance } from './conformance.js';
+import { storageConformance } from '../testing/storage-conformance.js';
 import { hashKey } from './key-table.js';
 import { MemoryStorage } from './memory-storage.js';
 import { emptyRecordView, type RecordView } from './storage.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { storageConformance } from '../storage/conformance.js';
 import { emptyRecordView, type Storage } from '../storage/index.js';
 import { SimulatedDisk } from './simulated-disk.js';
 import { Scheduler } from './simulation/cluster/scheduler.js';
+import { storageConformance } from './storage-conformance.js';
 
 const anyTime = new SimulatedDisk({ later: (_, run) => setImmediate(run), syncMs: () => 1 });
 let position = 0;

@@ -5,7 +5,7 @@ import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { ExitCode } from '../../../platform/exit-codes.js';
 import { percent } from '../../../results/format.js';
-import { readCpuTimes } from '../../probes/machine-watch.js';
+import { readCpuTimes } from '../../stores/probes/machine-watch.js';
 import { CannotMeasureError, type Figure, isWithinBound, type Measurement, median } from './figure.js';
 import { figures } from './figures.js';
 

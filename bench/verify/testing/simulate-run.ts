@@ -1,6 +1,6 @@
 // Simulates a verified run on one key of a register that can be told to misbehave. The simulation knows what really
 // happened, so tests can compare the checker with the truth.
-import { Xoshiro128 } from '../../random/index.js';
+import { Xoshiro128 } from '../../statistics/random/index.js';
 import {
   History,
   type HistoryOperation,

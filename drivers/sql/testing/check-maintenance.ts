@@ -1,6 +1,6 @@
 // Checks what `--clean-up` relies on: a table driver finds and deletes the keys with a prefix, and no others.
 import { expect } from 'vitest';
-import type { Driver, DriverOptions, Outcome, StoreMaintenance } from '../../../bench/driver.js';
+import type { Driver, DriverOptions, Outcome, StoreMaintenance } from '../../../bench/config/driver.js';
 
 interface OpenDriver {
   run(operation: string, key: number | Buffer, value?: Buffer): Promise<Outcome>;

@@ -1,5 +1,5 @@
 // A test harness that runs custom SQL statements on a driver, one at a time, and returns the outcome of each.
-import { type CommandSyntax, parseCommand } from '../../../bench/commands/command-template.js';
+
 import {
   type ByteSlots,
   type Driver,
@@ -9,7 +9,11 @@ import {
   ticketFailed,
   ticketMissing,
   ticketOk,
-} from '../../../bench/driver.js';
+} from '../../../bench/config/driver.js';
+import {
+  type CommandSyntax,
+  parseCommand,
+} from '../../../bench/workload/custom-commands/command-template.js';
 
 interface Failure {
   code: string;

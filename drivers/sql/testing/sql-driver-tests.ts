@@ -1,6 +1,6 @@
 // The tests that the driver of every SQL server must pass.
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { Driver, DriverOptions } from '../../../bench/driver.js';
+import type { Driver, DriverOptions } from '../../../bench/config/driver.js';
 import { driverLedger, ledgerProblems, runLedger } from '../../testing/ledger.js';
 import type { SqlEndpoint } from '../client.js';
 import { checkMaintenance } from './check-maintenance.js';

@@ -1,5 +1,5 @@
 // Runs a short benchmark in the test's own process.
-import type { Driver } from '../../../bench/driver.js';
+import type { Driver } from '../../../bench/config/driver.js';
 import { type BenchConfigInput, runBench } from '../../../bench/index.js';
 import { withFolder } from '../../../bench/testing/run-rkv.js';
 import type { Results } from '../../../results/schema.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll } from 'vitest';
-import { storageConformance } from '../conformance.js';
+import { storageConformance } from '../../testing/storage-conformance.js';
 import { openDurableStore } from './durable-store.js';
 import type { DurableStore } from './store-options.js';
 

@@ -1,0 +1,136 @@
+// `rkv bench from` runs the load described by another tool's command line. It also prints the equivalent
+// configuration, so later runs do not need that tool's flags.
+
+import type { Argv, CommandModule } from 'yargs';
+import { hideBin } from 'yargs/helpers';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { ExitCode } from '../../../platform/exit-codes.js';
+import { suggestion } from '../../../platform/nearest-name.js';
+import { redactText } from '../../../platform/redact.js';
+import { readFlags } from '../../config/config-layer.js';
+import { declareFlags } from '../../config/declare-flags.js';
+import {
+  type BenchFlags,
+  flagNames,
+  type RunArguments,
+  settingFlags,
+  settingOf,
+} from '../../config/flags.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { runConfigured } from '../run-command.js';
+import { splitToolWords, type ToolName, toolNames, toolOf } from './tool-words.js';
+import { overridesLength, type Tool } from './translation.js';
+
+type FromArguments = RunArguments & { tool?: string | undefined; dryRun: boolean };
+
+const tools: Readonly<Record<ToolName, () => Promise<Tool>>> = {
+  'redis-benchmark': async () => (await import('./redis-benchmark.js')).redisBenchmarkTool,
+  memtier_benchmark: async () => (await import('./memtier-benchmark.js')).memtierBenchmarkTool,
+  wrk: async () => (await import('./wrk.js')).wrkTool,
+  pgbench: async () => (await import('./pgbench.js')).pgbenchTool,
+  ycsb: async () => (await import('./ycsb.js')).ycsbTool,
+};
+
+const usage = `$0 bench from TOOL [tool flags] [-- rkv flags]
+
+Run the load of another tool’s command line, and print it as a configuration.
+Tools: ${Object.keys(toolNames).join(', ')}. To list the supported flags of a tool: $0 bench from TOOL --help`;
+
+export const fromCommand: CommandModule<object, FromArguments> = {
+  command: 'from [tool]',
+  describe: 'Run the load of another tool’s command line, and print it as a configuration',
+  builder: (yargs) =>
+    declareFlags(
+      yargs
+        .usage(usage)
+        .positional('tool', { type: 'string', describe: 'The tool, followed by its own flags' })
+        .option('dry-run', {
+          type: 'boolean',
+          default: false,
+          describe: 'Print the configuration without running it',
+        }),
+      { hidden: flagNames },
+    )
+      .example('$0 bench from redis-benchmark -t set,get -r 10000', 'run the load')
+      .example('$0 bench from --dry-run redis-benchmark -t set', 'print the configuration')
+      .example(
+        '$0 bench from redis-benchmark -t set -- --duration 30s',
+        'override a setting with an rkv flag',
+      ) as unknown as Argv<FromArguments>,
+  handler: async (given) => {
+    process.exitCode = await runFrom(given, splitToolWords(hideBin(process.argv)).ofTool);
+  },
+};
+
+async function runFrom({ tool: name, dryRun, ...flags }: FromArguments, words: string[]): Promise<number> {
+  const tool = await findTool(name);
+  if (words.some((word) => word === '--help' || word === '-?')) {
+    console.log(toolHelp(name!, tool));
+    return ExitCode.success;
+  }
+  const first = await tool.translate(words, readFlags(flags).config);
+  // Load threads inherit the environment.
+  Object.assign(process.env, first.secrets);
+  const asked = dryRun ? undefined : await first.askStore?.(withFlags(first.config, flags));
+  const { config: translated, notes } = asked ?? first;
+  const config = withFlags(translated, flags);
+  if (!flags.quiet) for (const note of notes) process.stderr.write(`${note}\n`);
+  const { configurationText } = await import('./configuration-text.js');
+  if (dryRun) {
+    process.stdout.write(configurationText(config));
+    return ExitCode.success;
+  }
+  if (!flags.quiet)
+    process.stderr.write(
+      `Equivalent configuration, for rkv bench run --config FILE.yaml:\n\n${configurationText(config, redactText)}\n`,
+    );
+  return runConfigured(config, flags);
+}
+
+function toolHelp(name: string, { flags, example }: Tool): string {
+  const all = Object.values(flags);
+  const described = (key: 'ignored' | 'refused') =>
+    all.flatMap((flag) => (flag[key] === undefined ? [] : [`  ${flag.names.join(', ')}: ${flag[key]}`]));
+  const read = all.filter((flag) => flag.ignored === undefined && flag.refused === undefined);
+  return [
+    `rkv bench from ${name} [${name} flags] [-- rkv flags]`,
+    '',
+    `Supported: ${read.map((flag) => flag.names.join(' ')).join(', ')}`,
+    'Ignored:',
+    ...described('ignored'),
+    'Rejected:',
+    ...described('refused'),
+    '',
+    `For example: rkv bench from ${name} ${example}`,
+  ].join('\n');
+}
+
+/**
+ * Applies rkv's flags to a translated configuration. `--duration` or `--max-operations` replaces both the
+ * duration and the request count from the other tool's command line.
+ */
+export function withFlags(config: BenchConfigInput, flags: BenchFlags): BenchConfigInput {
+  const { config: own, problems } = readFlags(flags);
+  if (problems.length > 0) throw new ConfigurationError(problems);
+  const names: readonly string[] = settingFlags;
+  const settingOfKey = (key: string): string =>
+    names.includes(key) ? settingOf(key as (typeof settingFlags)[number]) : key;
+  const replaced = new Set(Object.keys(own).map(settingOfKey));
+  if (overridesLength(own)) replaced.add('duration').add('maxOperations');
+  const left = Object.entries(config).filter(([key]) => !replaced.has(settingOfKey(key)));
+  return { ...Object.fromEntries(left), ...own };
+}
+
+/** Throws a ConfigurationError if the tool is unknown. */
+export function findTool(written: string | undefined): Promise<Tool> {
+  const known = Object.keys(toolNames);
+  if (written === undefined)
+    throw new ConfigurationError(
+      `name the tool and its flags, for example rkv bench from redis-benchmark -t set,get; supported tools: ${known.join(', ')}`,
+    );
+  const tool = toolOf(written);
+  if (tool !== undefined) return tools[tool]();
+  throw new ConfigurationError(
+    `unknown tool "${written}"${suggestion(written, known)} Supported tools: ${known.join(', ')}`,
+  );
+}

@@ -1,0 +1,169 @@
+// Translates the command line of memtier_benchmark. The flags that define the requests are translated in
+// memtier-load.ts.
+import type { BenchConfigInput } from '../../config/schema.js';
+import { MemtierLoad, memtierLoadFlags } from './memtier-load.js';
+import { redisAccess, redisAccessFlags } from './redis-access.js';
+import { bare, type FlagTable, GivenFlags, valued } from './tool-flags.js';
+import { pipelined, seedAdvice, settings, type Tool, type Translate } from './translation.js';
+
+const inReport = 'the report and the results folder contain this.';
+const reconnects = 'rkv reconnects automatically.';
+
+const ignoredFlags = {
+  ipVersion: {
+    names: ['-4', '--ipv4', '-6', '--ipv6'],
+    ignored: 'to choose the IP version, give an IP address.',
+  },
+  runs: {
+    names: ['-x', '--run-count'],
+    takes: 'value',
+    ignored: 'rkv runs the load once; repeat the command and use rkv bench compare.',
+  },
+  output: {
+    names: ['-o', '--out-file', '--json-out-file', '--hdr-file-prefix', '--client-stats'],
+    takes: 'value',
+    ignored: inReport,
+  },
+  print: {
+    names: ['-D', '--debug', '--show-config', '--hide-histogram', '--print-all-runs'],
+    ignored: inReport,
+  },
+  percentiles: {
+    names: ['--print-percentiles'],
+    takes: 'value',
+    ignored: 'percentiles.csv has all percentiles.',
+  },
+  statsd: {
+    names: ['--statsd-host', '--statsd-port', '--statsd-prefix', '--statsd-run-label', '--graphite-port'],
+    takes: 'value',
+    ignored: 'for live metrics, add -- --sink prometheus:9464.',
+  },
+  randomize: { names: ['--randomize'], ignored: seedAdvice },
+  reconnect: { names: ['--reconnect-on-error'], ignored: reconnects },
+  reconnecting: {
+    names: ['--max-reconnect-attempts', '--reconnect-backoff-factor', '--connection-timeout'],
+    takes: 'value',
+    ignored: reconnects,
+  },
+  jitter: {
+    names: ['--thread-conn-start-min-jitter-micros', '--thread-conn-start-max-jitter-micros'],
+    takes: 'value',
+    ignored: 'rkv opens all connections before the load starts.',
+  },
+  breakdown: {
+    names: ['--command-stats-breakdown'],
+    takes: 'value',
+    ignored: 'rkv reports each command separately.',
+  },
+} as const satisfies FlagTable;
+
+const refusedFlags = {
+  staircase: {
+    names: ['--clients-start', '--clients-step', '--step-duration'],
+    takes: 'value',
+    refused:
+      'rkv does not add clients in steps; remove these flags, and add -- --ramp-up 10s to start them gradually',
+  },
+  reconnectInterval: {
+    names: ['--reconnect-interval'],
+    takes: 'value',
+    refused: 'rkv keeps its connections open; remove the flag',
+  },
+  multiGet: {
+    names: ['--multi-key-get'],
+    takes: 'value',
+    refused: 'not supported; use a command such as --command "MGET __key__ __key__ __key__"',
+  },
+  offset: {
+    names: ['--data-offset'],
+    takes: 'value',
+    refused: 'not supported; use a command such as --command "SETRANGE __key__ 100 __data__"',
+  },
+  wait: {
+    names: ['--wait-ratio', '--num-slaves', '--wait-timeout'],
+    takes: 'value',
+    refused: 'not supported; use a command such as --command "WAIT 1 100"',
+  },
+  imported: {
+    names: ['--data-import', '--monitor-input', '--monitor-pattern'],
+    takes: 'value',
+    refused: 'not supported; use rkv bench replay --trace for a MONITOR capture or a CSV file',
+  },
+  verified: {
+    names: ['--data-verify', '--verify-only', '--generate-keys', '--no-expiry'],
+    refused: 'not supported; remove the flag, and add -- --verify to check every read',
+  },
+  scan: {
+    names: ['--scan-incremental-iteration'],
+    refused: 'rkv does not follow cursors; remove the flag to send each SCAN as written',
+  },
+  scans: {
+    names: ['--scan-incremental-max-iterations'],
+    takes: 'value',
+    refused: 'rkv does not follow cursors; remove the flag',
+  },
+} as const satisfies FlagTable;
+
+const flags = {
+  ...redisAccessFlags,
+  host: valued('-s', '--server', '-h', '--host'),
+  socket: valued('-S', '--unix-socket'),
+  sni: valued('--sni'),
+  database: valued('--select-db'),
+  clients: valued('-c', '--clients'),
+  threads: valued('-t', '--threads'),
+  pipeline: valued('--pipeline'),
+  rate: valued('--rate-limiting'),
+  clusterMode: bare('--cluster-mode'),
+  ...memtierLoadFlags,
+  ...ignoredFlags,
+  ...refusedFlags,
+} as const satisfies FlagTable;
+
+type Given = GivenFlags<typeof flags>;
+
+const translate: Translate = (words, overrides = {}) => {
+  const given = new GivenFlags(flags, words, { tool: 'memtier_benchmark', style: 'getopt' });
+  for (const word of given.words)
+    given.refuse('command', `unexpected argument "${word}"; put a command in quotes`);
+  const driver = driverOf(given);
+  const { endpoint, secrets, ...access } = redisAccess(given, {
+    tool: 'memtier_benchmark',
+    host: given.text('host') ?? 'localhost',
+    socket: given.text('socket'),
+    database: given.text('database'),
+    serverName: given.text('sni'),
+  });
+  const threads = given.number('threads', 4);
+  const clients = threads * given.number('clients', 50);
+  const depth = given.number('pipeline', 1);
+  const config = settings({
+    driver,
+    ...pipelined(endpoint, { connections: clients, threads, depth }),
+    ...access,
+    threads: threads === 1 ? undefined : threads,
+    ...rateOf(given, depth),
+    ...new MemtierLoad(given, { clients, depth }, overrides).config(),
+  });
+  given.check();
+  return { config, notes: given.notes, secrets };
+};
+
+export const memtierBenchmarkTool: Tool = { flags, example: '--ratio=1:10 --test-time=30', translate };
+
+function driverOf(given: Given): 'redis' | 'memcached' {
+  const protocol = given.text('protocol') ?? 'redis';
+  if (protocol === 'memcache_text') return 'memcached';
+  if (protocol === 'resp3') given.notes.push('resp3 is ignored: rkv uses RESP2.');
+  else if (!['redis', 'resp2'].includes(protocol))
+    given.refuse('protocol', `rkv does not support ${protocol}; use redis or memcache_text`);
+  return 'redis';
+}
+
+function rateOf(given: Given, depth: number): BenchConfigInput {
+  if (!given.has('rate')) return {};
+  given.notes.push(
+    'With a rate, rkv measures latency from the scheduled start of each request. memtier_benchmark does not, so it hides stalls (coordinated omission).',
+  );
+  return { ratePerWorker: given.number('rate', 1000) / depth };
+}

@@ -1,0 +1,124 @@
+// The requests that an imported memtier_benchmark command line generates. The expectations describe what memtier_benchmark
+// itself sends for the same arguments.
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { builtInDriver } from '../../../drivers/index.js';
+import { resolveBenchPlan } from '../../config/bench-plan.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { Workload } from '../../load/workload.js';
+import { splitQuoted } from './command-text.js';
+import { memtierBenchmarkTool } from './memtier-benchmark.js';
+
+const seeded = { seed: 1, numRuns: Number(process.env.FUZZ_RUNS ?? 100) };
+
+/** Runs the workers one after the other, which is the extreme case of some being faster than others. */
+async function requestsOf(line: string, commands: string[] = [], overrides: BenchConfigInput = {}) {
+  const words = ['-t1', '-c1', '--key-prefix=', ...commands, ...line.split(' ')];
+  const { config } = await memtierBenchmarkTool.translate(words, overrides);
+  const plan = resolveBenchPlan((await builtInDriver('redis'))!, config, overrides);
+  const workerIds = Array.from({ length: plan.concurrentWorkers }, (_, index) => index + 1);
+  const workload = new Workload({ ...plan, driver: { name: 'redis' }, thread: 0, workerIds });
+  const slots = [workload.keys, workload.values, ...(workload.fields?.slots ?? [])];
+  const requests: string[] = [];
+  for (const worker of workerIds.keys()) {
+    const textOf = (part: string | number): string => {
+      if (typeof part === 'string') return part;
+      const { buffers, start, end } = slots[part]!;
+      return buffers[worker]!.toString('latin1', start[worker], end[worker]);
+    };
+    while (requests.length < plan.operationsMax) {
+      const operation = workload.operations[workload.drawTicket(worker)];
+      if (operation === undefined) break;
+      const [command = [[operation.name], [0]]] = operation.commands ?? [];
+      requests.push(command.map((parts) => parts.map(textOf).join('')).join(' '));
+    }
+  }
+  return requests;
+}
+
+const command = (text: string, pattern = 'R', ratio = 1): string[] => [
+  `--command=${text}`,
+  `--command-key-pattern=${pattern}`,
+  `--command-ratio=${ratio}`,
+];
+
+test('-n allkeys with P:P writes every key, however fast each worker is', async () => {
+  const requests = await requestsOf(
+    '-c3 --pipeline=4 --ratio=1:0 --key-pattern=P:P -n allkeys --key-maximum=99',
+  );
+  expect(requests).toHaveLength(102);
+  expect(new Set(requests)).toEqual(new Set(Array.from({ length: 100 }, (_, key) => `put ${key}`)));
+});
+
+test('-n allkeys with a command is one request short, and each __key__ advances the counter', async () => {
+  const requests = await requestsOf(
+    '-n allkeys --key-minimum=1 --key-maximum=5',
+    command('ZADD z __key__ m__key__', 'P'),
+  );
+  expect(requests).toEqual(['ZADD z 1 m2', 'ZADD z 3 m4', 'ZADD z 5 m1', 'ZADD z 2 m3']);
+});
+
+test('only the first command decides whether clients divide the keys', async () => {
+  const keysOf = (first: string, second: string) =>
+    requestsOf('-c2 -n2 --key-maximum=9', [...command('A __key__', first), ...command('B __key__', second)]);
+  expect(await keysOf('P', 'S')).toEqual(['A 0', 'B 0', 'A 5', 'B 5']);
+  expect(await keysOf('S', 'P')).toEqual(['A 0', 'B 0', 'A 0', 'B 0']);
+});
+
+test('a pipeline sends the same requests as a client without one', async () => {
+  const small = fc.integer({ min: 1, max: 5 });
+  const options = fc.record({
+    depth: small,
+    clients: small,
+    ratio: small,
+    count: fc.integer({ min: 8, max: 60 }),
+  });
+  const property = fc.asyncProperty(options, async ({ depth, clients, ratio, count }) => {
+    const commands = [
+      ...command('A __key__ __key__', 'P', ratio),
+      ...command('PING'),
+      ...command('B __key__', 'P'),
+    ];
+    const line = `-c${clients} -n${count} --key-maximum=70`;
+    const pipelined = await requestsOf(`${line} --pipeline=${depth}`, commands);
+    expect(pipelined).toHaveLength(clients * count);
+    expect(pipelined.sort()).toEqual((await requestsOf(line, commands)).sort());
+  });
+  await fc.assert(property, { ...seeded, numRuns: 30 });
+});
+
+test('each __key__ and each random __data__ is generated separately, after the key prefix', async () => {
+  const mset = command('MSET __key__ __data__ __key__ __data__');
+  const [request] = await requestsOf('-n1 -R -d8', mset, { keyPrefix: 'p:' });
+  const [, ...words] = /^MSET p:(\d+) (.{8}) p:(\d+) (.{8})$/s.exec(request!)!;
+  expect(new Set(words).size).toBe(4);
+});
+
+test('everything else in a command is sent literally', async () => {
+  const text = String.raw`X {a}__key__:__key__ __rand_int__ ; "\x80" a'b c' ""`;
+  expect(await requestsOf('-n1', command(text, 'S'))).toEqual(['X {a}0:__key__ __rand_int__ ; \x80 ab c ']);
+});
+
+test('Zipf keys start at 1 and may have an exponent above 1', async () => {
+  const requests = await requestsOf('-n4000 --ratio=0:1 --key-pattern=Z:Z --key-zipf-exp=2');
+  expect(requests).not.toContain('get 0');
+  expect(requests.filter((one) => one === 'get 1').length / 4000).toBeCloseTo(6 / Math.PI ** 2, 1);
+});
+
+test('quoted words come back as they were', () => {
+  const hex = (bytes: Uint8Array): string =>
+    `"${Buffer.from(bytes).toString('hex').replace(/../g, '\\x$&')}"`;
+  const property = fc.property(fc.array(fc.uint8Array()), fc.string(), (words, anything) => {
+    const expected = words.map((word) => Buffer.from(word).toString('latin1'));
+    expect(splitQuoted(` ${words.map(hex).join(' \t')} `)).toEqual(expected);
+    expect(() => splitQuoted(anything)).not.toThrow();
+  });
+  fc.assert(property, seeded);
+  for (const text of ['a "b', 'a "b"c', "a 'b\\'"]) expect(splitQuoted(text)).toBeUndefined();
+});
+
+test('too few workers for the key ranges of the clients are rejected', async () => {
+  await expect(requestsOf('-c4 --key-pattern=P:P', [], { workers: 3 })).rejects.toThrow(
+    'each of the 4 clients',
+  );
+});

@@ -1,0 +1,304 @@
+// Translates the requests of memtier_benchmark: their mix and count, their keys and their values.
+
+import type { BenchConfigInput } from '../../config/schema.js';
+import { describeSpec, type GeneratorSpec } from '../../workload/generators/index.js';
+import { literalBytes, literalText, splitQuoted } from './command-text.js';
+import { bare, type FlagTable, type GivenFlags, valued } from './tool-flags.js';
+import { overridesLength } from './translation.js';
+
+export const memtierLoadFlags = {
+  protocol: valued('-P', '--protocol'),
+  requests: valued('-n', '--requests'),
+  seconds: valued('--test-time'),
+  ratio: valued('--ratio'),
+  size: valued('-d', '--data-size'),
+  sizeRange: valued('--data-size-range'),
+  sizeList: valued('--data-size-list'),
+  sizePattern: valued('--data-size-pattern'),
+  randomData: bare('-R', '--random-data'),
+  expiry: valued('--expiry-range'),
+  prefix: valued('--key-prefix'),
+  smallest: valued('--key-minimum'),
+  largest: valued('--key-maximum'),
+  pattern: valued('--key-pattern'),
+  deviation: valued('--key-stddev'),
+  median: valued('--key-median'),
+  zipf: valued('--key-zipf-exp'),
+  command: valued('--command'),
+  commandRatio: valued('--command-ratio'),
+  commandPattern: valued('--command-key-pattern'),
+  distinctSeeds: bare('--distinct-client-seed'),
+} as const satisfies FlagTable;
+
+type Given = GivenFlags<typeof memtierLoadFlags>;
+
+/**
+ * One kind of request. Each client sends `weight` such requests in a row, and then moves on to the next kind.
+ */
+interface Request {
+  readonly name: string;
+  readonly weight: number;
+  /** memtier_benchmark's key pattern: R (random), G (Gaussian), Z (Zipf), S (sequential) or P (parallel). */
+  readonly pattern: string;
+  /** The words of a `--command` as Latin-1 strings. Omitted for the built-in SET and GET. */
+  readonly words?: readonly string[];
+}
+
+interface Clients {
+  readonly clients: number;
+  readonly depth: number;
+}
+
+export class MemtierLoad {
+  readonly #given: Given;
+  readonly #clients: Clients;
+  readonly #overrides: BenchConfigInput;
+  readonly #min: number;
+  readonly #max: number;
+  readonly #prefix: string;
+  readonly #values: string;
+  readonly #requests: readonly Request[];
+  /** The number of requests per client, or 0 if the run is limited otherwise. */
+  readonly #count: number;
+
+  constructor(given: Given, clients: Clients, overrides: BenchConfigInput) {
+    this.#given = given;
+    this.#clients = clients;
+    this.#overrides = overrides;
+    this.#min = given.number('smallest', 0, 0);
+    this.#max = given.number('largest', 0, 0) || 10_000_000;
+    if (this.#max < this.#min) given.refuse('smallest', 'must not be above --key-maximum');
+    this.#prefix = given.text('prefix') ?? 'memtier-';
+    this.#values = valuesOf(given);
+    const requests = given.has('command') ? commandsOf(given) : setsAndGets(given);
+    // In memtier_benchmark, only the first request's pattern decides whether the key range is divided among
+    // the clients (P) or not (S). That choice then applies to every request with pattern S or P.
+    const sequential = requests[0]?.pattern === 'P' ? 'P' : 'S';
+    const sent = requests.filter(({ weight }) => weight > 0);
+    this.#requests = sent.map((request) => ({
+      ...request,
+      weight: sent.length === 1 ? 1 : request.weight,
+      pattern: request.pattern.replace(/^[SP]$/, sequential),
+    }));
+    if (sequential === 'P' && clients.clients > 1 && sent.some(({ pattern }) => pattern === 'G'))
+      given.refuse(
+        'commandPattern',
+        'rkv cannot combine G with a first command that uses P; use one of them',
+      );
+    const workers = Number(overrides.workers ?? overrides.concurrentWorkers ?? clients.clients);
+    if (workers < clients.clients && sent.some(isSequential))
+      given.refuse(
+        given.has('command') ? 'commandPattern' : 'pattern',
+        `S and P need a worker for each of the ${clients.clients} clients; lower -c and -t instead of --workers`,
+      );
+    this.#count = this.#requestCount();
+  }
+
+  config(): BenchConfigInput {
+    const operations = this.#requests.map((request) => this.#operation(request));
+    this.#warn();
+    return { ...this.#length(), operations, order: 'sequence', valueGenerator: this.#values };
+  }
+
+  #requestCount(): number {
+    const given = this.#given;
+    if (given.has('seconds') && given.has('requests'))
+      given.refuse('requests', 'cannot be combined with --test-time; remove one of them');
+    if (given.has('seconds') || overridesLength(this.#overrides)) return 0;
+    if (given.text('requests') !== 'allkeys') return given.number('requests', 10_000);
+    // For `allkeys`, memtier_benchmark counts one key fewer than the range holds. It divides the count among
+    // the clients only for --key-pattern, not for --command-key-pattern.
+    const span = this.#max - this.#min;
+    return (given.text('pattern') === 'P:P' ? Math.floor(span / this.#clients.clients) + 1 : span) || 10_000;
+  }
+
+  /**
+   * Returns the setting that ends the run. With sequential keys, each worker stops at the end of its own key
+   * sequence. `maxOperations` cannot be used there, because all workers share that limit, so a slow worker
+   * would leave part of its key range unwritten.
+   */
+  #length(): BenchConfigInput {
+    if (this.#count === 0) return { duration: `${this.#given.number('seconds', 60)}s` };
+    if (this.#endsByKeys()) return { duration: 'infinity' };
+    return { maxOperations: this.#count * this.#clients.clients };
+  }
+
+  #endsByKeys(): boolean {
+    return this.#count > 0 && this.#requests.some((one) => isSequential(one) && keyCount(one) > 0);
+  }
+
+  #operation(request: Request) {
+    const { name, weight, words } = request;
+    const keyGenerator = ['to_binstr', `${this.#prefix.replaceAll('~', '~~')}~b`, this.#numbers(request, 0)];
+    if (words !== undefined) return { name, command: this.#command(request, words), weight, keyGenerator };
+    return { name, ...(name === 'set' && setOf(this.#given)), weight, keyGenerator };
+  }
+
+  /** Each `__key__` and `__data__` gets its own key or value. Only the first `__key__` of a word is replaced. */
+  #command(request: Request, words: readonly string[]): string[] {
+    let [keys, values] = [0, 0];
+    return words.map((word) => {
+      const at = word.indexOf('__key__');
+      if (at >= 0) {
+        const [before, after] = [word.slice(0, at), word.slice(at + '__key__'.length)].map(literalBytes);
+        if (keys++ === 0) return `${before}{key}${after}`;
+        const key = `${literalText(this.#prefix)}{${describeSpec(this.#numbers(request, keys - 1))}}`;
+        return `${literalText(this.#overrides.keyPrefix ?? '')}${before}${key}${after}`;
+      }
+      if (word === '__data__') {
+        const isShared = this.#values.startsWith('fixed_bin') || this.#overrides.valueGenerator !== undefined;
+        return values++ === 0 || isShared ? '{value}' : `{${this.#values}}`;
+      }
+      if (word.includes('__data__')) this.#given.refuse('command', '__data__ must be a whole argument');
+      return literalBytes(word);
+    });
+  }
+
+  /** Returns the generator for the key number at `index` within the command. */
+  #numbers(request: Request, index: number): GeneratorSpec {
+    const [given, min, max] = [this.#given, this.#min, this.#max];
+    const count = max - min + 1;
+    // If workers stop when their key sequence ends, a command without keys also gets a sequence, to limit its
+    // count.
+    if (keyCount(request) > 0 ? isSequential(request) : this.#endsByKeys()) {
+      const sequence = [
+        request.pattern === 'P' ? 'P' : 'S',
+        min,
+        max,
+        this.#clients.clients,
+        this.#countOf(request),
+      ];
+      const [ratio, keys] = [request.weight, Math.max(1, keyCount(request))];
+      return ['memtier_int', ...sequence, ...(ratio > 1 || keys > 1 ? [ratio, keys, index] : [])];
+    }
+    if (request.pattern === 'G' && count > 1) {
+      const deviation = given.decimal('deviation', 0) || (count - 1) / 6;
+      const median = given.decimal('median', 0) || min + count / 2;
+      return ['normal_int', count, (median - min) / count, deviation / count, min];
+    }
+    if (request.pattern === 'Z')
+      return ['power_law_int', Math.max(1, min), max, given.decimal('zipf', 0) || 1];
+    if (!/^[RGSP]$/.test(request.pattern))
+      given.refuse(
+        request.words === undefined ? 'pattern' : 'commandPattern',
+        `"${request.pattern}" is not a key pattern; use R, G, Z, S or P`,
+      );
+    return ['uniform_int', min, count];
+  }
+
+  /** Returns how many of a client's requests are of this kind, or 0 if there is no limit. */
+  #countOf(request: Request): number {
+    if (this.#count === 0) return 0;
+    const cycle = weightOf(this.#requests);
+    const before = weightOf(this.#requests.slice(0, this.#requests.indexOf(request)));
+    const inLastCycle = Math.min(request.weight, Math.max(0, (this.#count % cycle) - before));
+    const count = Math.floor(this.#count / cycle) * request.weight + inLastCycle;
+    if (count === 0)
+      this.#given.refuse('requests', `is too low for ${request.name} to be sent at all; raise it`);
+    return count;
+  }
+
+  #warn(): void {
+    const { clients, depth } = this.#clients;
+    const { notes } = this.#given;
+    const withKeys = this.#requests.filter((one) => keyCount(one) > 0);
+    if (clients > 1 && !this.#given.has('distinctSeeds') && !withKeys.every(isSequential))
+      notes.push(
+        'Each worker generates its own random keys, as with --distinct-client-seed. Without that flag, all clients of memtier_benchmark request the same keys, so it touches fewer keys and gets more hits.',
+      );
+    if (depth > 1 && this.#requests.length > 1)
+      notes.push(
+        `A pipeline is ${depth} workers on one connection. Each sends the commands in order, so different commands interleave on the connection.`,
+      );
+  }
+}
+
+function isSequential({ pattern }: Request): boolean {
+  return pattern === 'S' || pattern === 'P';
+}
+
+function keyCount({ words }: Request): number {
+  return words?.filter((word) => word.includes('__key__')).length ?? 1;
+}
+
+function weightOf(requests: readonly Request[]): number {
+  return requests.reduce((sum, { weight }) => sum + weight, 0);
+}
+
+function setsAndGets(given: Given): Request[] {
+  const ratio = given.text('ratio') ?? '1:10';
+  const [, sets = '0', gets = '0'] = /^(\d+):(\d+)$/.exec(ratio) ?? [];
+  if (Number(sets) + Number(gets) === 0)
+    given.refuse('ratio', `"${ratio}" is not SETS:GETS; for example 1:10`);
+  const [forSets = 'R', forGets = forSets] = (given.text('pattern') ?? 'R:R').toUpperCase().split(':');
+  for (const name of ['commandRatio', 'commandPattern'] as const)
+    if (given.has(name)) given.refuse(name, 'must follow a --command');
+  return [
+    { name: 'set', weight: Number(sets), pattern: forSets },
+    { name: 'get', weight: Number(gets), pattern: forGets },
+  ];
+}
+
+function commandsOf(given: Given): Request[] {
+  for (const [name, instead] of [
+    ['ratio', '--command-ratio'],
+    ['pattern', '--command-key-pattern'],
+  ] as const)
+    if (given.has(name)) given.refuse(name, `does not apply to --command; use ${instead}`);
+  const ratios = given.afterEach('command', 'commandRatio');
+  const patterns = given.afterEach('command', 'commandPattern');
+  const uses = new Map<string, number>();
+  return given.all('command').map((command, index) => {
+    const words = splitQuoted(command) ?? [];
+    if (words.length === 0) given.refuse('command', `"${command}" is empty or has unbalanced quotes`);
+    const ratio = ratios[index] ?? '1';
+    if (!/^\d+$/.test(ratio)) given.refuse('commandRatio', `"${ratio}" is not a whole number; for example 3`);
+    const first = (words[0] ?? '').toLowerCase();
+    const use = (uses.get(first) ?? 0) + 1;
+    uses.set(first, use);
+    const pattern = patterns[index]?.toUpperCase() ?? 'R';
+    return { name: use === 1 ? first : `${first}_${use}`, weight: Number(ratio), pattern, words };
+  });
+}
+
+function setOf(given: Given): { operation: 'put' } | { command: string } {
+  const range = rangeOf(given, 'expiry', 'seconds');
+  if (range === undefined) return { operation: 'put' };
+  const seconds = `{int:${range.join(':')}}`;
+  if (given.text('protocol') === 'memcache_text') return { command: `set {key} 0 ${seconds} {value}` };
+  if (range[0] === 0) given.refuse('expiry', 'SETEX rejects an expiry of 0; start the range at 1');
+  return { command: `SETEX {key} ${seconds} {value}` };
+}
+
+/**
+ * Without `--random-data`, each value is one repeated byte, so that values compress as well as those of
+ * memtier_benchmark.
+ */
+function valuesOf(given: Given): string {
+  const isRandom = given.has('randomData');
+  if (given.has('sizePattern') && given.text('sizePattern') !== 'R')
+    given.refuse('sizePattern', 'rkv chooses value sizes at random; use R');
+  const range = rangeOf(given, 'sizeRange', 'bytes');
+  if (range !== undefined) {
+    const sizes = `${Math.max(1, range[0])}:${range[1]}`;
+    return isRandom ? `random_bin:${sizes}` : `compressible:0(range_bin:${sizes})`;
+  }
+  const list = given.text('sizeList')?.replaceAll(',', ':');
+  if (list === undefined) {
+    const size = given.number('size', 32);
+    return isRandom ? `random_bin:${size}` : `fixed_bin:${size}:120`;
+  }
+  if (!isRandom) return `compressible:0(histogram_bin:${list})`;
+  given.notes.push(
+    'With --data-size-list, random values are slices of one 1 MiB pool, so they compress across values.',
+  );
+  return `histogram_bin:${list}`;
+}
+
+function rangeOf(given: Given, name: 'expiry' | 'sizeRange', unit: string): [number, number] | undefined {
+  const text = given.text(name);
+  const [, from, to] = /^(\d+)-(\d+)$/.exec(text ?? '') ?? [];
+  if (from !== undefined) return [Math.min(Number(from), Number(to)), Math.max(Number(from), Number(to))];
+  if (text !== undefined) given.refuse(name, `"${text}" is not FROM-TO in ${unit}`);
+  return undefined;
+}

@@ -1,0 +1,54 @@
+// To fuzz for longer, run `FUZZ_RUNS=1000000 npx vitest run bench/cli/from/redis-benchmark-command.test.ts`.
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { parseCommand } from '../../workload/custom-commands/command-template.js';
+import { commandsOf } from './redis-benchmark-command.js';
+
+const numRuns = Number(process.env.FUZZ_RUNS ?? 300);
+const options = { keys: 10, isCluster: false };
+const word = fc
+  .array(
+    fc.constantFrom(
+      'a',
+      ':',
+      '{',
+      '}',
+      '{tag}',
+      '{key}',
+      '$&',
+      ' ',
+      '__rand_int__',
+      '__rand_1st__',
+      '__rand_9th__',
+    ),
+  )
+  .map((pieces) => pieces.join(''));
+const command = fc.record({ times: fc.integer({ min: 1, max: 3 }), words: fc.array(word, { maxLength: 3 }) });
+
+test('literal text is escaped, and only numbered placeholders share a number', () => {
+  fc.assert(
+    fc.property(fc.array(command, { minLength: 1, maxLength: 4 }), (sequence) => {
+      const line = sequence.flatMap(({ times, words }) => [
+        ';',
+        ...(times > 1 ? [String(times)] : []),
+        'x',
+        ...words,
+      ]);
+      const { commands, fields } = parseCommand(commandsOf(line.slice(1), options));
+      const shown = (part: string | number): string =>
+        typeof part === 'string' ? part : `__${fields[part - 2]!.name ?? 'rand_int'}__`;
+      const expected = sequence.flatMap(({ times, words }) =>
+        Array.from({ length: times }, () => ['x', ...words]),
+      );
+      expect(commands.map((words) => words.map((parts) => parts.map(shown).join('')))).toEqual(expected);
+      const places =
+        expected
+          .flat()
+          .join()
+          .match(/__rand_\w{3}__/g) ?? [];
+      const own = places.filter((place) => place === '__rand_int__').length;
+      expect(fields).toHaveLength(own + new Set(places.filter((place) => place !== '__rand_int__')).size);
+    }),
+    { seed: 1, numRuns },
+  );
+});

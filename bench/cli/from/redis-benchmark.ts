@@ -1,0 +1,193 @@
+// Translates the command line of redis-benchmark and valkey-benchmark. Built-in tests become a named
+// workload, and a custom command becomes an operation.
+
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { redisTestsOf } from '../../config/workloads-redis-benchmark.js';
+import { redisAccess, redisAccessFlags } from './redis-access.js';
+import { commandsOf } from './redis-benchmark-command.js';
+import { bare, GivenFlags, valued } from './tool-flags.js';
+import { pipelined, seedAdvice, settings, type Tool, type Translate } from './translation.js';
+
+const ofFunctions = ['function_load', 'fcall'];
+const noFunctions =
+  "rkv has no function tests; load your function with -- --setup 'FUNCTION LOAD ...', and give FCALL as the command";
+const noFuzzing = 'rkv sends no random commands; use valkey-benchmark for that';
+
+const flags = {
+  ...redisAccessFlags,
+  host: valued('-h'),
+  socket: valued('-s'),
+  database: valued('--dbnum'),
+  sni: valued('--sni'),
+  clients: valued('-c'),
+  requests: valued('-n'),
+  duration: valued('--duration'),
+  warmUp: valued('--warmup'),
+  size: valued('-d'),
+  keyspace: valued('-r'),
+  pipeline: valued('-P'),
+  threads: valued('--threads'),
+  tests: valued('-t'),
+  keepAlive: valued('-k'),
+  cluster: bare('--cluster'),
+  replicas: valued('--rfr'),
+  rate: valued('--rps'),
+  seed: { names: ['--seed'], takes: 'value', ignored: seedAdvice },
+  resp3: { names: ['-3'], ignored: 'rkv uses RESP2.' },
+  errors: { names: ['-e'], ignored: 'the report counts every error.' },
+  quiet: { names: ['-q'], ignored: 'for less output, add -- --quiet.' },
+  csv: { names: ['--csv'], ignored: 'each run has CSV files in its folder.' },
+  precision: {
+    names: ['--precision'],
+    takes: 'value',
+    ignored: 'latencies are measured in microseconds.',
+  },
+  loop: { names: ['-l'], refused: 'rkv runs each test once; repeat the command in a shell loop' },
+  idle: {
+    names: ['-I'],
+    refused: 'rkv does not open idle connections; use a long --think-time with rkv bench run',
+  },
+  standardInput: {
+    names: ['-x'],
+    refused: 'rkv does not read standard input; put the last argument in the command',
+  },
+  tracking: {
+    names: ['--enable-tracking'],
+    refused:
+      'rkv does not enable client tracking, which adds server load; remove the flag from both tools to compare them',
+  },
+  sequential: {
+    names: ['--sequential'],
+    refused:
+      'rkv workers do not share a counter; to write each key once, replace the flag with -- --preload, or use rkv bench run --key-generator partitioned_sequential_int:N',
+  },
+  functions: { names: ['--num-functions', '--num-keys-in-fcall'], takes: 'value', refused: noFunctions },
+  multipath: {
+    names: ['--mptcp'],
+    refused: 'rkv connects with plain TCP; remove the flag from both tools to compare them',
+  },
+  fuzz: { names: ['--fuzz'], refused: noFuzzing },
+  fuzzing: { names: ['--fuzz-mode', '--fuzz-loglevel'], takes: 'value', refused: noFuzzing },
+} as const;
+
+type Given = GivenFlags<typeof flags>;
+
+const translate: Translate = (words) => {
+  const given = new GivenFlags(flags, words, { tool: 'redis-benchmark', style: 'exact' });
+  const { endpoint, secrets, ...access } = redisAccess(given, {
+    tool: 'redis-benchmark',
+    host: given.text('host') ?? '127.0.0.1',
+    socket: given.text('socket'),
+    database: given.text('database'),
+    serverName: given.text('sni'),
+  });
+  const threads = Math.max(1, given.number('threads', 1, 0));
+  const rate = given.number('rate', 0, 0);
+  const depth = given.number('pipeline', 1);
+  const keys = given.number('keyspace', 0, 0);
+  if (given.text('keepAlive') === '0')
+    given.refuse('keepAlive', 'rkv keeps its connections open; remove -k 0');
+  const commands = given.words.length > 0 ? ownCommands(given, keys) : undefined;
+  const load =
+    commands === undefined
+      ? { workload: workloadOf(given, keys), valueGenerator: `fixed_char:${given.number('size', 3)}` }
+      : loadOf(given, commands);
+  if (keys === 0 && given.words.length === 0)
+    given.notes.push(
+      'Without -r, all requests go to one key, as in redis-benchmark, but its name has 000000000000 instead of __rand_int__. -r 100000 is closer to a real load.',
+    );
+  if (given.has('cluster') && (given.words.length === 0 || given.words.join().includes('{tag}')))
+    given.notes.push(
+      given.words.length > 0
+        ? '{tag} is a hash tag for each worker; redis-benchmark has one for each master.'
+        : 'A test of a list, set or hash has one key, which one master serves; redis-benchmark has one on each master.',
+    );
+  const connections = given.number('clients', 50);
+  if (depth > 1 && connections % threads !== 0)
+    given.notes.push(
+      `With -P, every thread has the same number of connections, so rkv opens ${Math.max(1, Math.round(connections / threads)) * threads} instead of ${connections}.`,
+    );
+  const config = settings({
+    driver: 'redis',
+    ...pipelined(endpoint, { connections, threads, depth }),
+    ...access,
+    threads: threads === 1 ? undefined : threads,
+    mode: rate > 0 ? { rate } : undefined,
+    ...lengthOf(given, commands?.length ?? 1),
+    driverOptions: readsFromReplicas(given) ? { readFrom: 'replicas' } : undefined,
+    ...load,
+  });
+  given.check();
+  return { config, notes: given.notes, secrets };
+};
+
+export const redisBenchmarkTool: Tool = { flags, example: '-t set,get -n 100000 -r 10000', translate };
+
+/** valkey-benchmark counts each command of a sequence as one request. */
+function lengthOf(given: Given, commands: number): BenchConfigInput {
+  const warmUp = given.number('warmUp', 0, 0);
+  if (given.has('duration')) {
+    if (given.has('requests'))
+      given.refuse('requests', 'cannot be combined with --duration; remove one of them');
+    return { duration: `${given.number('duration', 10)}s`, ...(warmUp > 0 && { warmUp: `${warmUp}s` }) };
+  }
+  if (warmUp > 0)
+    given.refuse('warmUp', 'a warm-up would use up the requests of -n; use --duration SECONDS instead of -n');
+  return { maxOperations: Math.ceil(given.number('requests', 100_000) / commands) };
+}
+
+function readsFromReplicas(given: Given): boolean {
+  const mode = given.text('replicas') ?? 'no';
+  if (mode !== 'no' && mode !== 'yes')
+    given.refuse('replicas', `rkv reads either from masters or from replicas; use no or yes, not "${mode}"`);
+  return mode === 'yes';
+}
+
+function workloadOf(given: Given, keys: number): string {
+  const names = (given.text('tests') ?? '').toLowerCase().split(',').filter(Boolean);
+  const inline = names.includes('ping_inline');
+  if (inline || names.includes('ping') || names.length === 0)
+    given.notes.push('PING_INLINE is skipped: rkv sends every command as an array, as PING_MBULK does.');
+  if (names.length === 0)
+    given.notes.push('The FUNCTION LOAD and FCALL tests of valkey-benchmark are skipped.');
+  if (names.some((name) => ofFunctions.includes(name))) given.refuse('tests', noFunctions);
+  const tests = names.filter((name) => name !== 'ping_inline' && !ofFunctions.includes(name));
+  if (inline && tests.length === 0) given.refuse('tests', 'rkv sends no inline commands; use -t ping');
+  const text = [
+    'redis-benchmark',
+    ...(tests.length > 0 ? [tests.join(',')] : []),
+    ...(keys > 1 ? [keys] : []),
+  ];
+  const filled = redisTestsOf(text.join(':'))!.filter(({ test }) => /pop/.test(test.name));
+  if (filled.length > 0)
+    given.notes.push(
+      `rkv first adds an element for every request of ${filled.map(({ test }) => test.name).join(', ')}; redis-benchmark pops from whatever earlier tests left, often nothing.`,
+    );
+  return text.join(':');
+}
+
+function ownCommands(given: Given, keys: number): string[][] {
+  const commands = commandsOf(given.words, { keys, isCluster: given.has('cluster') });
+  if (typeof commands === 'string') {
+    // The value of an unknown flag looks like a command, so report the flag first.
+    given.check();
+    throw new ConfigurationError([{ path: 'command', message: commands }]);
+  }
+  if (given.has('tests'))
+    given.notes.push('-t is ignored: a custom command replaces the tests, as in redis-benchmark.');
+  if (commands.length > 1)
+    given.notes.push(
+      `The ${commands.length} commands are one operation here, and ${commands.length} requests in valkey-benchmark: multiply ops/s by ${commands.length} to compare.`,
+    );
+  return commands;
+}
+
+function loadOf(given: Given, commands: string[][]): BenchConfigInput {
+  const [name, command] = commands.length === 1 ? [commands[0]![0]!, commands[0]!] : ['sequence', commands];
+  const hasData = given.words.some((word) => word.includes('__data__'));
+  return {
+    operations: [{ name: name.toLowerCase(), command }],
+    ...(hasData && { valueGenerator: `fixed_char:${given.number('size', 3)}` }),
+  };
+}

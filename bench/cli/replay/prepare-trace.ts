@@ -1,0 +1,199 @@
+// Builds the plan for replaying a trace file. The trace determines operations, keys, value sizes and timing.
+// The driver, workers and timeout are configured as in any other run.
+
+import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
+import { formatCount } from '../../../results/text/formats.js';
+import { type BenchPlan, driverNameOf } from '../../config/bench-plan.js';
+import { readFlags } from '../../config/config-layer.js';
+import { type BenchFlags, modeFlags } from '../../config/flags.js';
+import { loadConfig } from '../../config/load-config.js';
+import { askedOf, type PlannedStep } from '../../config/plan-operations.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { headerBytes } from '../../verify/index.js';
+import type { OpenSchedule } from '../../workload/schedule/index.js';
+import { preloadOf, type Trace, withExpiryCommands } from '../../workload/trace/index.js';
+import { readTrace, traceFormats } from './read-trace.js';
+
+interface TraceFlags extends BenchFlags {
+  /** A configuration file for the settings that a trace lacks, such as the driver and thresholds. */
+  config?: string | undefined;
+  trace: string;
+  format?: string | undefined;
+  speed?: string | undefined;
+}
+
+/** Operations queue up if more are due at once than there are workers. */
+const workersDefault = 64;
+
+/** These flags conflict with a trace, which determines the operations and their timing. */
+const loadFlags = [
+  'workload',
+  'operations',
+  'order',
+  'keyGenerator',
+  'valueGenerator',
+  ...modeFlags,
+  'arrival',
+  'atLimit',
+  'lateAfter',
+  'thinkTime',
+  'duration',
+  'maxOperations',
+  'rampUp',
+  'warmUp',
+  'coolDown',
+] as const;
+
+/** The phases and settings of the recorded run. Flags override the settings. */
+interface RecordedRun {
+  settings: BenchConfigInput;
+  durationMs: number;
+  warmUpMs: number;
+  coolDownMs: number;
+}
+
+/** Rejects with a ConfigurationError that names every problem. */
+export async function prepareTrace(given: TraceFlags, recorded?: RecordedRun): Promise<PreparedRun> {
+  const speed = readSpeed(given, recorded !== undefined);
+  const { trace: file, speed: _, format: __, config, ...flags } = given;
+  const own = await readConfig(config);
+  const layers = [recorded?.settings, own.config, readFlags(flags).config];
+  const settings: BenchConfigInput = Object.assign({}, ...layers);
+  const driver = driverNameOf(...layers);
+  // Neither a recording nor the verifier can represent store commands.
+  const plainBecause = (settings.verify && '--verify') || (settings.record && '--record') || undefined;
+  const read = await readTrace(given, { asCaptured: driver === 'redis' && plainBecause === undefined });
+  const { operations, sha256 } = read;
+  const { entries, notes: ttlNotes } = withTtls(read.entries, driver, plainBecause);
+  const counts = new Float64Array(operations.length);
+  for (const operation of entries.operation) counts[operation]!++;
+  const recordedWorkers = recorded?.settings.concurrentWorkers ?? 0;
+  const preloadsTraceKeys = settings.preload === true;
+  const spans = {
+    durationMs: (recorded?.durationMs ?? Number.POSITIVE_INFINITY) / speed,
+    warmUpMs: (recorded?.warmUpMs ?? 0) / speed,
+    coolDownMs: (recorded?.coolDownMs ?? 0) / speed,
+  };
+  const decidedByTrace: BenchConfigInput = {
+    ...Object.fromEntries(modeFlags.map((name) => [name, undefined])),
+    workload: undefined,
+    operations: operations.map(({ steps, ...one }, index) => ({
+      ...one,
+      weight: counts[index]!,
+      ...(steps === undefined ? {} : { steps: stepsInput(steps) }),
+    })),
+    order: 'random',
+    mode: 'max',
+    // Faults are validated against this duration, because they must start before the trace ends.
+    duration: `${Math.ceil(entries.offsetUs.at(-1)! / 1000 / speed) + 1}ms`,
+  };
+  const prepared = await prepareRun({ ...own.config, ...decidedByTrace }, flags, {
+    ...recorded?.settings,
+    // Use twice the recorded number of workers. A recorded closed loop kept all its workers busy, so without
+    // spare workers every slow reply would delay the next operation.
+    concurrentWorkers: Math.max(workersDefault, 2 * recordedWorkers),
+  });
+  const { verify } = prepared.plan;
+  const preload = preloadsTraceKeys ? preloadOf(read.asOperations(), read.entries) : undefined;
+  const plan: BenchPlan = {
+    ...prepared.plan,
+    ...spans,
+    ...(preloadsTraceKeys && { preload: undefined }),
+    mode: { kind: 'rate', schedule: scheduleOf(entries, speed) },
+    operationsMax: Number.POSITIVE_INFINITY,
+    trace: { file, sha256, speed, entries, preload },
+    // The keys of a trace are bytes, regardless of the key generator.
+    verify: verify && { ...verify, keysAreBytes: true },
+  };
+  const notes = [...own.notes, ...prepared.notes, ...read.notes, ...ttlNotes, ...lengthenedNotes(plan)];
+  if (preloadsTraceKeys && preload === undefined)
+    notes.push('--preload has nothing to load: the trace reads no plain value before writing it.');
+  return { ...prepared, plan, notes };
+}
+
+/** Makes puts expire if the driver can do that, and warns if it cannot. */
+function withTtls(
+  entries: Trace,
+  driver: string,
+  plainBecause: string | undefined,
+): { entries: Trace; notes: string[] } {
+  if (entries.ttlMs === undefined) return { entries, notes: [] };
+  const protocol = driver === 'rkv' ? 'redis' : driver;
+  if (plainBecause === undefined && (protocol === 'redis' || protocol === 'memcached'))
+    return { entries: withExpiryCommands(entries, protocol), notes: [] };
+  const count = entries.ttlMs.reduce((sum, ttlMs) => sum + (ttlMs > 0 ? 1 : 0), 0);
+  const reason = plainBecause ?? `driver "${driver}"`;
+  return {
+    entries,
+    notes: [`${reason} does not support TTLs, so ${formatCount(count)} puts of the trace never expire.`],
+  };
+}
+
+/** Loads the configuration file. The trace overrides its operations and their timing. */
+async function readConfig(
+  file: string | undefined,
+): Promise<{ config: BenchConfigInput | undefined; notes: string[] }> {
+  if (file === undefined) return { config: undefined, notes: [] };
+  const { config, notes, problems } = await loadConfig(file);
+  if (problems.length > 0) throw new ConfigurationError(problems);
+  return { config, notes: [...notes, `Operations and their times come from the trace, not from ${file}.`] };
+}
+
+/** Warns that --verify pads short values, to fit the header that identifies each write. */
+function lengthenedNotes({ verify, trace, operations }: BenchPlan): string[] {
+  if (verify === undefined || trace === undefined) return [];
+  const { operation, valueBytes } = trace.entries;
+  const isPut = operations.map((one) => askedOf(one).includes('put'));
+  let lengthened = 0;
+  for (let k = 0; k < valueBytes.length; k++)
+    if (isPut[operation[k]!] && valueBytes[k]! < headerBytes) lengthened++;
+  if (lengthened === 0) return [];
+  return [
+    `${lengthened} values are padded to ${headerBytes} bytes, because --verify stores a write ID in each value.`,
+  ];
+}
+
+function readSpeed(given: TraceFlags, isRecorded: boolean): number {
+  const otherWay = isRecorded ? ', or add --no-recorded to generate them from the seed' : '';
+  const problems: ConfigurationProblem[] = loadFlags
+    .filter((flag) => given[flag] !== undefined)
+    .map((flag) => ({
+      path: `--${dashed(flag)}`,
+      message: `cannot be combined with a trace, which determines the operations and their timing; remove the flag${otherWay}`,
+    }));
+  const speed = Number(given.speed ?? '1');
+  if (!(speed >= 0.001 && speed <= 1000))
+    problems.push({
+      path: '--speed',
+      message: `"${given.speed}" is not a factor from 0.001 to 1000; write for example 2`,
+    });
+  if (given.format !== undefined && !traceFormats.some((format) => format === given.format))
+    problems.push({
+      path: '--format',
+      message: `"${given.format}" is not a format; write one of ${traceFormats.join(', ')}`,
+    });
+  if (problems.length > 0) throw new ConfigurationError(problems);
+  return speed;
+}
+
+/** Reports show a trace as a constant rate. The actual start times come from its entries. */
+function scheduleOf({ count, offsetUs }: Trace, speed: number): OpenSchedule {
+  const seconds = Math.max(0.001, offsetUs.at(-1)! / 1e6 / speed);
+  return {
+    profile: { lead: [], spans: [{ kind: 'hold', seconds, rate: count / seconds }], repeats: false },
+    arrival: 'constant',
+    per: 'run',
+    atLimit: 'queue',
+    lateAfterMs: 100,
+  };
+}
+
+function dashed(flag: string): string {
+  return flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+/** Converts planned steps back to configuration syntax. */
+export function stepsInput(steps: readonly PlannedStep[]): (string | { wait: string })[] {
+  return steps.map((step) => ('waitMs' in step ? { wait: `${step.waitMs}ms` } : step.operation));
+}

@@ -1,0 +1,50 @@
+// `rkv bench trace` prints a recorded run or a trace file as CSV.
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import type { CommandModule } from 'yargs';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { traceFileName } from '../../report/files/index.js';
+import { type Trace, traceCsvHeader, traceCsvLines } from '../../workload/trace/index.js';
+import { readTrace } from './read-trace.js';
+
+interface TraceArguments {
+  path: string;
+}
+
+const linesAtOnce = 4096;
+
+export const traceCommand: CommandModule<object, TraceArguments> = {
+  command: 'trace <path>',
+  describe: 'Print a recorded run or a trace file as CSV',
+  builder: (yargs) =>
+    yargs
+      .positional('path', {
+        type: 'string',
+        demandOption: true,
+        describe: 'Folder of a run with --record, or a trace file as for replay --trace',
+      })
+      .example('$0 bench trace results/current | head', 'the first operations of the last run'),
+  handler: async ({ path }) => {
+    const { operations, entries, notes } = await readTrace({ trace: fileOf(path) });
+    for (const note of notes) console.error(note);
+    // Print the driver's operation names, because this run's labels mean nothing to other tools.
+    const names = operations.map(({ name, operation = name }) => operation);
+    await pipeline(Readable.from(linesOf({ ...entries, operations: names })), process.stdout, { end: false });
+  },
+};
+
+function fileOf(path: string): string {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return path;
+  const file = join(path, traceFileName);
+  if (existsSync(file)) return file;
+  const message = `"${path}" has no ${traceFileName}; run the benchmark with --record`;
+  throw new ConfigurationError([{ path: 'trace', message }]);
+}
+
+function* linesOf(trace: Trace): Generator<string> {
+  yield traceCsvHeader(trace);
+  for (let from = 0; from < trace.count; from += linesAtOnce)
+    yield traceCsvLines(trace, from, Math.min(trace.count, from + linesAtOnce));
+}

@@ -1,0 +1,128 @@
+// The `rkv bench run` command.
+
+import type { Argv, CommandModule } from 'yargs';
+import { ExitCode } from '../../platform/exit-codes.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import type { Results } from '../../results/schema.js';
+import { declareFlags } from '../config/declare-flags.js';
+import { groups, type RunArguments } from '../config/flags.js';
+import { ResolvedConfig } from '../config/resolved-config.js';
+import type { BenchConfigInput } from '../config/schema.js';
+import { runTests, testSeriesOf } from '../experiments/redis-benchmark-suite.js';
+import { needOwnNetwork } from '../faults/index.js';
+import { concludeRun } from '../judge/conclude-run.js';
+import { checkJunit, type JunitSuite, writeJunit } from '../report/files/index.js';
+import { openBrowser } from '../report/live/open-page.js';
+import { renderReport, unwrittenLines } from '../report/terminal/console-report.js';
+import { LiveView } from '../report/terminal/live-view.js';
+import { untilInterrupted } from '../run/interruption.js';
+import type { RunOutcome } from '../run/measured-run.js';
+import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
+import { runBench } from '../run/run-bench.js';
+import { type RunOnPage, runWithPage } from '../run/run-with-page.js';
+import { checkHistoryFile } from '../run/write-history.js';
+import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../stores/own-network.js';
+import { checkRereadable } from '../stores/own-network-problems.js';
+
+/** `--history` is not in the shared flag table, because commands that make several runs would overwrite the file. */
+type OneRunArguments = RunArguments & { history?: string | undefined };
+
+export const runCommand: CommandModule<object, OneRunArguments> = {
+  command: 'run',
+  describe: 'Run a benchmark (by default against a bundled three-node cluster)',
+  builder: (yargs) =>
+    declareFlags(yargs)
+      .option('history', {
+        type: 'string',
+        requiresArg: true,
+        group: groups.results,
+        hidden: true,
+        describe:
+          'Write every read and write to this file as JSON Lines, for rkv bench verify; implies --verify',
+      })
+      .example('$0 bench run', 'the bundled cluster, for 1 minute after a warm-up')
+      .example('$0 bench run --driver redis --endpoint 127.0.0.1:6379 --workers 50', 'a Redis server')
+      .example('$0 bench run --driver redis --workers 50 --rate 1000', 'at 1000 operations per second')
+      .example(
+        '$0 bench run --config my-load.yaml --duration 10s',
+        'a configuration file',
+      ) as unknown as Argv<OneRunArguments>,
+  handler: async (given) => {
+    process.exitCode = await runConfigured(given.config, given);
+  },
+};
+
+/** Runs a configuration or a configuration file, and returns the exit code. */
+export async function runConfigured(
+  source: string | BenchConfigInput | undefined,
+  given: OneRunArguments,
+): Promise<number> {
+  const config = await ResolvedConfig.from(source);
+  const series = testSeriesOf(config, given);
+  const implied = given.history === undefined ? undefined : { verify: true };
+  if (series === undefined) return runPrepared(await prepareRun(config, given, implied), given);
+  if (implied !== undefined)
+    throw new RkvError('--history needs a single run; choose one test of the workload');
+  return (await runTests(series)).exitCode;
+}
+
+/** Runs a prepared plan and returns the exit code. */
+export async function runPrepared(
+  { found, plan, notes }: PreparedRun,
+  given: OneRunArguments,
+): Promise<number> {
+  if (needOwnNetwork(plan.faults) && !isInOwnNetwork()) {
+    checkRereadable(plan);
+    return runInOwnNetwork(openBrowser);
+  }
+  endWithOuterProcess();
+  if (given.junit !== undefined) await checkJunit(given.junit);
+  if (given.history !== undefined) {
+    if (plan.verify === undefined)
+      throw new RkvError('--history needs verification, which is turned off; add --verify');
+    checkHistoryFile(given.history);
+  }
+  for (const note of notes) process.stderr.write(`${note}\n`);
+  const live = given.quiet ? undefined : new LiveView(process.stderr);
+  const note = live?.note ?? (() => {});
+  return untilInterrupted(async (signal) => {
+    const run = (on: Run) => runAndReport(on, { plan, found, live }, given);
+    const outcome =
+      given.ui === undefined
+        ? await run({ signal, note })
+        : await runWithPage({ port: given.ui, signal, note }, run);
+    return outcome === undefined ? ExitCode.interrupted : concludeRun(outcome.results).exitCode;
+  });
+}
+
+/** The context of a run, with or without a live page. */
+type Run = Omit<RunOnPage, 'page'> & Partial<RunOnPage>;
+
+async function runAndReport(
+  { page, signal, note }: Run,
+  prepared: Pick<PreparedRun, 'plan' | 'found'> & { live: LiveView | undefined },
+  given: OneRunArguments,
+): Promise<RunOutcome | undefined> {
+  let reported: Results['unwritten'];
+  const outcome = await runBench({
+    ...{ ...prepared, signal, note, watch: page, charts: given.charts, strict: given.strict },
+    history: given.history,
+    onMeasured: ({ results, folder }) => {
+      reported = results.unwritten ?? [];
+      if (!given.json) console.log(renderReport(results, folder));
+      page?.activity('drawing');
+    },
+  });
+  if (outcome === undefined) return undefined;
+  const { results } = outcome;
+  // The JSON is printed last, so that it lists any chart that could not be written.
+  if (given.json) console.log(JSON.stringify(results, null, 2));
+  else for (const line of unwrittenLines(results, reported)) console.log(line);
+  if (given.junit !== undefined) await writeJunit(given.junit, junitSuiteOf(results));
+  return outcome;
+}
+
+function junitSuiteOf(results: Results): JunitSuite {
+  const { id, startedAt, measuredSeconds: seconds } = results.run;
+  return { name: `rkv ${results.config.driver}`, id, startedAt, seconds, conclusion: concludeRun(results) };
+}

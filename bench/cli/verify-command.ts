@@ -1,0 +1,31 @@
+// `rkv bench verify` checks a recorded history for linearizability.
+import type { CommandModule } from 'yargs';
+import { conclude } from '../../results/checks.js';
+import { headlineLine } from '../report/terminal/check-lines.js';
+import { judgeHistory } from '../verify/history-file/judge-history.js';
+import { readHistory } from '../verify/history-file/read-history.js';
+
+const printedViolationsMax = 10;
+
+export const verifyCommand: CommandModule<object, { file: string; json: boolean }> = {
+  command: 'verify <file>',
+  describe: 'Check a history of reads, writes and compare-and-sets for linearizability',
+  builder: (yargs) =>
+    yargs
+      .positional('file', {
+        type: 'string',
+        demandOption: true,
+        describe: 'JSON Lines with the fields process, type, f and value, and optionally key and time',
+      })
+      .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
+      .example('$0 bench verify history.jsonl', 'exit code 0 if linearizable, 4 if not, 5 if inconclusive'),
+  handler: async ({ file, json }) => {
+    const { check, violations } = judgeHistory(await readHistory(file));
+    const conclusion = conclude([check]);
+    // The headline already shows the first violation.
+    const others = violations.slice(1, printedViolationsMax).map((violation) => `  ${violation}`);
+    if (json) console.log(JSON.stringify({ conclusion, violations }, null, 2));
+    else console.log([headlineLine(conclusion), ...others].join('\n'));
+    process.exitCode = conclusion.exitCode;
+  },
+};

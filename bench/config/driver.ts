@@ -1,0 +1,361 @@
+// The interface between rkv and a store. A driver module has a `Driver` as its default export. Custom drivers
+// normally implement `open`. Built-in drivers may use `openTicketed`, a faster path that needs no promise per
+// operation.
+import type { CommandSyntax, StoreCommand } from '../workload/custom-commands/command-template.js';
+import type { Outcomes } from '../workload/custom-commands/outcomes.js';
+import type { BenchConfigInput } from './schema.js';
+
+/**
+ * The result of one operation.
+ * - `ok`: it succeeded. `units` is how many units of work it counts as (default 1). `value` is the value that
+ * was read, which `--verify` checks. `elapsedUs` replaces the latency that rkv measured, except in a
+ * multi-step operation.
+ * - `missing`: a read found no value. It counts as a success, and is also reported separately.
+ * - `mismatch`: a `cas` changed nothing because its comparison failed. It counts as a success, and is also
+ * reported separately.
+ * - `failed`: it failed. Set `definite` only if it certainly had no effect.
+ * - `silent`: it is not counted at all.
+ * - `stop`: this worker starts no more operations, for example because it has run out of keys.
+ * - `abort`: the whole run stops with exit code 1 and the given reason. The operation is not counted.
+ *
+ * `deletion` applies to deletes, and to reads that found nothing.
+ *
+ * @example
+ * return value === null ? { kind: 'missing' } : { kind: 'ok', value };
+ */
+export type Outcome =
+  | {
+      kind: 'ok';
+      units?: number | undefined;
+      value?: Buffer | undefined;
+      elapsedUs?: number | undefined;
+      deletion?: Deletion | undefined;
+    }
+  | { kind: 'missing'; deletion?: Deletion | undefined }
+  | { kind: 'mismatch' }
+  | { kind: 'failed'; code: string; definite?: boolean | undefined; message?: string | undefined }
+  | { kind: 'silent' }
+  | { kind: 'stop' }
+  | { kind: 'abort'; reason: string };
+
+/**
+ * Identifies the delete that removed a key, which `--verify` needs in order to check deleted keys.
+ * - A string is an ID that the delete and later reads of the key both report.
+ * - A number is the store's revision at that moment, which every write must increase.
+ * - Null means that the delete found nothing and changed nothing.
+ */
+type Deletion = string | number | null;
+
+/**
+ * Generates the next key. The key is a number if the generator produces integers. It is a Buffer for other
+ * generators, or when `--key-prefix` is set.
+ */
+export type DrawKey = () => number | Buffer;
+/**
+ * Generates the next value. The Buffer may share memory with later values, so copy it before you keep or
+ * modify it.
+ */
+export type DrawValue = () => Buffer;
+
+/** One worker's connection to the store. `run` is never called again before its promise has settled. */
+export interface Session {
+  /**
+   * `expected` is passed only to `cas` (see `Driver.atomicOperations`). It is the value that this session's previous
+   * `get` returned, or null if that found nothing.
+   */
+  run(
+    operation: string,
+    drawKey: DrawKey,
+    drawValue: DrawValue,
+    expected?: Buffer | null,
+  ): Outcome | Promise<Outcome>;
+  /**
+   * Called when the pending `run` has timed out. Cancel the request so that its promise settles: the worker starts no
+   * other operation until then.
+   */
+  cancel?(): void;
+  close?(): void | Promise<void>;
+}
+
+/** The run's settings, as passed to a driver. */
+export interface DriverOptions {
+  /** The endpoints in the order given, or the driver's default endpoint if none was given. */
+  readonly endpoints: readonly { readonly host: string; readonly port: number }[];
+  /** `shared` means one connection per load thread and endpoint, and `per-worker` one per worker. */
+  readonly connections: 'shared' | 'per-worker';
+  /**
+   * The number of shared connections per load thread and endpoint. Set only if the driver has
+   * `takesConnectionCount`.
+   */
+  readonly connectionsPerServer?: number | undefined;
+  /** An operation that takes longer fails with the code `timeout`. */
+  readonly timeoutMs: number;
+  readonly concurrentWorkers: number;
+  /** The value of `--ttl`: every put must expire after this time. Set only if the driver has `ttlLimits`. */
+  readonly ttlMs?: number | undefined;
+  /** Whether the endpoints are a cluster that rkv started for this run, which needs no credentials. */
+  readonly isBundled?: boolean | undefined;
+  /**
+   * Set for the reads before and after a verified run, which decide whether writes were lost. Send them to the primary or
+   * make them linearizable, even if `settings` asks for replicas or weaker reads.
+   */
+  readonly authoritativeReads?: boolean | undefined;
+  /** The `driverOptions` from the configuration. */
+  readonly settings: Readonly<Record<string, unknown>>;
+}
+
+/** The settings of the run, and the state of one worker. */
+export interface WorkerOptions extends DriverOptions {
+  /** The keys that this worker has put, which `get_own_puts` reads. Both methods take constant time. */
+  readonly ownPuts: {
+    add(key: number): void;
+    /** Picks uniformly from the distinct keys added. Returns undefined if there are none. */
+    pick(): number | undefined;
+  };
+}
+
+/**
+ * Inspects and cleans up the store outside the measured load, on a separate connection. Omit what the store
+ * does not support. Without `countKeys`, rkv does not report how many keys the store holds. Without
+ * `findKeys` and `deleteKeys`, `--clean-up` falls back to `get` and `delete` on single keys. Any method may
+ * reject with a one-sentence error.
+ */
+export interface StoreMaintenance {
+  /** Describes where the keys are stored, such as `db 0` or `table rkv_bench`. */
+  readonly place?: string;
+  /**
+   * Returns the approximate number of keys. This call must be fast, because the run waits at most one second
+   * for the result.
+   */
+  countKeys?(): Promise<number | undefined>;
+  /** Returns some of the keys that start with `prefix`. The result may be empty only if there are none. */
+  findKeys?(prefix: Buffer): Promise<readonly Buffer[]>;
+  /** Deletes exactly the keys that start with `prefix`, and returns how many there were. */
+  deleteKeys?(prefix: Buffer): Promise<number>;
+  close(): void | Promise<void>;
+}
+
+export type AtomicOperation = 'cas' | 'incr';
+
+export interface Driver {
+  readonly name: string;
+  /** One sentence for `rkv bench drivers` and for error messages. */
+  readonly description?: string;
+  /**
+   * The operations that `run` supports. If omitted, any name is accepted, including `get_own_puts` from the
+   * default load. rkv builds `get_or_put` from `get` and `put` unless it is listed here.
+   */
+  readonly operations?: readonly string[];
+  /**
+   * The read-modify-write operations that the driver supports as rkv defines them, in addition to `operations`. A `cas` or
+   * `incr` that is not listed here is passed to the driver like any other name, and `--verify` cannot check it.
+   * - `cas`: rkv runs `get`, and then `cas` on the same key. Atomically write the value if the key still has the value that
+   * was read, or is still absent. Otherwise change nothing and return `mismatch`.
+   * - `incr`: atomically add 1 to the key, which counts as 0 if it is absent. `get` must return the count in decimal digits.
+   */
+  readonly atomicOperations?: readonly AtomicOperation[];
+  /** The `host:port` to use if no endpoint is given. Omit it if the driver makes no connections. */
+  readonly defaultEndpoint?: string;
+  /** If true, rkv starts its bundled cluster when no endpoint is given. */
+  readonly bundledCluster?: boolean;
+  /**
+   * If true, the authentication and TLS flags are passed in `settings` as `user`, `passwordFile` and `tls`.
+   */
+  readonly logsIn?: boolean;
+  /**
+   * Whether the driver can send arbitrary commands from `--command`, which requires `openTicketed`. With
+   * `true`, a command is split into words. With `text`, it is passed verbatim. With `sql`, it is split into
+   * statements, and placeholders become parameters.
+   */
+  readonly takesCommands?: boolean | CommandSyntax;
+  /** Whether the driver honors `connectionsPerServer`. If not, a numeric `--connections` is rejected. */
+  readonly takesConnectionCount?: boolean;
+  /**
+   * Set this if puts honor `ttlMs`. A TTL must be a multiple of `stepMs`, and at most `maxMs`. If it is omitted,
+   * `--ttl` is rejected.
+   */
+  readonly ttlLimits?: { readonly stepMs: number; readonly maxMs?: number };
+  /** Set this to false if the driver never reports the values it reads. `--verify` is then rejected. */
+  readonly handsOverReads?: boolean;
+  /** Set this if all data is lost when the sessions close, which rules out preloading. */
+  readonly forgetsAtClose?: boolean;
+  /** Default benchmark settings for this driver. The configuration and flags override them. */
+  readonly defaults?: BenchConfigInput;
+  /**
+   * Opens the session of worker `workerId` (1 to N). If it throws, the run does not start and the message is
+   * shown.
+   */
+  open?(workerId: number, options: WorkerOptions): Session | Promise<Session>;
+  /** Opens a connection for inspecting and cleaning up the store before and after the load. */
+  openMaintenance?(options: DriverOptions): Promise<StoreMaintenance>;
+  /**
+   * Opens a `TicketedSession`, a faster interface that needs no promise per operation. If this method is
+   * present, it is used instead of `open`.
+   */
+  openTicketed?(context: TicketedContext): Promise<TicketedSession>;
+}
+
+/**
+ * Type-checks a driver and returns it unchanged.
+ *
+ * @example
+ * export default defineDriver({
+ *   name: 'map',
+ *   operations: ['get', 'put'],
+ *   open() {
+ *     const map = new Map<string, Buffer>();
+ *     return {
+ *       run(operation, drawKey, drawValue) {
+ *         const key = String(drawKey());
+ *         if (operation === 'put') map.set(key, Buffer.from(drawValue()));
+ *         return map.has(key) ? { kind: 'ok' } : { kind: 'missing' };
+ *       },
+ *     };
+ *   },
+ * });
+ */
+export function defineDriver(driver: Driver): Driver {
+  return driver;
+}
+
+/** Result codes for `TicketedContext.complete`. They correspond to the kinds of `Outcome` with the same names. */
+export const ticketOk = 0;
+export const ticketMissing = 1;
+export const ticketMismatch = 2;
+/** Result codes from this value up are failures. `TicketedContext.failure` returns such codes. */
+export const ticketFailed = 16;
+
+/**
+ * The data and callbacks that the load loop provides to a driver's `openTicketed`. A `ticket` is a worker's
+ * index within its load thread, from 0 to `workers - 1`. A worker has at most one operation in flight, so the
+ * index also identifies the operation.
+ */
+export interface TicketedContext {
+  readonly options: DriverOptions;
+  /** The number of workers in this load thread. */
+  readonly workers: number;
+  /** The operations, which `submit` refers to by index so that the hot path compares only integers. */
+  readonly operations: readonly TicketedOperation[];
+  /**
+   * The key and value of each worker's current operation, indexed by worker. They are generated before timing
+   * starts, and stay valid until `complete`.
+   */
+  readonly keys: ByteSlots;
+  readonly values: ByteSlots;
+  /**
+   * The generated bytes for command placeholders: `keys`, `values`, and then one entry for each other
+   * placeholder. Present only if an operation has commands.
+   */
+  readonly slots?: readonly ByteSlots[] | undefined;
+  /** The value that each worker's `cas-replace` request compares with. Present only if the load has `cas`. */
+  readonly expected?: ByteSlots | undefined;
+  /** Each worker's current key as an integer, or -1 if the key generator does not produce integers. */
+  readonly keyIntegers: Float64Array;
+  /**
+   * Registers a kind of failure and returns the result to pass to `complete`. `example` is a sample error
+   * message.
+   */
+  failure(code: string, definite: boolean, example: string): number;
+  /** Call this when replies have arrived. It reads the clock once for all the completions that follow. */
+  arrived(): void;
+  /**
+   * Completes the operation of the worker with index `ticket`. `result` is `ticketOk`, `ticketMissing`,
+   * `ticketMismatch` or a code from `failure`. The worker's next operation is submitted from within this call,
+   * unless the session has `batchesConnections`.
+   */
+  complete(ticket: number, result: number): void;
+  /**
+   * Present with `--verify` or `cas`. Call it with the value of each read, `source[start..end)`, before
+   * `complete`. The bytes are not retained. If it is absent, the driver can skip over values, which is faster.
+   */
+  readonly observe?: ((ticket: number, source: Buffer, start: number, end: number) => void) | undefined;
+  /**
+   * Present with `--verify` if the load deletes keys. Call it with the ID of the delete that removed a key,
+   * before completing that delete or any read that found nothing.
+   */
+  readonly observeDeletion?:
+    | ((ticket: number, source: Buffer, start: number, end: number) => void)
+    | undefined;
+  /**
+   * Reports that the driver resent the request of worker `ticket`, because the reply showed that the request
+   * had no effect, as with a redirect. The results count this as a retry.
+   */
+  resent?(ticket: number): void;
+  /**
+   * Call this after completing all replies that arrived. It timestamps and flushes the operations that were
+   * submitted during those completions.
+   */
+  settled(): void;
+}
+
+export interface TicketedOperation {
+  readonly name: string;
+  readonly kind: 'get' | 'put' | 'delete';
+  /**
+   * Set on the requests of `Driver.atomicOperations`. An entry that is named `cas` without it is never submitted.
+   * - `cas-read`: a `get`, which one of the next two requests follows. A driver that compares versions keeps the version.
+   * - `cas-replace`: write the value if the key holds `expected`. Otherwise complete with `ticketMismatch`.
+   * - `cas-create`: write the value if the key is absent. Otherwise complete with `ticketMismatch`.
+   * - `incr`: add 1 to the key.
+   */
+  readonly atomic?: 'cas-read' | 'cas-replace' | 'cas-create' | 'incr';
+  /**
+   * Commands to send together instead of the driver's own operation. Numbers in them are indexes into
+   * `slots`.
+   */
+  readonly commands?: readonly StoreCommand[];
+  /**
+   * The user's rules for counting replies. The load loop applies the rules for errors and for `missing`. The
+   * driver must apply the rule for `zero`, which matches an integer reply of 0.
+   */
+  readonly outcomes?: Outcomes;
+  /**
+   * Set when this is one step of a multi-step operation. Every step has its own entry in `operations`, and
+   * waits do not count as steps here. All steps of an operation are submitted with the same worker index
+   * (`ticket`). A driver with session state, such as an open transaction, must send the steps on one
+   * connection, and must fail a later step if that connection was lost in between.
+   */
+  readonly step?: { readonly isFirst: boolean; readonly isLast: boolean };
+}
+
+/** Slot i consists of the bytes of `buffers[i]` from `start[i]` to `end[i]`. Nothing is copied. */
+export interface ByteSlots {
+  readonly buffers: Buffer[];
+  readonly start: Int32Array;
+  readonly end: Int32Array;
+}
+
+/**
+ * One session that serves all workers of a load thread. While no operation is in flight, the thread may be
+ * blocked for up to 3 ms at a time.
+ */
+export interface TicketedSession {
+  /**
+   * Set this if replies arrive on several connections. A closed loop with many operations in flight then
+   * reads the replies on all connections before it submits more, within the same turn of the event loop.
+   */
+  readonly batchesConnections?: boolean;
+  /**
+   * Queues one operation for the worker with index `ticket`. The driver must not complete it before `flush`.
+   */
+  submit(ticket: number, operation: number): void;
+  /**
+   * Sends the queued operations. This method is called once per batch, just after the operations are
+   * timestamped. It must not complete any operation.
+   */
+  flush(): void;
+  /**
+   * Called when the request of worker `ticket` has timed out. Cancel the request and call `complete`, either
+   * now or as soon as the store confirms the cancellation. The worker stays busy until then. The operation
+   * counts as a timeout whatever result you pass.
+   */
+  expire(ticket: number): void;
+  /**
+   * Called when a multi-step operation ends before its last step was submitted, because a step failed or the
+   * operation timed out during a wait. Roll back the operation and release its resources. Worker `ticket` has
+   * no request in flight, so do not call `complete`. This method is called before the worker's next `submit`,
+   * and a `flush` follows.
+   */
+  abandon?(ticket: number): void;
+  close(): Promise<void>;
+}

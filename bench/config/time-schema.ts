@@ -1,0 +1,195 @@
+// The schemas of durations and of `mode`, which sets the schedule of operations.
+import * as z from 'zod';
+import { parseDurationMs, readRate } from '../../platform/numbers.js';
+import type { RateProfile, RateSpan } from '../workload/schedule/index.js';
+
+/** Accepts "500ms", "5s", "1m30s" or "1h". A bare number means minutes, as in the tutorial. */
+const writtenDuration = z
+  .union([z.number(), z.string()])
+  .describe('500ms, 5s, 10m or 1h; a number without a unit is minutes, as in basho_bench: 5 is five minutes');
+
+/** A positive duration, parsed to milliseconds. */
+export const durationMs = spanMs({ mayBeZero: false });
+
+/** The duration of an optional phase, which may be zero. */
+export const phaseMs = spanMs({ mayBeZero: true });
+
+function spanMs({ mayBeZero }: { mayBeZero: boolean }) {
+  return writtenDuration.transform((value, context) => {
+    const parsed = typeof value === 'number' ? value * 60_000 : parseDurationMs(value);
+    if (parsed === 0 && mayBeZero) return 0;
+    if (typeof parsed === 'number' && parsed > 0 && parsed <= 2 ** 31 * 1000) return parsed;
+    const least = mayBeZero ? 'zero or longer' : 'longer than zero';
+    const message =
+      typeof parsed === 'string' ? parsed : `must be ${least}, got ${JSON.stringify(value)}; for example 5s`;
+    context.addIssue({ code: 'custom', message });
+    return z.NEVER;
+  });
+}
+
+const rate = z.number().nonnegative().max(10_000_000);
+const positiveRate = z.number().positive().max(10_000_000);
+/** Whether a rate is the total (default) or applies to each worker. */
+const per = z.enum(['run', 'worker']).optional();
+
+/** A stage holds a rate, or ramps linearly from the previous rate (initially 0) to a new one. */
+const stage = z.union([
+  z.strictObject({ duration: durationMs, rate }),
+  z.strictObject({ duration: durationMs, rampTo: rate }),
+]);
+type Stage = z.input<typeof stage>;
+
+/** The parsed `mode`: a closed loop, or a rate profile. */
+type ModeConfig =
+  | { kind: 'max' }
+  | {
+      kind: 'rate';
+      profile: RateProfile;
+      per: 'run' | 'worker';
+      /** The length of the profile, or null if it never ends. */
+      profileMs: number | null;
+    };
+
+const closedLoop: ModeConfig = { kind: 'max' };
+
+const max = z
+  .union([z.literal('max'), z.tuple([z.literal('rate'), z.literal('max')])])
+  .transform(() => closedLoop);
+
+/** As in basho_bench, `['rate', N]` means N operations per second for each worker. */
+const ratePerWorker = z
+  .tuple([z.literal('rate'), positiveRate])
+  .transform(([, perSecond]) => endless([hold(perSecond)], 'worker'));
+
+const constantRate = z
+  .strictObject({ rate: positiveRate, per })
+  .transform((given) => endless([hold(given.rate)], given.per));
+
+const stages = z
+  .strictObject({ stages: z.array(stage).min(1), per })
+  .transform((given, context) => finite(spansOf(given.stages), given.per, context));
+
+/** Changes the rate in equal steps, each lasting `every`. */
+const steps = z
+  .strictObject({
+    steps: z.strictObject({ from: positiveRate, to: positiveRate, by: positiveRate, every: durationMs }),
+    per,
+  })
+  .transform(({ steps: { from, to, by, every }, per: of }, context) => {
+    const count = Math.floor(Math.abs(to - from) / by + 1e-9) + 1;
+    if (count > 10_000) {
+      context.addIssue({
+        code: 'custom',
+        message: `makes ${count} steps; the limit is 10000; use a larger "by"`,
+      });
+      return z.NEVER;
+    }
+    const rates = Array.from({ length: count }, (_, i) => from + Math.sign(to - from) * by * i);
+    return finite(
+      rates.map((one) => ({ ...hold(one), seconds: every / 1000 })),
+      of,
+      context,
+    );
+  });
+
+/**
+ * Runs at the `base` rate. Once in each `every` interval, the rate rises to `peak` for the duration given in
+ * `for`.
+ */
+const spikes = z
+  .strictObject({
+    spikes: z.strictObject({ base: rate, peak: positiveRate, every: durationMs, for: durationMs }),
+    per,
+  })
+  .transform(({ spikes: { base, peak, every, for: lasting }, per: of }, context) => {
+    if (lasting >= every) {
+      context.addIssue({ code: 'custom', path: ['spikes', 'for'], message: 'must be shorter than every' });
+      return z.NEVER;
+    }
+    const calm = { ...hold(base), seconds: (every - lasting) / 1000 };
+    return endless([calm, { ...hold(peak), seconds: lasting / 1000 }], of);
+  });
+
+/** The rate is mean + amplitude * sin(2 pi t / period). */
+const sine = z
+  .strictObject({ sine: z.strictObject({ mean: positiveRate, amplitude: rate, period: durationMs }), per })
+  .transform(({ sine: { mean, amplitude, period }, per: of }, context) => {
+    if (amplitude > mean) {
+      const message = `must not be above the mean (${mean}), or the rate would be negative`;
+      context.addIssue({ code: 'custom', path: ['sine', 'amplitude'], message });
+      return z.NEVER;
+    }
+    return endless([{ kind: 'sine', seconds: period / 1000, meanRate: mean, amplitude }], of);
+  });
+
+export const mode = z.union([max, ratePerWorker, constantRate, stages, steps, spikes, sine], {
+  error:
+    "is not a mode; for example 'max', { rate: 1000 } or ['rate', 100], { stages: [{ duration: '30s', rampTo: 1000 }] }, { steps: ... }, { spikes: ... } or { sine: ... }",
+});
+
+/**
+ * Parses comma-separated stages: `30s@1k` holds a rate and `30s@..1000` ramps to it. A comma may also be a
+ * thousands separator.
+ */
+const stagesText = z.string().transform((text, context) =>
+  text.split(/,(?!\d{3}[^@,]*(?:,|$))/).map((part): Stage => {
+    const [, duration = '', ramp, written = ''] = /^([^@]+)@(\.\.)?([^@]+)$/.exec(part.trim()) ?? [];
+    const perSecond = readRate(written);
+    if (perSecond === undefined) {
+      const message = `"${part}" is not a stage; write DURATION@RATE to hold a rate or DURATION@..RATE to ramp to it, for example 10s@100,30s@..1000`;
+      context.addIssue({ code: 'custom', message });
+      return z.NEVER;
+    }
+    return ramp === undefined ? { duration, rate: perSecond } : { duration, rampTo: perSecond };
+  }),
+);
+
+/** Configuration keys that are shorthands for `mode`. They have the same names as the command-line flags. */
+export const modeByFlag = {
+  /** Shorthand for `mode: { rate }`. */
+  rate: z
+    .union([z.literal('max'), positiveRate], {
+      error: 'is not a number of operations per second above 0, or max',
+    })
+    .transform((given) => (given === 'max' ? closedLoop : endless([hold(given)])))
+    .optional(),
+  /** Shorthand for `mode: ['rate', N]`. */
+  ratePerWorker: positiveRate.transform((given) => endless([hold(given)], 'worker')).optional(),
+  /** Shorthand for `mode: { stages }`. */
+  stages: z
+    .union([stagesText.pipe(z.array(stage).min(1)), z.array(stage).min(1)])
+    .transform((given, context) => finite(spansOf(given), 'run', context))
+    .optional(),
+};
+
+function hold(perSecond: number): Extract<RateSpan, { kind: 'hold' }> {
+  return { kind: 'hold', seconds: Number.MAX_SAFE_INTEGER, rate: perSecond };
+}
+
+function endless(spans: RateSpan[], of: 'run' | 'worker' = 'run'): ModeConfig {
+  return { kind: 'rate', profile: { lead: [], spans, repeats: true }, per: of, profileMs: null };
+}
+
+function finite(spans: RateSpan[], of: 'run' | 'worker' = 'run', context: z.RefinementCtx): ModeConfig {
+  const hasRate = spans.some((span) => span.kind !== 'hold' || span.rate > 0);
+  if (!hasRate) {
+    context.addIssue({ code: 'custom', message: 'needs a rate above 0 in some stage' });
+    return z.NEVER;
+  }
+  const profileMs = spans.reduce((sum, { seconds }) => sum + seconds * 1000, 0);
+  return { kind: 'rate', profile: { lead: [], spans, repeats: false }, per: of, profileMs };
+}
+
+function spansOf(given: readonly z.output<typeof stage>[]): RateSpan[] {
+  let last = 0;
+  return given.map((one): RateSpan => {
+    const seconds = one.duration / 1000;
+    const from = last;
+    if ('rate' in one) {
+      last = one.rate;
+      return { kind: 'hold', seconds, rate: one.rate };
+    }
+    last = one.rampTo;
+    return { kind: 'ramp', seconds, fromRate: from, toRate: one.rampTo };
+  });
+}

@@ -1,0 +1,137 @@
+// Compares throughput and latency. It works on logarithms, so an effect is a ratio and "twice as slow" weighs as much as
+// "twice as fast". A difference is significant only if two methods agree: the permutation test, which limits false positives
+// for any distribution, and the t interval.
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { percent } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { censoringFlaw, firstFlaw, matchesHistograms, sampleFlaw } from '../../judge/run-evidence.js';
+import {
+  holm,
+  type Interval,
+  isHigherBetter,
+  type Metric,
+  mean,
+  metricValue,
+} from '../../statistics/index.js';
+import { unbounded } from '../../statistics/significance.js';
+import {
+  type ComparisonRules,
+  defaultMargin,
+  type Finding,
+  type MetricComparison,
+  type Side,
+} from './comparison.js';
+import { testDifference } from './test-difference.js';
+
+interface RatioOptions extends ComparisonRules {
+  readonly metrics: readonly Metric[];
+  /** If set, the reason why no metric in this comparison can pass or be reported as better. */
+  readonly flaw: string | undefined;
+  /** If set, a message saying that there are too few runs for any metric to pass. */
+  readonly tooFew: string | undefined;
+  /** Returns the confidence interval of log(b / a), estimated from the variation within two single runs. */
+  withinRuns(metric: Metric): Interval;
+}
+
+/** Compares `b` with the baseline `a`. A metric is omitted if a side has no positive value of it. */
+export function compareRatios(a: Side, b: Side, options: RatioOptions): MetricComparison[] {
+  const { design, confidence } = options;
+  const tested = options.metrics.flatMap((metric) => {
+    const [left, right] = logarithms(a, b, metric, design === 'pairs');
+    if (left.length === 0 || right.length === 0) return [];
+    const test = testDifference(left, right, { isPaired: design === 'pairs', confidence });
+    if (design === 'single') {
+      const isDescribed = [...a.runs, ...b.runs].every((run) => matchesHistograms(run, metric));
+      test.interval = isDescribed ? options.withinRuns(metric) : unbounded;
+    }
+    return [{ metric, before: Math.exp(mean(left)), after: Math.exp(mean(right)), ...test }];
+  });
+  const adjusted = holm(tested.map(({ pValue }) => pValue));
+  return tested.map(({ metric, before, after, interval: logInterval }, index) => {
+    const flaw = options.flaw ?? metricFlaw(a, b, metric);
+    const pValue = design === 'single' ? null : adjusted[index]!;
+    const interval = { low: Math.expm1(logInterval.low), high: Math.expm1(logInterval.high) };
+    const found = findingOf(metric, interval, pValue === null ? undefined : pValue <= 1 - confidence);
+    const finding = found === 'better' && flaw !== undefined ? 'unknown' : found;
+    const bound = Math.max(Math.abs(interval.low), Math.abs(interval.high), resolution(metric, before));
+    const compared = {
+      metric: metric.name,
+      a: before,
+      b: after,
+      effect: after / before - 1,
+      interval,
+      pValue,
+      finding,
+      bound: finding === 'no difference seen' && Number.isFinite(bound) ? bound : null,
+    } as const;
+    return { ...compared, ...judge(metric, compared, options.tolerance, options.tooFew ?? flaw) };
+  });
+}
+
+/** Describes why the runs cannot show that `b` is as good as `a` in this metric, or returns undefined. */
+export function metricFlaw(a: Side, b: Side, metric: Metric): string | undefined {
+  const valueFlaw = (run: Results): string | undefined =>
+    metricValue(run, metric) === 0 ? `${metric.name} is 0 in run ${run.run.id}` : sampleFlaw(run, metric);
+  // Only `b` is checked for values that are just lower bounds. Such a value understates the baseline's
+  // latency, which cannot make `b` look better than it is.
+  return (
+    firstFlaw([...b.runs, ...a.runs], valueFlaw) ?? firstFlaw(b.runs, (run) => censoringFlaw(run, metric))
+  );
+}
+
+/** Returns the logarithm of the metric in a run, or NaN if the run has no positive value. */
+export function logarithmOf(run: Results, metric: Metric): number {
+  const value = metricValue(run, metric);
+  return typeof value === 'number' && value > 0 ? Math.log(value) : Number.NaN;
+}
+
+/**
+ * Returns the logarithms of the metric for both sides. Runs without a value are skipped. In a paired design,
+ * the whole pair is skipped.
+ */
+function logarithms(a: Side, b: Side, metric: Metric, isPaired: boolean): [number[], number[]] {
+  const left = a.runs.map((run) => logarithmOf(run, metric));
+  const right = b.runs.map((run) => logarithmOf(run, metric));
+  const usable = (own: number[], other: number[]): number[] =>
+    own.filter((value, pair) => Number.isFinite(value) && (!isPaired || Number.isFinite(other[pair])));
+  return [usable(left, right), usable(right, left)];
+}
+
+function findingOf(metric: Metric, { low, high }: Interval, isSignificant: boolean | undefined): Finding {
+  if (isSignificant === undefined) return 'unknown';
+  if (!isSignificant || (low <= 0 && high >= 0)) return 'no difference seen';
+  return low > 0 === isHigherBetter(metric) ? 'better' : 'worse';
+}
+
+/**
+ * A metric fails if its whole confidence interval shows a regression beyond the tolerance. It passes if the
+ * interval rules out such a regression.
+ */
+function judge(
+  metric: Metric,
+  { a, effect, interval, finding }: Pick<MetricComparison, 'a' | 'effect' | 'interval' | 'finding'>,
+  tolerance: number | undefined,
+  flaw: string | undefined,
+): Pick<MetricComparison, 'outcome' | 'reason'> {
+  const [least, most] = isHigherBetter(metric)
+    ? [-interval.high, -interval.low]
+    : [interval.low, interval.high];
+  const change = `${formatChange(effect)} (${formatChangeInterval(interval) ?? 'no interval'})`;
+  const margin = tolerance ?? defaultMargin;
+  if (finding === 'worse' && least > (tolerance ?? 0)) {
+    const beyond = tolerance === undefined ? '' : `, beyond the tolerance of ${percent(tolerance)}`;
+    return { outcome: 'failed', reason: `worse, ${change}${beyond}` };
+  }
+  if (flaw !== undefined) return { outcome: 'inconclusive', reason: flaw };
+  // Runs that all fall into one histogram bucket have an interval of width zero, which overstates the precision.
+  const step = resolution(metric, a);
+  if (most <= margin && (step === 0 || effect + step <= margin))
+    return { outcome: 'passed', reason: `${change} rules out a regression above ${percent(margin)}` };
+  const reason = `${change} does not rule out a regression above ${percent(margin)}; add runs or make them longer`;
+  return { outcome: 'inconclusive', reason };
+}
+
+/** Percentiles are recorded in steps of 1 µs or 0.1%, whichever is larger, so smaller differences are invisible. */
+function resolution({ statistic }: Metric, valueMs: number): number {
+  return statistic.startsWith('p') ? Math.max(0.001, 0.001 / valueMs) : 0;
+}

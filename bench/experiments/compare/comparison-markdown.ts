@@ -1,0 +1,36 @@
+// Renders a comparison as Markdown for a pull request, with the same content as the terminal report.
+import { counted } from '../../../results/format.js';
+import { codeSpan, markdownTable, markdownText } from '../../../results/text/markdown.js';
+import type { Comparison } from './comparison.js';
+import { comparisonRow, methodNotes, unmetChecks } from './comparison-text.js';
+
+export function comparisonMarkdown(comparison: Comparison): string {
+  const { baseline, sides, cautions, conclusion } = comparison;
+  const tables = sides.flatMap((side) => [
+    `### ${codeSpan(side.label)} against ${codeSpan(baseline.label)}`,
+    `${counted(side.runs, 'run')} against ${counted(baseline.runs, 'run')}.` +
+      (side.loadDifferences.length === 0
+        ? ''
+        : ` Settings that differ (baseline first): ${markdownText(side.loadDifferences.join('; '))}.`),
+    markdownTable([
+      [
+        'metric',
+        codeSpan(baseline.label),
+        codeSpan(side.label),
+        'effect',
+        'interval',
+        'p',
+        'finding',
+        'check',
+      ],
+      ...side.metrics.map((one) => comparisonRow(one, side).map(markdownText)),
+    ]).join('\n'),
+  ]);
+  const remarks = [...unmetChecks(conclusion.checks), ...cautions.map((caution) => `warning: ${caution}`)];
+  return [
+    `**${markdownText(conclusion.headline)}**`,
+    ...tables,
+    ...(remarks.length === 0 ? [] : [remarks.map((remark) => `- ${markdownText(remark)}`).join('\n')]),
+    methodNotes(comparison).join(' '),
+  ].join('\n\n');
+}

@@ -1,0 +1,132 @@
+// Renders a comparison for the terminal: the conclusion first, then a table of effects for each side.
+import type { Check } from '../../../results/checks.js';
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { counted, percent } from '../../../results/format.js';
+import { coloursFor } from '../../../results/text/formats.js';
+import { headlineLine } from '../../report/terminal/check-lines.js';
+import { plainText, textTable } from '../../report/terminal/text-table.js';
+import { formatMetric, type Metric, parseMetric } from '../../statistics/index.js';
+import {
+  type Comparison,
+  defaultMargin,
+  type MetricComparison,
+  type NoiseFloor,
+  type SideComparison,
+} from './comparison.js';
+
+const pc = coloursFor(process.stdout);
+const outcomeColours = { passed: pc.green, failed: pc.red, inconclusive: pc.yellow } as const;
+const designText = {
+  pairs: 'interleaved',
+  groups: 'measured independently',
+  single: 'one run each',
+} as const;
+
+export function comparisonText(comparison: Comparison): string {
+  const { sides, cautions, conclusion } = comparison;
+  const section = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${plainText(line)}`), ''];
+  return [
+    headlineLine(conclusion),
+    '',
+    ...sides.flatMap((side) => sideLines(side, comparison)),
+    ...section('Checks that did not pass:', unmetChecks(conclusion.checks)),
+    ...section(pc.yellow('Warnings:'), cautions),
+    ...methodNotes(comparison),
+  ].join('\n');
+}
+
+function sideLines(side: SideComparison, { baseline, design, confidence }: Comparison): string[] {
+  const [label, baseLabel] = [plainText(side.label), plainText(baseline.label)];
+  const heading = [
+    'metric',
+    baseLabel,
+    label,
+    'effect',
+    `${levelText(confidence)} interval`,
+    'p',
+    'finding',
+    'check',
+  ];
+  const rows = side.metrics.map((one) => comparisonRow(one, side));
+  const table = textTable([heading, ...rows], [0, 6, 7]).map((line, index) =>
+    index === 0 ? `  ${line}` : `  ${outcomeColours[side.metrics[index - 1]!.outcome](line)}`,
+  );
+  const runs = `${counted(side.runs, 'run')} and ${counted(baseline.runs, 'run')}`;
+  return [
+    `${pc.bold(`${label} against ${baseLabel}`)} (${runs}, ${designText[design]})`,
+    ...(side.loadDifferences.length === 0
+      ? []
+      : [`  Settings that differ (${baseLabel} first): ${plainText(side.loadDifferences.join('; '))}`]),
+    ...(rows.length === 0 ? [] : table),
+    '',
+  ];
+}
+
+/** Returns the cells for the metric, both values, the effect, its interval, p, the finding and the outcome. */
+export function comparisonRow(one: MetricComparison, { runsNeeded }: SideComparison): string[] {
+  const { statistic } = parseMetric(one.metric) as Metric;
+  const bound = one.bound === null || one.bound >= 1 ? '' : ` above ${percent(one.bound)}`;
+  return [
+    one.metric,
+    formatMetric(one.a, statistic),
+    formatMetric(one.b, statistic),
+    Number.isFinite(one.effect) ? formatChange(one.effect) : 'from zero',
+    formatChangeInterval(one.interval) ?? '-',
+    one.pValue === null ? '-' : one.pValue.toFixed(3),
+    runsNeeded !== null && one.finding === 'no difference seen'
+      ? 'too few runs to tell'
+      : one.finding + bound,
+    one.outcome,
+  ];
+}
+
+/** Lists the failed and inconclusive checks. Checks with the same reason share a line. */
+export function unmetChecks(checks: readonly Check[]): string[] {
+  const lines = new Map<string, Check[]>();
+  for (const check of checks.filter(({ outcome }) => outcome !== 'passed'))
+    lines.set(check.reason, [...(lines.get(check.reason) ?? []), check]);
+  return [...lines].map(
+    ([reason, same]) => `${same[0]!.outcome}: ${same.map(({ name }) => name).join(', ')}: ${reason}`,
+  );
+}
+
+/**
+ * Returns notes that explain the pass/fail rule and, if the comparison is inconclusive, why the exit code is
+ * 0.
+ */
+export function methodNotes({ design, confidence, tolerance, conclusion }: Comparison): string[] {
+  const fails =
+    tolerance === null ? 'any significant regression' : `a regression above ${percent(tolerance)}`;
+  const rule =
+    design === 'single'
+      ? 'With one run of each, the variation between runs is unknown: the intervals cover only the variation within these runs.'
+      : `At ${levelText(confidence)} confidence, a metric fails on ${fails}, and passes if one above ${percent(tolerance ?? defaultMargin)} is ruled out.`;
+  const isLenient = conclusion.outcome === 'inconclusive' && conclusion.exitCode === 0;
+  return [
+    rule,
+    ...(isLenient ? ['The exit code is 0. With --strict, an inconclusive comparison exits with 5.'] : []),
+  ];
+}
+
+/**
+ * Describes the run-to-run noise. `pairs` is the planned number of run pairs, or undefined if that number is
+ * too small to detect any difference.
+ */
+export function noiseText(noise: readonly NoiseFloor[], pairs: number | undefined): string {
+  return [
+    'Noise between runs of the same configuration:',
+    ...noise.map(
+      ({ metric, typical, visible }) =>
+        `  ${metric.padEnd(16)} typically ${percent(typical)}` +
+        (pairs === undefined
+          ? ''
+          : `; ${pairs} pairs are likely to detect a change of ${formatChange(visible)}`),
+    ),
+  ].join('\n');
+}
+
+/** Formats a confidence level. Unlike `percent`, this function does not round 0.999 to 100%. */
+export function levelText(confidence: number): string {
+  return `${Number((confidence * 100).toPrecision(8))}%`;
+}

@@ -1,0 +1,93 @@
+// The result of a comparison as data. It is written to comparison.json, and every report is rendered from it.
+import type { CheckOutcome, Conclusion } from '../../../results/checks.js';
+import type { Results } from '../../../results/schema.js';
+import type { Interval } from '../../statistics/index.js';
+
+/** The runs of one configuration. */
+export interface Side {
+  readonly label: string;
+  readonly runs: readonly Results[];
+  /** One message for each run that belongs to this side but could not be read. */
+  readonly unreadable?: readonly string[];
+}
+
+/**
+ * How the runs of the sides relate to each other.
+ * - pairs: the runs were interleaved on one machine, so run i of one side is paired with run i of another.
+ * - groups: each side has several runs, made at any time.
+ * - single: each side has one run. Run-to-run variation is unknown, so no metric can pass or fail.
+ */
+export type Design = 'pairs' | 'groups' | 'single';
+
+/**
+ * - better, worse: the difference is statistically significant.
+ * - no difference seen: it is not, and any difference is probably smaller than `bound`.
+ * - unknown: the runs cannot tell, for example because each side has only one.
+ */
+export type Finding = 'better' | 'worse' | 'no difference seen' | 'unknown';
+
+export interface MetricComparison {
+  readonly metric: string;
+  /**
+   * The values of the baseline and of this side, in the metric's unit. They are geometric means over the runs, except for
+   * error rates, which can be zero and are pooled instead.
+   */
+  readonly a: number;
+  readonly b: number;
+  /** (b - a) / a, so 0.03 is 3% more. A rise from zero is infinite, which JSON writes as null. */
+  readonly effect: number;
+  /** The confidence interval of this one effect. With the design `single`, it covers only variation within the runs. */
+  readonly interval: Interval;
+  /** Holm-adjusted for the number of metrics. It is null if no run-level test was made. */
+  readonly pValue: number | null;
+  readonly finding: Finding;
+  /** With `no difference seen`, the largest relative difference that the interval allows; otherwise null. */
+  readonly bound: number | null;
+  /** The outcome of this metric's check, which also takes the tolerance and missing evidence into account. */
+  readonly outcome: CheckOutcome;
+  readonly reason: string;
+}
+
+/** The run-to-run variation of the baseline, measured before the comparison. */
+export interface NoiseFloor {
+  readonly metric: string;
+  readonly pairs: number;
+  /** The typical relative difference between two runs of the baseline. */
+  readonly typical: number;
+  /** The smallest relative difference that the planned number of pairs is likely to detect. */
+  readonly visible: number;
+}
+
+export interface SideComparison {
+  readonly label: string;
+  readonly runs: number;
+  /** The effective settings that differ from the baseline's, such as `workers (4 and 16)`. */
+  readonly loadDifferences: readonly string[];
+  /** The runs per side that are needed to detect any difference at all, or null if there are enough. */
+  readonly runsNeeded: number | null;
+  readonly metrics: readonly MetricComparison[];
+}
+
+export interface Comparison {
+  readonly design: Design;
+  /** The probability of no false positive among all metrics of a side, such as 0.95. */
+  readonly confidence: number;
+  /** The relative regression that still passes, or null if any significant regression fails. */
+  readonly tolerance: number | null;
+  readonly baseline: { readonly label: string; readonly runs: number };
+  readonly sides: readonly SideComparison[];
+  readonly noise: readonly NoiseFloor[];
+  /** Warnings for the reader. They do not change the conclusion. */
+  readonly cautions: readonly string[];
+  readonly conclusion: Conclusion;
+}
+
+export interface ComparisonRules {
+  readonly design: Design;
+  readonly confidence: number;
+  /** A regression up to this share passes. Without it, any significant regression fails. */
+  readonly tolerance?: number | undefined;
+}
+
+/** Without a tolerance, a metric passes only if its interval rules out a regression larger than this. */
+export const defaultMargin = 0.1;

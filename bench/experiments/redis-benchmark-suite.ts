@@ -1,0 +1,250 @@
+// Runs redis-benchmark's tests in sequence. Each is a separate run with its own folder, and one row in a
+// table that has redis-benchmark's columns.
+
+import { ConfigurationError } from '../../platform/configuration-error.js';
+import { ExitCode } from '../../platform/exit-codes.js';
+import { type Check, type Conclusion, conclude } from '../../results/checks.js';
+import { isSupported, oneLine } from '../../results/format.js';
+import type { Results } from '../../results/schema.js';
+import { formatCount } from '../../results/text/formats.js';
+import { driverNameOf, startsStore } from '../config/bench-plan.js';
+import { readFlags, readLayer } from '../config/config-layer.js';
+import type { RunArguments } from '../config/flags.js';
+import { parseStoreSpec } from '../config/plan-store.js';
+import type { ResolvedConfig } from '../config/resolved-config.js';
+import type { BenchConfig, BenchConfigInput } from '../config/schema.js';
+import {
+  type ChosenTest,
+  clusterPart,
+  redisBenchmark,
+  redisTestData,
+  redisTestsOf,
+} from '../config/workloads-redis-benchmark.js';
+import { concludeRun } from '../judge/conclude-run.js';
+import { headlineLine } from '../report/terminal/check-lines.js';
+import { untilInterrupted } from '../run/interruption.js';
+import type { RunOutcome } from '../run/measured-run.js';
+import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
+import { runBench } from '../run/run-bench.js';
+
+/** redis-benchmark's default number of requests per test. */
+const operationsDefault = 100_000;
+/**
+ * The interval is short because a test takes only about a second, and the steady-state test needs enough
+ * windows.
+ */
+const reportInterval = '50ms';
+
+export interface TestSeries {
+  readonly tests: readonly ChosenTest[];
+  /** The settings from the configuration and flags, without defaults. */
+  readonly settings: Partial<BenchConfig>;
+  readonly config: ResolvedConfig;
+  readonly given: RunArguments;
+}
+
+/** Returns the requested redis-benchmark tests, or undefined if another workload was requested. */
+export function testSeriesOf(config: ResolvedConfig, given: RunArguments): TestSeries | undefined {
+  const flags = readFlags(given).config;
+  const settings = { ...readLayer(config.config, '').config, ...readLayer(flags, '').config };
+  const tests = redisTestsOf(settings.workload ?? '');
+  return tests === undefined ? undefined : { tests, settings, config, given };
+}
+
+/** Runs the tests and prints their table. */
+export async function runTests(series: TestSeries): Promise<Conclusion> {
+  const { given } = series;
+  for (const flag of ['ui', 'junit'] as const)
+    if (given[flag] !== undefined)
+      throw new ConfigurationError([
+        {
+          path: `--${flag}`,
+          message: 'works only with a single run; choose one test and pass its operation with --command',
+        },
+      ]);
+  const notes = new Notes(given.quiet);
+  const prepared = await prepareTests(series, (line) => notes.print(line));
+  const table = new TestTable(prepared.map(({ test }) => test.test.title));
+  const outcomes: RunOutcome[] = [];
+  await untilInterrupted(async (signal) => {
+    for (const { test, plan, found } of prepared) {
+      const note = (line: string): void => notes.print(line, test.test.name);
+      const run = { plan, found, signal, note, live: undefined, charts: false, strict: given.strict };
+      const outcome = signal.aborted ? undefined : await runBench(run);
+      if (outcome === undefined) break;
+      outcomes.push(outcome);
+      if (!given.json) console.log(table.rows(test.test.title, outcome.results).join('\n'));
+    }
+  });
+  const results = outcomes.map((outcome) => outcome.results);
+  const conclusion = conclude(
+    prepared.flatMap(({ test }, index) => testChecks(test.test.title, results[index])),
+  );
+  if (given.json) console.log(JSON.stringify(results, null, 2));
+  else if (outcomes.length > 0)
+    console.log([...table.end(outcomes.map(({ folder }) => folder)), headlineLine(conclusion)].join('\n'));
+  return conclusion;
+}
+
+/** A test has no results when Ctrl-C came before it started. */
+function testChecks(title: string, results: Results | undefined): Check[] {
+  if (results !== undefined)
+    return concludeRun(results).checks.map((check) => ({ ...check, name: `${title} ${check.name}` }));
+  const reason = 'interrupted before it started';
+  return [
+    {
+      kind: 'run',
+      name: title,
+      outcome: 'inconclusive',
+      reason,
+      required: true,
+      exitCode: ExitCode.interrupted,
+    },
+  ];
+}
+
+type PreparedTest = PreparedRun & { test: ChosenTest };
+
+/** Plans all tests before the first one runs, so that errors are reported immediately. */
+export async function prepareTests(
+  { tests, settings, config, given }: TestSeries,
+  note: (line: string) => void,
+): Promise<PreparedTest[]> {
+  const isRkv = driverNameOf(settings as BenchConfigInput) === 'rkv';
+  const missing = tests.filter(({ test }) => isRkv && !test.isOnRkv).map(({ test }) => test.name);
+  const left = tests.filter(({ test }) => !missing.includes(test.name));
+  if (left.length === 0)
+    throw new ConfigurationError([
+      {
+        path: 'workload',
+        message: `an rkv cluster has no commands for ${missing.join(', ')}; use --driver redis`,
+      },
+    ]);
+  if (missing.length > 0) note(`Skipping tests whose commands rkv does not support: ${missing.join(', ')}`);
+  // In this suite, --preload without a value loads the data that each test needs, rather than one record per
+  // key.
+  const wantsData = settings.preload === true;
+  const [store] = given.endpoint === undefined ? (settings.store ?? []) : [];
+  const isStarted =
+    store === undefined ? isRkv && settings.endpoints === undefined : parseStoreSpec(store).type !== 'url';
+  const isEmpty = wantsData || isStarted;
+  const prepared: PreparedTest[] = [];
+  for (const test of left) {
+    const { maxOperations: operations = operationsDefault, keyPrefix } = settings;
+    const preload = redisTestData(test, { operations, keyPrefix, isEmpty });
+    const base: BenchConfigInput = {
+      ...(settings.duration === undefined ? { maxOperations: operationsDefault, reportInterval } : {}),
+      ...(preload === undefined ? {} : { preload }),
+    };
+    const name = `${settings.name ?? redisBenchmark}-${test.test.name}`;
+    const above = wantsData ? { preload: preload ?? false } : {};
+    const prepare = (workload: string) => prepareRun(config, { ...given, workload, name }, base, { above });
+    const plain = await prepare(test.workload);
+    const needsTags = test.test.hasSeveralKeys === true && !test.isCluster && (await isOnCluster(plain));
+    const run = needsTags ? await prepare(`${test.workload}:${clusterPart}`) : plain;
+    run.notes.forEach(note);
+    prepared.push({ ...run, test });
+  }
+  return prepared;
+}
+
+/** Returns false if the store is unreachable. The run itself then reports that error. */
+async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
+  if (plan.driver !== 'redis' || startsStore(plan)) return false;
+  const { isRedisCluster } = await import('../../drivers/redis/redis.js');
+  const { endpoints, timeoutMs, driverOptions: settings } = plan;
+  return isRedisCluster({
+    endpoints,
+    timeoutMs,
+    settings,
+    concurrentWorkers: 1,
+    connections: 'shared',
+  }).catch(() => false);
+}
+
+/** Prints the runs' progress messages, skipping those that differ only in numbers or the test name. */
+class Notes {
+  readonly #isQuiet: boolean;
+  readonly #printed = new Set<string>();
+
+  constructor(isQuiet: boolean) {
+    this.#isQuiet = isQuiet;
+  }
+
+  print(line: string, test = ''): void {
+    const alike = line.replaceAll(test, '').replace(/[\d.,]+/g, '#');
+    if (this.#isQuiet || this.#printed.has(alike)) return;
+    this.#printed.add(alike);
+    process.stderr.write(`${line}\n`);
+  }
+}
+
+const latencies = ['mean', 'min', 'p50', 'p95', 'p99', 'max'] as const;
+const cellWidth = 9;
+
+/** Prints a row as each test ends, and the shared warnings below the table. */
+class TestTable {
+  readonly #width: number;
+  #hasHeading = false;
+  /** Tests whose verdict is not VALID, grouped by their first reason. */
+  readonly #doubts = new Map<string, { text: string; titles: string[] }>();
+
+  constructor(titles: readonly string[]) {
+    this.#width = Math.max('test'.length, ...titles.map((title) => title.length));
+  }
+
+  /** Returns a test's row and its errors, preceded by the header for the first test. */
+  rows(title: string, { total, verdict, errors }: Results): string[] {
+    const heading = this.#hasHeading
+      ? []
+      : [this.#line('test', 'requests/s', ['avg', ...latencies.slice(1)], 'verdict')];
+    this.#hasHeading = true;
+    if (verdict.kind !== 'VALID') this.#doubt(title, verdict);
+    const [error] = errors;
+    return [
+      ...heading,
+      this.#line(title, formatCount(total.opsPerSecond), latencyCells(total), verdict.kind),
+      ...(total.missing > 0
+        ? [`  ${formatCount(total.missing)} of ${formatCount(total.ok)} found nothing`]
+        : []),
+      ...(error === undefined ? [] : [`  ${formatCount(total.failed)} failed: ${oneLine(error.example)}`]),
+    ];
+  }
+
+  end(folders: readonly string[]): string[] {
+    const [first, ...more] = folders;
+    const doubts = [...this.#doubts.values()].map(({ text, titles }) =>
+      titles.length > 1 && titles.length === folders.length
+        ? `All tests: ${text}`
+        : `${titles.join(', ')}: ${text}`,
+    );
+    return [
+      '',
+      'Latencies are in milliseconds.',
+      ...doubts,
+      `Files: ${more.length === 0 ? first : `${first} to ${more.at(-1)}, a folder for each test`}`,
+    ];
+  }
+
+  /** Groups reasons that differ only in their numbers. */
+  #doubt(title: string, { reasons }: Results['verdict']): void {
+    const text = oneLine(reasons[0] ?? '', 1000);
+    const alike = text.replace(/[\d.,]+/g, '#');
+    const before = this.#doubts.get(alike);
+    if (before === undefined) this.#doubts.set(alike, { text, titles: [title] });
+    else before.titles.push(title);
+  }
+
+  #line(title: string, rate: string, times: readonly string[], verdict: string): string {
+    const cells = times.map((time) => time.padStart(cellWidth));
+    return `${title.padEnd(this.#width)}  ${rate.padStart('requests/s'.length)}${cells.join('')}  ${verdict}`;
+  }
+}
+
+function latencyCells({ responseTimeMs: times }: Results['total']): string[] {
+  return latencies.map((field) => {
+    if (times === null) return '-';
+    const isKnown = field === 'mean' || field === 'min' || field === 'max' || isSupported(field, times.count);
+    return isKnown ? times[field].toFixed(3) : '-';
+  });
+}

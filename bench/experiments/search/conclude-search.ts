@@ -1,0 +1,48 @@
+// The checks of a finished search. The SLO passes only if trials at some rate met it.
+import { type Check, type Conclusion, conclude } from '../../../results/checks.js';
+import { formatMetric } from '../../statistics/index.js';
+import type { Step } from './next-step.js';
+import { isCounted, type Trial } from './trial.js';
+
+interface FinishedSearch {
+  readonly slo: readonly string[];
+  readonly trials: readonly Trial[];
+  readonly end: Exclude<Step, { kind: 'try' }>;
+}
+
+export function concludeSearch(search: FinishedSearch, strict: boolean): Conclusion {
+  const { trials, end } = search;
+  const broken = new Set(trials.flatMap((trial) => trial.broken ?? []));
+  const guarantees = [...broken].map((name): Check => {
+    const { folder } = trials.find((trial) => trial.broken?.includes(name))!;
+    return { kind: 'guarantee', name, outcome: 'failed', reason: `violated in ${folder}`, required: true };
+  });
+  const checks = [...guarantees, sloCheck(search)];
+  if (end.kind === 'generator-bound' && end.holds !== undefined)
+    checks.push({
+      kind: 'verdict',
+      name: 'the store is the limit',
+      outcome: 'inconclusive',
+      reason: `the load generator was the limit at ${formatMetric(end.rate, 'rate')}`,
+      required: strict,
+    });
+  return conclude(checks);
+}
+
+function sloCheck({ slo, trials, end }: FinishedSearch): Check {
+  const check = { kind: 'slo', name: slo.join(' and '), required: true } as const;
+  if (end.holds !== undefined)
+    return { ...check, outcome: 'passed', reason: `met at ${formatMetric(end.holds, 'rate')}` };
+  if (end.kind === 'generator-bound')
+    return {
+      ...check,
+      outcome: 'inconclusive',
+      reason: 'the load generator was the limit before any rate passed',
+    };
+  const counted = trials.filter(isCounted);
+  const undecided = counted.find(({ outcome }) => outcome === 'inconclusive');
+  // Very low rates give too few samples for a percentile, so inconclusive trials do not outweigh a failed one.
+  if (undecided === undefined || counted.some(({ passed, outcome }) => !passed && outcome !== 'inconclusive'))
+    return { ...check, outcome: 'failed', reason: 'not met at any rate' };
+  return { ...check, outcome: 'inconclusive', reason: undecided.reasons.join('; ') };
+}

@@ -1,0 +1,58 @@
+// Runs `rkv bench search` on a driver of known capacity: a fixed number of workers and a fixed service time.
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+
+/** Each operation takes 10 ms, so four workers complete fewer than 400 per second on any machine. */
+const driver = `export default {
+  name: 'slow',
+  operations: ['get'],
+  open: () => ({
+    run: () => new Promise((resolve) => setTimeout(() => resolve({ kind: 'ok' }), 10)),
+  }),
+};
+`;
+
+test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', async () => {
+  await withFolder(async (folder) => {
+    const file = join(folder, 'slow.js');
+    await writeFile(file, driver);
+    const load = ['--driver', file, '--operations', 'get=1', '--workers', '4'];
+    const spans = ['--duration', '1s', '--warm-up', '100ms'];
+    const searched = ['--from', '20', '--repeats', '1', '--precision', '50%', '--slo', 'p50 < 1s'];
+    const flags = ['bench', 'search', ...load, ...spans, ...searched, '--results', folder];
+
+    const started = startRkv(flags);
+    await until('the first trial', () => /^ +1 +20 ops/m.test(started.output().stderr));
+    process.kill(-started.child.pid!, 'SIGINT');
+    const interrupted = await started.ended;
+    expect(interrupted.code).toBe(130);
+    const [, search = ''] = /to continue, add --resume (\S+)/.exec(interrupted.stderr) ?? [];
+
+    const { code, stdout, stderr } = await runRkv([...flags, '--resume', search]);
+    expect(stderr).not.toMatch(/^ +1 +20 ops/m);
+    const report = JSON.parse(await readFile(join(search, 'search.json'), 'utf8'));
+    expect(report.trials[0].rate).toBe(20);
+    // 20 ops/s leaves each operation 200 ms, and the SLO allows a second, so some rate holds on any machine.
+    expect(report.end.holds).toBeGreaterThan(0);
+    expect(report.end.holds).toBeLessThan(408);
+    expect([code, report.conclusion.outcome]).toEqual([0, 'passed']);
+    expect(stdout.split('\n')[0]).toBe(report.conclusion.headline);
+
+    const other = await runRkv([...flags, '--slo', 'p99 < 1s', '--resume', search]);
+    expect(other.code).toBe(3);
+    expect(other.stderr).toContain('belongs to another workload or service level');
+  });
+});
+
+test('reports all input errors at once', async () => {
+  const flags = ['--from', '0', '--repeats', '2', '--precision', 'x', '--rate', '5'];
+  const { code, stderr } = await runRkv(['bench', 'search', ...flags]);
+  expect(code).toBe(3);
+  for (const part of ['"0" is not a rate', '"2" is not an odd number', '"x" is not a share', '--rate'])
+    expect(stderr).toContain(part);
+  const slo = await runRkv(['bench', 'search', '--driver', 'null', '--slo', 'speed > 3']);
+  expect(slo.code).toBe(3);
+  expect(slo.stderr).toContain('unknown metric "speed"');
+});

@@ -1,0 +1,93 @@
+// Finds stored runs: all runs in a results folder, or the one that the user names.
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ConfigurationError } from '../../platform/configuration-error.js';
+import { RunFileError, readResults } from '../../results/read-run.js';
+import type { Results } from '../../results/schema.js';
+
+export interface StoredRun {
+  readonly folder: string;
+  readonly results: Results;
+}
+
+interface StoredRuns {
+  /** Sorted newest first. */
+  readonly runs: readonly StoredRun[];
+  /** One message for each run whose results.json cannot be read. */
+  readonly damaged: readonly string[];
+  /** The folders of runs that have no results.json, because they were killed or are still running. */
+  readonly unfinished: readonly string[];
+}
+
+const resultsFile = 'results.json';
+/** The maximum folder depth to search. A comparison keeps the runs of each side in a subfolder. */
+const depthMax = 3;
+/** Limits the number of open files. */
+const batch = 32;
+
+/** With `nested`, the result includes the runs of comparisons and searches. */
+export async function readRuns(base: string, { nested = false } = {}): Promise<StoredRuns> {
+  const found = await runFolders(base, nested ? depthMax : 1);
+  if (found === undefined)
+    throw new ConfigurationError([
+      { path: 'results', message: `there is no folder "${base}"; choose another with --results DIR` },
+    ]);
+  const folders = found.filter(({ isFinished }) => isFinished).map(({ folder }) => folder);
+  const unfinished = found.filter(({ isFinished }) => !isFinished).map(({ folder }) => folder);
+  const runs: StoredRun[] = [];
+  const damaged: string[] = [];
+  for (let from = 0; from < folders.length; from += batch) {
+    const read = folders.slice(from, from + batch).map(async (folder) => {
+      try {
+        runs.push({ folder, results: await readResults(join(folder, resultsFile)) });
+      } catch (error) {
+        if (!(error instanceof RunFileError)) throw error;
+        damaged.push(error.message);
+      }
+    });
+    await Promise.all(read);
+  }
+  runs.sort((a, b) => b.results.run.startedAt.localeCompare(a.results.run.startedAt));
+  return { runs, damaged, unfinished };
+}
+
+interface RunFolder {
+  readonly folder: string;
+  readonly isFinished: boolean;
+}
+
+/** Returns undefined if the folder cannot be read. It skips symbolic links, because `current` is an alias of a run. */
+async function runFolders(folder: string, depth: number): Promise<RunFolder[] | undefined> {
+  const entries = await readdir(folder, { withFileTypes: true }).catch(() => undefined);
+  if (entries === undefined) return undefined;
+  const has = (file: string): boolean => entries.some(({ name }) => name === file);
+  if (has(resultsFile)) return [{ folder, isFinished: true }];
+  const below = depth === 0 ? [] : entries.filter((entry) => entry.isDirectory());
+  const found = await Promise.all(
+    below.map(async ({ name }) => {
+      const path = join(folder, name);
+      // A subfolder that cannot be listed may hold a run. Reading its results.json reports the error.
+      return (await runFolders(path, depth - 1)) ?? [{ folder: path, isFinished: true }];
+    }),
+  );
+  const runs = found.flat();
+  return runs.length === 0 && has('summary.csv') ? [{ folder, isFinished: false }] : runs;
+}
+
+/** Finds a run by its folder, its ID, a prefix of its ID, or its name. A name selects the newest run that has it. */
+export async function findRun(text: string, base: string): Promise<StoredRun> {
+  for (const folder of [text, join(base, text)]) {
+    const names: string[] = await readdir(folder).catch(() => []);
+    if (names.includes(resultsFile)) return { folder, results: await readResults(join(folder, resultsFile)) };
+  }
+  const { runs } = await readRuns(base, { nested: true }).catch(() => ({ runs: [] }));
+  const named = runs.find(({ results }) => results.run.name === text);
+  const matches = runs.filter(({ results }) => text !== '' && results.run.id.startsWith(text));
+  if (named !== undefined) return named;
+  if (matches.length === 1) return matches[0]!;
+  const problem =
+    matches.length > 1
+      ? `matches ${matches.length} runs in ${base}; use a longer prefix`
+      : `is not the folder, ID or name of a run in ${base}; list the runs with "rkv bench runs"`;
+  throw new ConfigurationError([{ path: 'run', message: `"${text}" ${problem}` }]);
+}

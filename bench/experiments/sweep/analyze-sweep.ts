@@ -1,0 +1,167 @@
+// Pure functions that derive everything a sweep reports from its runs: estimates, rankings, the summary text,
+// cautions and the conclusion.
+import { ExitCode } from '../../../platform/exit-codes.js';
+import { type Check, combineOutcomes, conclude } from '../../../results/checks.js';
+import { counted, percent } from '../../../results/format.js';
+import {
+  type MeasuredSweep,
+  plannedRuns,
+  type Sweep,
+  type SweepCell,
+  type SweepRun,
+  type SweepVerdict,
+} from '../../../results/sweep.js';
+import { cellName, listed, shownMetrics } from '../../../results/sweep-text.js';
+import { estimateCells, isUsable, rankStores } from './rank-stores.js';
+import { sweepAnswer } from './sweep-answer.js';
+import { withFaults } from './sweep-faults.js';
+
+/** With `strict`, every run must have the verdict VALID. */
+export function analyzeSweep(measured: MeasuredSweep, { strict = false } = {}): Sweep {
+  const cells = withFaults(measured, estimateCells(measured));
+  const rankings = rankStores(measured, shownMetrics({ ...measured, cells }));
+  const ranked = { ...measured, cells, rankings };
+  return {
+    ...ranked,
+    answer: sweepAnswer(ranked),
+    cautions: cautionsOf(measured, cells),
+    differences: differencesOf(measured),
+    conclusion: conclude([
+      completionCheck(measured),
+      ...requestedChecks(measured),
+      ...evidenceChecks(measured, strict),
+    ]),
+  };
+}
+
+function completionCheck(sweep: MeasuredSweep): Check {
+  const check = { kind: 'run', name: 'sweep completes', required: true } as const;
+  const planned = counted(plannedRuns(sweep), 'run');
+  if (sweep.runs.length >= plannedRuns(sweep)) return { ...check, outcome: 'passed', reason: planned };
+  const reason = `only ${sweep.runs.length} of ${planned} are done`;
+  return { ...check, outcome: 'inconclusive', reason, exitCode: ExitCode.interrupted };
+}
+
+/**
+ * Combines the results of each threshold or guarantee across all runs. A check cannot pass if any run is
+ * missing, failed or invalid.
+ */
+function requestedChecks(sweep: MeasuredSweep): Check[] {
+  const byName = new Map<string, { run: SweepRun; check: Check }[]>();
+  for (const run of sweep.runs)
+    for (const check of run.checks) {
+      const own = byName.get(check.name) ?? [];
+      own.push({ run, check });
+      byName.set(check.name, own);
+    }
+  const hasGaps = sweep.runs.length < plannedRuns(sweep) || !sweep.runs.every(isUsable);
+  return [...byName.values()].map((own) => {
+    const outcome = combineOutcomes(own.map(({ check }) => check.outcome));
+    const same = own.filter(({ check }) => check.outcome === outcome);
+    const { run, check } = same[0]!;
+    if (outcome !== 'passed')
+      return {
+        ...check,
+        reason: `${shareOfRuns(same.length, sweep)}, first ${cellName(sweep, run)}: ${check.reason}`,
+      };
+    return hasGaps
+      ? { ...check, outcome: 'inconclusive', reason: 'some runs are missing, failed or invalid' }
+      : { ...check, reason: `met in ${counted(own.length, 'run')}` };
+  });
+}
+
+/**
+ * A failed run only means that a measurement is missing. It does not show that the store missed a
+ * requirement.
+ */
+function evidenceChecks(sweep: MeasuredSweep, strict: boolean): Check[] {
+  const unusable = sweep.runs.filter((run) => !isUsable(run));
+  const doubtful = sweep.runs.filter(({ verdict }) => verdict !== 'VALID');
+  const check = (own: Pick<Check, 'kind' | 'name' | 'required'>, problem: string | undefined): Check =>
+    problem === undefined
+      ? { ...own, outcome: 'passed', reason: counted(sweep.runs.length, 'run') }
+      : { ...own, outcome: 'inconclusive', reason: problem };
+  const [first] = unusable;
+  const verdicts = [...new Set(doubtful.map(({ verdict }) => verdict))];
+  if (sweep.runs.length === 0) return [];
+  return [
+    check(
+      { kind: 'operations', name: 'every run is usable', required: true },
+      first &&
+        `${shareOfRuns(unusable.length, sweep)} ${unusable.length === 1 ? 'is' : 'are'} not, first ${cellName(sweep, first)}: ${first.reason ?? first.verdict}`,
+    ),
+    check(
+      { kind: 'verdict', name: 'verdict is VALID', required: strict },
+      doubtful[0] && `the verdict is ${listed(verdicts, 'or')} in ${shareOfRuns(doubtful.length, sweep)}`,
+    ),
+  ];
+}
+
+function shareOfRuns(count: number, { runs }: MeasuredSweep): string {
+  return `${count} of ${counted(runs.length, 'run')}`;
+}
+
+const consequences: Readonly<Record<Exclude<SweepVerdict, 'VALID'>, string>> = {
+  FAILED: 'Failed, and left out',
+  INVALID: 'Invalid, and left out',
+  'GENERATOR-BOUND': 'Generator-bound, so the store may be faster than shown',
+  UNSTABLE: 'Unstable, so the numbers may not repeat',
+};
+
+function cautionsOf(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[] {
+  const { runs, retriedRuns } = sweep;
+  const planned = plannedRuns(sweep);
+  const verdicts = Object.entries(consequences).flatMap(([verdict, consequence]) => {
+    const own = runs.filter((run) => run.verdict === verdict);
+    if (own.length === 0) return [];
+    const example = cells.find((cell) => cell.verdict === verdict) ?? own[0]!;
+    const reason = (example.reason ?? 'no reason given').replace(/\.$/, '');
+    const lead = own.length === 1 ? '' : 'For example, ';
+    return [
+      `${consequence}: ${shareOfRuns(own.length, sweep)}. ${lead}${cellName(sweep, example)}: ${reason}.`,
+    ];
+  });
+  return [
+    ...(runs.length < planned ? [`Incomplete: ${runs.length} of ${counted(planned, 'run')} are done.`] : []),
+    ...verdicts,
+    ...unequalMisses(sweep, cells),
+    ...(retriedRuns > 0 ? [`--resume discarded and repeated ${counted(retriedRuns, 'failed run')}.`] : []),
+  ];
+}
+
+/** Stores whose miss ratios differ by more than this do noticeably different work. */
+const missGapMax = 0.05;
+
+/** A miss is cheaper than a hit, so a store that has evicted its data can look faster. */
+function unequalMisses(sweep: MeasuredSweep, cells: readonly SweepCell[]): string[] {
+  const missesOf = ({ estimates }: SweepCell): number => estimates.miss_ratio?.value ?? Number.NaN;
+  const fewest = new Map<number, SweepCell>();
+  for (const cell of cells.filter(({ estimates }) => estimates.miss_ratio !== undefined))
+    if (missesOf(cell) <= missesOf(fewest.get(cell.point) ?? cell)) fewest.set(cell.point, cell);
+  const cell = cells.find((one) => missesOf(one) - missesOf(fewest.get(one.point) ?? one) > missGapMax);
+  if (cell === undefined) return [];
+  const other = fewest.get(cell.point)!;
+  return [
+    `The stores did different work, which affects their throughput and latency: ${cellName(sweep, cell)} missed ${percent(missesOf(cell))} of its reads, and ${other.store} ${percent(missesOf(other))}.`,
+  ];
+}
+
+/** These facts identify the store, so they are expected to differ. */
+const identityFacts = ['version', 'driver'];
+
+/** Lists each setting in which the stores differ, such as `threads: 1 (redis, valkey); 4 (memcached)`. */
+function differencesOf({ stores }: MeasuredSweep): string[] {
+  const known = stores.filter(({ facts }) => Object.keys(facts).length > 0);
+  const names = new Set(known.flatMap(({ facts }) => Object.keys(facts)));
+  return [...names].flatMap((name) => {
+    const labelsByValue = new Map<string, string[]>();
+    for (const { label, facts } of known) {
+      const value = facts[name]?.toSorted().join(' / ') ?? 'unknown';
+      labelsByValue.set(value, [...(labelsByValue.get(value) ?? []), label]);
+    }
+    if (labelsByValue.size < 2 || identityFacts.includes(name)) return [];
+    return [
+      `${name}: ${[...labelsByValue].map(([value, labels]) => `${value} (${labels.join(', ')})`).join('; ')}`,
+    ];
+  });
+}

@@ -1,0 +1,76 @@
+// Describes the load, stores, machine and command line of a sweep for its report. Reports are shared, so secrets are redacted.
+
+import { redactCommand, redactText } from '../../../platform/redact.js';
+import { counted } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { formatBytes, formatDurationMs } from '../../../results/text/formats.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { describeMode, describePhases, describeWorkers } from '../../config/describe-load.js';
+import { redactUrlsIn } from '../../config/store-url.js';
+import { describeSpec } from '../../workload/generators/index.js';
+
+export function redacted(text: string): string {
+  return redactText(redactUrlsIn(text.split(/[\s,;]/), text));
+}
+
+/** Returns the command that repeats the sweep from the start, quoted for a POSIX shell. */
+export function commandLine(words: readonly string[]): string {
+  const fresh = words.filter((word, i) => !/^--resume(?:=|$)/.test(word) && words[i - 1] !== '--resume');
+  const quoted = redactCommand(fresh)
+    .map(redacted)
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`));
+  return ['rkv', ...quoted].join(' ');
+}
+
+export function loadFacts(plan: BenchPlan): Record<string, string> {
+  return {
+    operations: plan.operations.map(({ name, weight }) => `${name} ${weight}`).join(' / '),
+    workers: describeWorkers(plan),
+    mode: describeMode(plan.mode),
+    phases: `${describePhases(plan)} per run`,
+    keys: `keys ${describeSpec(plan.keyGenerator)}${plan.preload === undefined ? '' : ' (preloaded)'}`,
+    values: `values ${describeSpec(plan.valueGenerator)}`,
+    ...(plan.faults.length > 0 && { faults: describeFaults(plan) }),
+  };
+}
+
+function describeFaults({ faults }: BenchPlan): string {
+  if (faults.length > 3) return counted(faults.length, 'fault');
+  return faults.map(({ label, atMs }) => `${label} at ${formatDurationMs(atMs)}`).join(', ');
+}
+
+/**
+ * Describes the settings that all loads have in common. The remaining settings are the ones that the sweep
+ * varies.
+ */
+export function sharedLoad([first = {}, ...others]: readonly Record<string, string>[]): string {
+  const shared = Object.entries(first).filter(([name, text]) => others.every((load) => load[name] === text));
+  return redacted(shared.map(([, text]) => text).join(', '));
+}
+
+/** Returns what a run recorded about its store and about how rkv connected to the store. */
+export function storeFacts({ store, config, topology }: Results): Record<string, string> {
+  const settings = Object.entries(store?.settings ?? {}).map(([name, value]) => [
+    name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
+    value,
+  ]);
+  const connections = { 'per-worker': 'one per worker', shared: 'shared by the workers' }[config.connections];
+  const { pinning } = store ?? {};
+  return {
+    version: [store?.product, store?.version].filter(Boolean).join(' ') || 'unknown',
+    driver: config.driver,
+    ...Object.fromEntries(settings),
+    ...(topology && { nodes: String(topology.nodes.length) }),
+    ...(topology?.failureTimeoutMs && { 'failure timeout': formatDurationMs(topology.failureTimeoutMs) }),
+    connections: connections ?? config.connections,
+    state: store?.started || config.cluster ? 'fresh for every run' : 'not restarted between runs',
+    'CPU pinning': pinning ? `store on ${pinning.store}, generator on ${pinning.generator}` : 'none',
+  };
+}
+
+export function environmentOf({ machine, versions }: Results): Record<string, string> {
+  return {
+    Machine: `${machine.cpu}, ${counted(machine.cpus, 'core')}, ${formatBytes(machine.memoryBytes)}, ${machine.os}`,
+    Versions: `rkv ${versions.rkv}, Node.js ${versions.node}`,
+  };
+}

@@ -1,0 +1,270 @@
+// Plans a sweep from its flags and configuration file. Every store is checked at every point before anything runs.
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
+import { counted } from '../../../results/format.js';
+import type { MeasuredSweep } from '../../../results/sweep.js';
+import { cellName } from '../../../results/sweep-text.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { readLayer } from '../../config/config-layer.js';
+import type { BenchFlags } from '../../config/flags.js';
+import { parseStoreSpec } from '../../config/plan-store.js';
+import { configOf } from '../../config/redact-plan.js';
+import { ResolvedConfig } from '../../config/resolved-config.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { needOwnNetwork } from '../../faults/index.js';
+import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { loadFacts, redacted, sharedLoad } from './describe-sweep.js';
+import {
+  fillPlaceholders,
+  type Parameter,
+  placeholdersOf,
+  pointsOf,
+  readParameters,
+  settingsAt,
+  valueText,
+} from './parameters.js';
+
+export const defaultRepeats = 3;
+export const defaultDuration = '10s';
+const repeatsMax = 100;
+/**
+ * The maximum number of runs. sweep.json is rewritten after every run, and this limit keeps the rewrite
+ * cheap.
+ */
+const runsMax = 10_000;
+/** The same error usually occurs at many points, and a few examples are enough. */
+const problemsMax = 10;
+
+export interface SweepRequest {
+  readonly config: string | BenchConfigInput | undefined;
+  readonly flags: BenchFlags;
+  readonly vary: readonly string[];
+  readonly repeats: string | undefined;
+}
+
+export interface SweepPlan
+  extends Pick<MeasuredSweep, 'name' | 'planHash' | 'stores' | 'parameters' | 'points' | 'repeats' | 'load'> {
+  /** The parent folder in which the sweep's folder is created. */
+  readonly base: string;
+  /** The planned length of a run at each point, or 0 if only an operation count ends it. */
+  readonly plannedMs: readonly number[];
+  readonly isOpenLoop: boolean;
+  /** Whether the load fills a cache with `get_or_put`. */
+  readonly isCacheLoad: boolean;
+  readonly needsOwnNetwork: boolean;
+  /** Warnings about settings that have no effect. */
+  readonly notes: readonly string[];
+  /**
+   * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
+   * with the sweep.
+   */
+  prepare(point: number, store: number): Promise<PreparedRun>;
+}
+
+const storeList = z.union([z.string().transform((one) => [one]), z.array(z.string())]).optional();
+const sweepKeysSchema = z.looseObject({
+  store: storeList,
+  stores: storeList,
+  vary: z.record(z.string(), z.array(z.unknown(), 'must be a list, such as [1, 4, 16]')).optional(),
+  repeats: z.unknown().optional(),
+});
+
+/** Rejects with a ConfigurationError that lists the problems. */
+export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
+  const file = await ResolvedConfig.from(request.config);
+  const problems = [...file.problems];
+  const parsed = sweepKeysSchema.safeParse(file.config);
+  for (const { path, message } of parsed.error?.issues ?? [])
+    problems.push({ path: path.join('.'), message });
+  const { store = [], stores = [], vary = {}, repeats: fileRepeats, ...settings } = parsed.data ?? {};
+  const { flags } = request;
+  // As in `bench run`, an endpoint on the command line replaces the file's store.
+  const specs = flags.store ?? (flags.endpoint === undefined ? [...store, ...stores] : []);
+  const labels = readLabels(specs, problems);
+  const placeholders = placeholdersOf(specs);
+  const parameters = readParameters({ texts: request.vary, lists: vary, placeholders, flags }, problems);
+  const repeats = Number(request.repeats ?? fileRepeats ?? defaultRepeats);
+  if (problems.length === 0) problems.push(...sizeProblems(specs.length, parameters, repeats));
+  if (problems.length > 0) throw new ConfigurationError(problems);
+
+  const config = await ResolvedConfig.from(settings as BenchConfigInput);
+  const points = pointsOf(parameters);
+  const prepare = (point: number, storeIndex: number): Promise<PreparedRun> => {
+    const spec = specs[storeIndex];
+    const own = settingsAt(flags, parameters, points[point]!);
+    const chosen = spec === undefined ? {} : { store: [fillPlaceholders(spec, parameters, points[point]!)] };
+    const base = sweepDefaults({ ...settings, ...definedOnly(own.flags), ...own.above });
+    return prepareRun(config, { ...own.flags, ...chosen }, base, { above: own.above });
+  };
+  const shown = parameters.map(({ name, values }) => ({ name, values: shownValues(values) }));
+  const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
+  const { drivers, notes, ...checked } = await checkCells(grid, labels, prepare);
+  const label = drivers.length === 1 ? drivers[0]! : 'store';
+  return {
+    ...{ ...grid, ...checked, repeats, prepare },
+    notes: [...file.notes, ...notes],
+    stores:
+      specs.length === 0
+        ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
+        : specs.map((spec, i) => ({ label: labels[i]!, spec: redacted(spec), facts: {} })),
+  };
+}
+
+/**
+ * Returns the default settings of a sweep. All stores get the same connection mode, because differences
+ * between the drivers' defaults would otherwise decide many comparisons.
+ */
+function sweepDefaults(given: Readonly<Record<string, unknown>>): BenchConfigInput {
+  const hasOwnEnd = ['maxOperations', 'max_operations', 'stages', 'mode'].some(
+    (key) => given[key] !== undefined,
+  );
+  return { raw: false, connections: 'per-worker', ...(!hasOwnEnd && { duration: durationFor(given) }) };
+}
+
+/** Redis Sentinel takes about 10 s to demote a master that has returned, and a recovery takes 3 s to confirm. */
+const afterFaultsMs = 15_000;
+
+/** With faults, the default duration leaves time to observe the recovery from the last one. */
+function durationFor({ fault, faults }: Readonly<Record<string, unknown>>): string {
+  const { config } = readLayer(fault === undefined ? { faults } : { fault }, '');
+  const ends = (config.faults ?? []).map(({ at, duration = 0 }) => at + duration);
+  return ends.length === 0 ? defaultDuration : `${Math.ceil((Math.max(...ends) + afterFaultsMs) / 1000)}s`;
+}
+
+function definedOnly(flags: BenchFlags): BenchFlags {
+  return Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined));
+}
+
+function readLabels(specs: readonly string[], problems: ConfigurationProblem[]): string[] {
+  const labels = specs.flatMap((spec) => {
+    try {
+      // Replace each placeholder after a colon with 1, so that the text parses. Such a placeholder is a port
+      // or part of a path, and a number is valid in both.
+      const { label } = parseStoreSpec(spec.replace(/:\{[\w-]+\}/g, ':1'));
+      return [label.replace(/:1$/, (port) => (spec.includes(':{') ? '' : port))];
+    } catch (error) {
+      if (!(error instanceof ConfigurationError)) throw error;
+      problems.push(...error.problems);
+      return [];
+    }
+  });
+  for (const label of new Set(labels.filter((one, i) => labels.indexOf(one) < i)))
+    problems.push({
+      path: '--store',
+      message: `two stores are called "${label}"; give each a label, as in --store a=redis --store 'b=redis --io-threads 4'`,
+    });
+  return labels;
+}
+
+function sizeProblems(
+  stores: number,
+  parameters: readonly Parameter[],
+  repeats: number,
+): ConfigurationProblem[] {
+  if (!Number.isInteger(repeats) || repeats < 1 || repeats > repeatsMax)
+    return [{ path: '--repeats', message: `must be a whole number from 1 to ${repeatsMax}` }];
+  if (stores === 0 && parameters.length === 0)
+    return [
+      {
+        path: '',
+        message: 'There is nothing to sweep. Add --store redis --store valkey, or --vary workers=1,4,16.',
+      },
+    ];
+  const runs = parameters.reduce((count, { values }) => count * values.length, Math.max(1, stores) * repeats);
+  const message = `makes ${counted(runs, 'run')}, and the limit is ${counted(runsMax, 'run')}; use fewer values`;
+  return runs > runsMax ? [{ path: '--vary', message }] : [];
+}
+
+/** Values that look the same after secrets are redacted get a number, so that they stay distinct. */
+function shownValues(values: readonly unknown[]): string[] {
+  const texts = values.map((value) => redacted(valueText(value)));
+  return new Set(texts).size === texts.length ? texts : texts.map((text, i) => `${text} #${i + 1}`);
+}
+
+/**
+ * Plans every cell (one store at one point) once, and keeps only a summary. If `labels` is empty, the sweep
+ * has one store, which the driver selects.
+ */
+async function checkCells(
+  grid: Pick<SweepPlan, 'parameters' | 'points'>,
+  labels: readonly string[],
+  prepare: SweepPlan['prepare'],
+) {
+  const problems = new Map<string, ConfigurationProblem>();
+  const hash = createHash('sha256').update(JSON.stringify([grid, labels]));
+  const [notes, drivers] = [new Set<string>(), new Set<string>()];
+  const loads: Record<string, string>[] = [];
+  const summary = {
+    isOpenLoop: true,
+    isCacheLoad: false,
+    needsOwnNetwork: false,
+    base: '',
+    name: undefined as string | undefined,
+  };
+  const plannedMs = grid.points.map(() => 0);
+  for (const point of grid.points.keys()) {
+    let first: BenchPlan | undefined;
+    for (let store = 0; store < Math.max(1, labels.length) && problems.size < problemsMax; store++) {
+      try {
+        const { plan, notes: own } = await prepare(point, store);
+        first ??= plan;
+        const digests = first === plan ? await checkWorkload(plan) : {};
+        checkCell(plan, first);
+        hash.update(redacted(JSON.stringify([plan.store, plan.endpoints])));
+        hash.update(JSON.stringify([configOf(plan), plan.durationMs, plan.thresholds, digests]));
+        for (const note of own) notes.add(note);
+        drivers.add(plan.driver);
+        loads.push(loadFacts(plan));
+        if (Number.isFinite(plan.durationMs))
+          plannedMs[point] = plan.warmUpMs + plan.durationMs + plan.coolDownMs;
+        summary.isOpenLoop &&= plan.mode.kind === 'rate';
+        summary.isCacheLoad ||= plan.operations.some(
+          ({ name, operation = name }) => operation === 'get_or_put',
+        );
+        summary.needsOwnNetwork ||= needOwnNetwork(plan.faults);
+        Object.assign(summary, { base: plan.testDir, name: plan.name });
+      } catch (error) {
+        if (!(error instanceof ConfigurationError)) throw error;
+        const cell = cellName(grid, { store: labels[store] ?? 'the run', point });
+        for (const problem of error.problems)
+          if (!problems.has(problem.message))
+            problems.set(problem.message, {
+              ...problem,
+              message: problem.path === 'store' ? problem.message : `${problem.message} (${cell})`,
+            });
+      }
+    }
+  }
+  if (problems.size > 0) throw new ConfigurationError([...problems.values()]);
+  const planHash = hash.digest('hex').slice(0, 16);
+  return {
+    ...summary,
+    plannedMs,
+    planHash,
+    load: sharedLoad(loads),
+    notes: [...notes],
+    drivers: [...drivers],
+  };
+}
+
+/** A driver can bring its own default load, but stores that get different loads cannot be compared. */
+const sharedSettings = {
+  operations: 'operations',
+  keyGenerator: 'key-generator',
+  valueGenerator: 'value-generator',
+  concurrentWorkers: 'workers',
+} as const;
+
+function checkCell(plan: BenchPlan, first: BenchPlan): void {
+  const [own, other] = [configOf(plan), configOf(first)];
+  const problems = (Object.keys(sharedSettings) as (keyof typeof sharedSettings)[])
+    .filter((key) => JSON.stringify(own[key]) !== JSON.stringify(other[key]))
+    .map((key) => ({
+      path: sharedSettings[key] as string,
+      message: `the drivers ${first.driver} and ${plan.driver} have different defaults; set --${sharedSettings[key]}`,
+    }));
+  if (!Number.isFinite(plan.durationMs) && !Number.isFinite(plan.operationsMax))
+    problems.push({ path: 'duration', message: 'the runs of a sweep must end; set a finite duration' });
+  if (problems.length > 0) throw new ConfigurationError(problems);
+}

@@ -1,0 +1,223 @@
+// Runs a planned sweep. sweep.json and sweep.csv are replaced after every run, so a sweep that is interrupted or killed
+// loses only the run in progress.
+import { existsSync } from 'node:fs';
+import { basename, join, relative, resolve } from 'node:path';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { reasonOfFailure } from '../../../platform/file-failure.js';
+import { RkvError } from '../../../platform/rkv-error.js';
+import { counted } from '../../../results/format.js';
+import { readJson } from '../../../results/read-run.js';
+import type { Results } from '../../../results/schema.js';
+import {
+  type MeasuredSweep,
+  plannedRuns,
+  type Sweep,
+  type SweepMetric,
+  type SweepRun,
+  type SweepStore,
+  sweepFileName,
+  sweepSchema,
+} from '../../../results/sweep.js';
+import { cellName } from '../../../results/sweep-text.js';
+import { fileLabel } from '../../../results/tables.js';
+import { formatDurationMs } from '../../../results/text/formats.js';
+import { writeWholeFile } from '../../../results/write-whole-file.js';
+import { ResultsFolderError, unwritableFolder } from '../../report/files/index.js';
+import { progressText, turnRunner, turns } from '../compare/interleave.js';
+import { analyzeSweep } from './analyze-sweep.js';
+import { environmentOf, redacted, storeFacts } from './describe-sweep.js';
+import type { SweepPlan } from './plan-sweep.js';
+import { failedRow, measuredRow, type RunResult } from './run-row.js';
+import { sweepCsv } from './sweep-csv.js';
+
+const confidence = 0.95;
+/**
+ * The estimated time to start and stop a store and a load thread. It is used until the first run provides a
+ * measurement.
+ */
+const expectedOverheadMs = 1500;
+/**
+ * The maximum number of values listed for one store setting. A varied setting has a value for each point, and
+ * a few are enough to show that it varies.
+ */
+const factValuesMax = 8;
+
+interface Turn extends Pick<SweepRun, 'point' | 'store' | 'repeat'> {
+  readonly storeIndex: number;
+}
+
+export function newSweep(plan: SweepPlan, folder: string, command: string): MeasuredSweep {
+  const { name, planHash, stores, parameters, points, repeats, load } = plan;
+  return {
+    ...{
+      schemaVersion: 1,
+      id: basename(resolve(folder)),
+      name,
+      startedAt: new Date().toISOString(),
+      command,
+    },
+    ...{ planHash, stores, parameters, points, repeats, confidence, load },
+    ...{ mainMetric: mainMetricOf(plan, []), environment: {}, retriedRuns: 0, runs: [] },
+  };
+}
+
+/** Reads the sweep in `folder`, without its failed runs, so that they are tried again. */
+export async function resumedSweep(plan: SweepPlan, folder: string, command: string): Promise<MeasuredSweep> {
+  const refuse = (message: string): never => {
+    throw new ConfigurationError([{ path: '--resume', message }]);
+  };
+  const path = join(folder, sweepFileName);
+  if (!existsSync(path)) refuse(`"${folder}" has no ${sweepFileName}; give the folder of an earlier sweep`);
+  const earlier = await readJson(path, sweepSchema);
+  if (earlier.planHash !== plan.planHash || earlier.repeats > plan.repeats)
+    refuse(
+      `"${folder}" has other stores, settings or repeats; add --resume to the command that started it: ${earlier.command}`,
+    );
+  const runs = earlier.runs.filter(({ verdict }) => verdict !== 'FAILED');
+  const retriedRuns = earlier.retriedRuns + earlier.runs.length - runs.length;
+  return { ...earlier, command, repeats: plan.repeats, runs, retriedRuns };
+}
+
+/**
+ * Returns the remaining runs. All stores at one point run back to back, so that they are measured under the
+ * same conditions.
+ */
+export function remainingTurns({ stores, points, repeats, runs }: MeasuredSweep): Turn[] {
+  const idOf = ({ point, repeat, store }: Omit<Turn, 'storeIndex'>): string => `${point} ${repeat} ${store}`;
+  const done = new Set(runs.map(idOf));
+  const cells = points.length * stores.length;
+  return turns(cells, repeats)
+    .map((cell, position) => ({
+      point: Math.floor(cell / stores.length),
+      store: stores[cell % stores.length]!.label,
+      repeat: Math.floor(position / cells) + 1,
+      storeIndex: cell % stores.length,
+    }))
+    .filter((turn) => !done.has(idOf(turn)));
+}
+
+/** Returns text such as `3 stores × 8 points × 3 repeats = 72 runs, about 14m`. */
+export function planText(plan: SweepPlan, sweep: MeasuredSweep): string {
+  const { stores, points, repeats } = sweep;
+  const remaining = remainingTurns(sweep);
+  const design = `${counted(stores.length, 'store')} × ${counted(points.length, 'point')} × ${counted(repeats, 'repeat')}`;
+  const left = remaining.length < plannedRuns(sweep) ? `, ${remaining.length} still to do` : '';
+  const extras = plan.plannedMs.includes(0) ? ' plus the time that the operations take' : '';
+  const time = timeText(plan, remaining, expectedOverheadMs);
+  return `${design} = ${counted(plannedRuns(sweep), 'run')}${left}, about ${time}${extras}`;
+}
+
+function timeText({ plannedMs }: SweepPlan, remaining: readonly Turn[], overheadMs: number): string {
+  const ms = remaining.reduce((sum, { point }) => sum + Math.max(0, plannedMs[point]! + overheadMs), 0);
+  const stepMs = ms >= 600_000 ? 60_000 : 1000;
+  return formatDurationMs(Math.ceil(ms / stepMs) * stepMs);
+}
+
+/**
+ * Chooses the main metric: the miss ratio for a cache load whose miss ratios differ, p99 latency for an open
+ * loop, and otherwise throughput. Throughput says little in an open loop, because it is the same for every
+ * store that keeps up.
+ */
+function mainMetricOf({ isCacheLoad, isOpenLoop }: SweepPlan, runs: readonly SweepRun[]): SweepMetric {
+  const misses = runs.flatMap(({ values }) => values.miss_ratio ?? []);
+  if (isCacheLoad && Math.max(...misses) - Math.min(...misses) > 0.02) return 'miss_ratio';
+  return isOpenLoop ? 'p99_ms' : 'ops_per_second';
+}
+
+interface SweepOptions {
+  readonly plan: SweepPlan;
+  readonly start: MeasuredSweep;
+  readonly folder: string;
+  readonly strict: boolean;
+  /** Draws the charts of every single run. */
+  readonly runCharts: boolean;
+  readonly signal: AbortSignal;
+  note(line: string): void;
+}
+
+/**
+ * Performs the remaining runs, or as many as complete before `signal` aborts. A run that fails is recorded as
+ * FAILED.
+ */
+export async function runSweep(options: SweepOptions): Promise<Sweep> {
+  const { plan, start, folder, strict, signal, note } = options;
+  const runTurn = turnRunner({ signal, note, charts: options.runCharts });
+  const remaining = remainingTurns(start);
+  const total = String(plannedRuns(start));
+  let sweep = await save(folder, analyzeSweep(start, { strict }));
+  const startMs = performance.now();
+  let plannedMs = 0;
+  for (const [position, { storeIndex, ...turn }] of remaining.entries()) {
+    let row: RunResult;
+    let progress: string;
+    try {
+      const prepared = await plan.prepare(turn.point, storeIndex);
+      // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
+      // because the runs have different loads.
+      const testDir = join(folder, 'runs', `point-${turn.point + 1}`, storeFolder(sweep.stores, storeIndex));
+      const outcome = await runTurn({ ...prepared, label: turn.store, plan: { ...prepared.plan, testDir } });
+      if (outcome === undefined) break;
+      row = measuredRow(outcome.results, relative(folder, outcome.folder));
+      progress = `${progressText(outcome.results)}${row.verdict === 'VALID' ? '' : `, ${row.verdict}`}`;
+      if (row.verdict !== 'FAILED') sweep = withFacts(sweep, storeIndex, outcome.results);
+    } catch (error) {
+      if (!(error instanceof RkvError) || error instanceof ResultsFolderError) throw error;
+      if (signal.aborted) break;
+      row = failedRow(error.message);
+      progress = `FAILED: ${redacted(error.message)}`;
+    }
+    const runs = [...sweep.runs, { ...turn, ...row }];
+    sweep = await save(
+      folder,
+      analyzeSweep({ ...sweep, runs, mainMetric: mainMetricOf(plan, runs) }, { strict }),
+    );
+    plannedMs += plan.plannedMs[turn.point]!;
+    const overheadMs = (performance.now() - startMs - plannedMs) / (position + 1);
+    const rest = remaining.slice(position + 1);
+    const eta = rest.length === 0 ? '' : `, ETA ${timeText(plan, rest, overheadMs)}`;
+    note(
+      `[${String(runs.length).padStart(total.length)}/${total}${eta}] ${cellName(sweep, turn)}: ${progress}`,
+    );
+    if (signal.aborted) break;
+  }
+  return sweep;
+}
+
+/**
+ * Returns a store's folder name. Names are numbered if two labels would share a folder, including on a
+ * case-insensitive file system.
+ */
+function storeFolder(stores: readonly SweepStore[], index: number): string {
+  const names = stores.map(({ label }) => fileLabel(label));
+  const areDistinct = new Set(names.map((name) => name.toLowerCase())).size === names.length;
+  return areDistinct ? names[index]! : `${index + 1}-${names[index]}`;
+}
+
+/**
+ * Adds newly seen values to the store's description, so that a store that was upgraded before `--resume`
+ * shows both versions.
+ */
+function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
+  const store = sweep.stores[storeIndex]!;
+  const facts = { ...store.facts };
+  for (const [name, value] of Object.entries(storeFacts(results))) {
+    const known = facts[name] ?? [];
+    if (!known.includes(value) && known.length <= factValuesMax)
+      facts[name] = [...known, known.length < factValuesMax ? value : '…'];
+  }
+  return {
+    ...sweep,
+    stores: sweep.stores.with(storeIndex, { ...store, facts }),
+    environment: environmentOf(results),
+  };
+}
+
+async function save(folder: string, sweep: Sweep): Promise<Sweep> {
+  try {
+    await writeWholeFile(join(folder, sweepFileName), `${JSON.stringify(sweep, null, 2)}\n`);
+    await writeWholeFile(join(folder, 'sweep.csv'), sweepCsv(sweep));
+  } catch (error) {
+    throw unwritableFolder(folder, reasonOfFailure(error));
+  }
+  return sweep;
+}

@@ -1,0 +1,116 @@
+// Pure functions that reduce the faults and the verification of each run to a few numbers, summarize them over
+// the repeats, and say which stores lost data. A run that broke a guarantee is invalid and has no throughput in
+// a sweep, but it counts here, because the loss is the result.
+import { isLossLowerBound, lostWritesOf } from '../../../charts/describe-failover.js';
+import { counted } from '../../../results/format.js';
+import type { FaultReport, Results } from '../../../results/schema.js';
+import type { MeasuredSweep, Sweep, SweepCell, SweepRun } from '../../../results/sweep.js';
+import { type FaultSpread, type FaultValue, faultMetricNames } from '../../../results/sweep-faults.js';
+import { hasFaults, listed } from '../../../results/sweep-text.js';
+import { combinedOutage } from '../../faults/outage-text.js';
+import { recoveryOf } from '../../faults/recovery-checks.js';
+
+type RunFaults = NonNullable<SweepRun['faults']>;
+
+/** Returns undefined for a run with neither faults nor verification. */
+export function runFaults(results: Results): RunFaults | undefined {
+  const { run, total, faults = [], verification } = results;
+  if (faults.length === 0 && verification === undefined) return undefined;
+  // A run that ended early or missed a fault may have missed the worst.
+  const isWhole =
+    ['completed', 'all-workers-stopped'].includes(run.end) &&
+    faults.every(({ state, effect }) => state !== 'failed' && effect !== null);
+  const found = (value: number, bound?: 'at least' | 'about'): FaultValue => {
+    const own = isWhole ? bound : 'at least';
+    if (own === undefined) return { value };
+    return value === 0 ? 'inconclusive' : { value, bound: own };
+  };
+  const outage = combinedOutage(faults);
+  const outageBound = outage?.lowerBound ? 'at least' : outage?.uncertain === undefined ? undefined : 'about';
+  const lost = lostWritesOf(verification);
+  const isLowerBound = lost !== 0 && verification !== undefined && isLossLowerBound(verification);
+  const hasAllReads =
+    verification !== undefined &&
+    verification.reads > 0 &&
+    verification.writes > 0 &&
+    verification.sampledOneIn === 1 &&
+    verification.unseenReads === 0;
+  return {
+    outage_s: outage === undefined ? 'not checked' : found(outage.seconds, outageBound),
+    full_outage_s: outage === undefined ? 'not checked' : found(outage.fullSeconds, outageBound),
+    errors: found(total.failed),
+    recovery_s: isWhole ? slowestRecovery(faults) : 'inconclusive',
+    lost_writes: typeof lost === 'string' ? lost : found(lost, isLowerBound ? 'at least' : undefined),
+    stale_reads:
+      verification === undefined
+        ? 'not checked'
+        : found(verification.staleness.staleReads, hasAllReads ? undefined : 'at least'),
+  };
+}
+
+function slowestRecovery(faults: readonly FaultReport[]): FaultValue {
+  const outcomes = faults.map((fault) => recoveryOf(fault).outcome);
+  if (outcomes.length === 0) return 'not checked';
+  if (outcomes.includes('failed')) return 'not recovered';
+  if (outcomes.includes('inconclusive')) return 'inconclusive';
+  return { value: Math.max(...faults.map(({ effect }) => effect!.backSeconds!)) };
+}
+
+/** Adds the spread over the repeats to every cell, if any run has faults or was verified. */
+export function withFaults({ runs }: MeasuredSweep, cells: readonly SweepCell[]): SweepCell[] {
+  if (runs.every(({ faults }) => faults === undefined)) return [...cells];
+  const byCell = new Map<string, SweepRun[]>();
+  for (const run of runs)
+    byCell.set(`${run.point} ${run.store}`, [...(byCell.get(`${run.point} ${run.store}`) ?? []), run]);
+  return cells.map((cell) => {
+    const own = byCell.get(`${cell.point} ${cell.store}`)!;
+    const spreads = faultMetricNames.map((metric) => [
+      metric,
+      spreadOf(own.map((run) => run.faults?.[metric] ?? gapOf(run))),
+    ]);
+    return { ...cell, faults: Object.fromEntries(spreads) };
+  });
+}
+
+/** Explains why a run has none of these results. */
+export function gapOf({ verdict }: SweepRun): FaultValue {
+  return verdict === 'FAILED' ? 'inconclusive' : 'not checked';
+}
+
+function spreadOf(results: readonly FaultValue[]): FaultSpread {
+  const found = results.filter((one) => typeof one !== 'string');
+  const values = found.map(({ value }) => value).sort((a, b) => a - b);
+  const gaps: FaultSpread['gaps'] = {};
+  for (const one of results) if (typeof one === 'string') gaps[one] = (gaps[one] ?? 0) + 1;
+  const bound = (['at least', 'about'] as const).find((kind) => found.some((one) => one.bound === kind));
+  // The upper of two middle values is the result of a real run, and never hides a loss in half of the runs.
+  const median = values[Math.floor(values.length / 2)] ?? null;
+  return { median, min: values[0] ?? null, max: values.at(-1) ?? null, ...(bound && { bound }), gaps };
+}
+
+/** Returns the sentences that must accompany any claim that a store leads: who lost writes, or may have. */
+export function lossSentences({ runs, stores }: Pick<Sweep, 'runs' | 'stores'>): string[] {
+  const byStore = stores.map(({ label }) => {
+    const own = runs.filter(({ store }) => store === label);
+    const results = own.map((run) => run.faults?.lost_writes ?? gapOf(run));
+    const losses = results.flatMap((one) => (typeof one !== 'string' && one.value > 0 ? [one.value] : []));
+    return { label, results, losses };
+  });
+  const losers = byStore.filter(({ losses }) => losses.length > 0);
+  const sentences = losers.map(
+    ({ label, results, losses }) =>
+      `${label} lost acknowledged writes in ${losses.length} of ${counted(results.length, 'run')} (${losses.length === 1 ? '' : 'up to '}${Math.max(...losses).toLocaleString('en-US')}).`,
+  );
+  if (!hasFaults({ runs })) return sentences;
+  if (!runs.some(({ faults }) => faults !== undefined && faults.lost_writes !== 'not checked'))
+    return ['Lost writes were not checked; add --verify.'];
+  const unsure = byStore.filter(
+    ({ results, losses }) => losses.length === 0 && results.some((one) => typeof one === 'string'),
+  );
+  return unsure.length === 0
+    ? sentences
+    : [
+        ...sentences,
+        `Not every run of ${listed(unsure.map(({ label }) => label))} could rule out lost writes.`,
+      ];
+}

@@ -1,0 +1,95 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { sweepSchema } from '../../../results/sweep.js';
+import { findProgram } from '../../stores/find-store.js';
+import { runRkv, startRkv, until, withFolder } from '../../testing/run-rkv.js';
+import { missingUnless } from '../../testing/stores.js';
+import { readRuns } from '../stored-runs.js';
+
+const hasRedis = missingUnless(findProgram('redis-server') !== undefined, 'redis-server') === undefined;
+const sweepIn = (folder: string): string => join(folder, 'results', readdirSync(join(folder, 'results'))[0]!);
+const read = (folder: string, file: string): string => readFileSync(join(sweepIn(folder), file), 'utf8');
+
+test.runIf(hasRedis)(
+  'a sweep starts each store, continues after a failed one, and writes its report',
+  () =>
+    withFolder(async (folder) => {
+      const { code, stdout, stderr } = await runRkv(
+        [
+          ...['bench', 'sweep', '--store', 'redis --maxmemory {mem} --maxmemory-policy allkeys-random'],
+          ...['--vary', 'mem=2mb,nonsense,100mb', '--repeats', '1', '--operations', 'get_or_put=1'],
+          ...[
+            '--key-generator',
+            'uniform_int:4000',
+            '--value-generator',
+            'fixed_bin:1000',
+            '--max-operations',
+            '12000',
+          ],
+        ],
+        folder,
+      );
+      expect(stderr).toMatch(/^1 store × 3 points × 1 repeat = 3 runs, about .*\[1\/3, ETA /s);
+      expect([code, stdout]).toEqual([5, expect.stringMatching(/nonsense +redis .* FAILED/)]);
+      const [heading, ...rows] = read(folder, 'sweep.csv').trim().split('\n');
+      expect(heading).toBe(
+        'store,mem,repeat,ops_per_second,p50_ms,p99_ms,errors,hit_ratio,store_cpu_us_per_op,store_bytes_per_key,verdict,reason,folder',
+      );
+      // 2 MB hold less than half of the 4,000 values. In 100 MB, only the first read of each key misses.
+      const [small, failed, large] = rows.map((row) => row.split(','));
+      expect(Number(small![7])).toSatisfy((ratio: number) => ratio > 0.05 && ratio < 0.5);
+      expect(failed![10]).toBe('FAILED');
+      expect(Number(large![7])).toBeCloseTo(1 - (4000 * (1 - Math.exp(-3))) / 12_000, 1);
+      expect(Number(large![9])).toSatisfy((bytes: number) => bytes > 1000 && bytes < 1600);
+      expect(read(folder, 'report.html')).toMatch(/redis \d+\.\d+/i);
+      for (const file of ['throughput', 'latency_throughput', 'miss_ratio', 'memory_per_key'])
+        expect(existsSync(join(sweepIn(folder), `${file}.png`))).toBe(true);
+    }),
+  120_000,
+);
+
+test(
+  'a sweep resumes after Ctrl-C and after a crash, and is not listed as a run',
+  () =>
+    withFolder(async (folder) => {
+      const flags = [
+        'bench',
+        'sweep',
+        '--driver',
+        'null',
+        '--vary',
+        'workers=1,2',
+        '--repeats',
+        '2',
+        '--rate',
+        '100',
+      ];
+      const args = [...flags, '--duration', '500ms', '--no-charts'];
+      const stopAfterRun = async (signal: NodeJS.Signals, more: string[]) => {
+        const { child, output, ended } = startRkv([...args, ...more], folder);
+        await until('a run', () => output().stderr.includes('ETA'), 60_000);
+        process.kill(-child.pid!, signal);
+        return ended;
+      };
+      const runs = () => sweepSchema.parse(JSON.parse(read(folder, 'sweep.json'))).runs;
+      expect(await stopAfterRun('SIGINT', [])).toMatchObject({
+        code: 130,
+        stderr: expect.stringContaining('--resume'),
+      });
+      const resume = ['--resume', sweepIn(folder)];
+      await stopAfterRun('SIGKILL', resume);
+      const before = runs();
+      const other = await runRkv([...flags, '--duration', '1s', ...resume], folder);
+      expect(other).toMatchObject({ code: 3, stderr: expect.stringContaining('--duration 500ms') });
+      expect((await runRkv([...args, ...resume], folder)).code).toBe(0);
+      expect(runs().slice(0, before.length)).toEqual(before);
+      expect(runs().map(({ point, repeat }) => `${repeat}:${point}`)).toEqual(['1:0', '1:1', '2:1', '2:0']);
+      expect(await readRuns(join(folder, 'results'), { nested: true })).toEqual({
+        runs: [],
+        damaged: [],
+        unfinished: [],
+      });
+    }),
+  120_000,
+);

@@ -1,0 +1,65 @@
+// Renders a history for the terminal: a bar for each run, a line at each change, and the checks.
+import { formatChange, formatChangeInterval } from '../../../results/findings.js';
+import { counted } from '../../../results/format.js';
+import { coloursFor } from '../../../results/text/formats.js';
+import { checkLines, headlineLine } from '../../report/terminal/check-lines.js';
+import { plainText, startText } from '../../report/terminal/text-table.js';
+import { formatMetricOf, type Metric, parseMetric } from '../../statistics/index.js';
+import { levelText } from '../compare/comparison-text.js';
+import type { History, HistoryChange } from './history.js';
+
+const pc = coloursFor(process.stdout);
+const barWidth = 32;
+const eighths = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'];
+
+/** Draws bars for the newest `shown` runs. Earlier changes are still listed. */
+export function historyText(history: History, shown: number): string {
+  const { name, metric, runs, changes, confidence, leftOut, conclusion } = history;
+  const { statistic } = parseMetric(metric) as Metric;
+  const first = Math.max(0, runs.length - shown);
+  const texts = runs.map((run) => formatMetricOf(run.value, statistic, run.tooFewOperations));
+  const width = Math.max(0, ...texts.slice(first).map(({ length }) => length));
+  const top = Math.max(...runs.slice(first).map(({ value }) => value));
+  const lines = runs.flatMap((run, index) => {
+    const change = changes.find(({ at }) => at === index);
+    const marked = change === undefined ? [] : changeLines(change, startText(run.startedAt));
+    if (index < first) return marked;
+    const verdict = run.verdict === 'VALID' ? '' : `  ${run.verdict}`;
+    const cells = [
+      startText(run.startedAt),
+      texts[index]!.padStart(width),
+      bar(run.value / top).padEnd(barWidth),
+    ];
+    return [...marked, `  ${cells.join('  ')}  ${run.id}${verdict}`];
+  });
+  const isGate = conclusion.checks.some(({ required }) => required);
+  return [
+    ...(isGate ? [headlineLine(conclusion), ''] : []),
+    pc.bold(`${metric} of ${plainText(name)}, ${counted(runs.length, 'run')}`),
+    ...(first === 0 ? [] : [`  ${counted(first, 'older run')} not shown; --limit 0 shows all`]),
+    ...lines,
+    '',
+    ...(runs.length < history.runsNeeded
+      ? []
+      : [`${counted(changes.length, 'significant change')} at ${levelText(confidence)} confidence.`]),
+    ...(leftOut === 0 ? [] : [`Skipped ${counted(leftOut, 'run')}: INVALID, or without ${metric}.`]),
+    ...checkLines(conclusion.checks),
+  ].join('\n');
+}
+
+function changeLines(
+  { finding, effect, interval, pValue, differences }: HistoryChange,
+  at: string,
+): string[] {
+  const colour = finding === 'better' ? pc.green : pc.red;
+  const range = formatChangeInterval(interval);
+  const size = formatChange(effect) + (range === undefined ? '' : ` (${range})`);
+  const since = differences.length === 0 ? '' : `; what else changed: ${plainText(differences.join('; '))}`;
+  return [colour(`── ${at}: ${finding}, ${size}, p ${pValue.toFixed(3)}${since}`)];
+}
+
+/** Draws a bar from zero, with a resolution of an eighth of a character. */
+function bar(share: number): string {
+  const parts = Math.round(Math.max(0, Math.min(1, Number.isFinite(share) ? share : 0)) * barWidth * 8);
+  return '█'.repeat(Math.floor(parts / 8)) + eighths[parts % 8]!;
+}

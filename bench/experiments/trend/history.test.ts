@@ -1,0 +1,102 @@
+import { describe, expect, test } from 'vitest';
+import type { Results } from '../../../results/schema.js';
+import { type Metric, parseMetric } from '../../statistics/index.js';
+import { Xoshiro128 } from '../../statistics/random/index.js';
+import { flawedRuns, noisyRuns, type RunShape, syntheticRun } from '../compare/testing/synthetic-runs.js';
+import { historyOf } from './history.js';
+import { historyText } from './history-text.js';
+
+const rate = parseMetric('rate') as Metric;
+const p99 = parseMetric('p99') as Metric;
+const options = { name: 'nightly', confidence: 0.95 };
+
+/** One run a day. Every tenth run is four times slower. */
+function runs(count: number, slowerFrom: number): Results[] {
+  return Array.from({ length: count }, (_, day) => {
+    const noise = 1 + ((day * 7) % 11) / 100;
+    const results = syntheticRun({
+      rate: (1000 * noise * (day < slowerFrom ? 1 : 0.8)) / (day % 10 === 4 ? 4 : 1),
+    });
+    return {
+      ...results,
+      run: { ...results.run, id: `r${day}`, startedAt: new Date(Date.UTC(2026, 0, day + 1)).toISOString() },
+      versions: { ...results.versions, commit: day < slowerFrom ? 'aaaaaaaaaaaa' : 'bbbbbbbbbbbb' },
+    };
+  });
+}
+
+test('marks a change with its size, its interval, and what else changed', () => {
+  const history = historyOf(runs(40, 20), rate, options);
+  expect(history.changes).toMatchObject([
+    { at: 20, finding: 'worse', differences: ['commit (aaaaaaaaaa and bbbbbbbbbb)'] },
+  ]);
+  const [change] = history.changes;
+  expect(change!.effect).toBeCloseTo(-0.2, 1);
+  expect(change!.interval.low).toBeLessThan(-0.2);
+  expect(change!.interval.high).toBeLessThan(-0.1);
+  expect(history.conclusion.exitCode).toBe(0);
+  const text = historyText(history, 10);
+  expect(text).toContain('30 older runs not shown');
+  expect(text).toMatch(/── 2026-01-2\d .*: worse, -\d+% \(.*\), p 0\.00\d; what else changed: commit/);
+  expect(text.match(/█/g)!.length).toBeGreaterThan(10);
+});
+
+test('says when there are too few runs, and skips invalid ones', () => {
+  const few = runs(7, 3);
+  few[0]!.verdict = { kind: 'INVALID', reasons: [] };
+  const history = historyOf(few, rate, options);
+  expect(history).toMatchObject({ changes: [], leftOut: 1 });
+  expect(historyText(history, 40)).toContain('too few runs to detect a change');
+  expect(historyText(historyOf(runs(12, 99), rate, options), 40)).toContain('0 significant changes');
+});
+
+describe('as a gate', () => {
+  const strict = { ...options, strict: true };
+  const series = (...parts: [number, RunShape][]) => {
+    const random = new Xoshiro128([1, 2, 3]);
+    return parts.flatMap(([count, shape]) => noisyRuns(random, count, shape, 0.02));
+  };
+
+  test.each<[string, Results[], number]>([
+    ['a steady history', series([20, {}]), 0],
+    ['too few runs', series([5, {}]), 5],
+    ['a regression', series([15, {}], [6, { p99: 10 }]), 4],
+    ['a regression that was fixed', series([10, {}], [8, { p99: 10 }], [10, {}]), 0],
+    ['a regression in the newest run only', series([20, {}], [1, { p99: 10 }]), 5],
+    ['a dead newest run', series([20, {}], [1, { ok: 0, failed: 9 }]), 4],
+    ['errors in the two newest runs', series([20, {}], [2, { failed: 5000 }]), 4],
+    ['errors in most runs, but not at first', series([6, {}], [20, { failed: 5000 }]), 4],
+    ['a steady error rate', series([20, { failed: 100 }]), 0],
+  ])('%s', (_, all, exitCode) => {
+    const history = historyOf(all, p99, strict);
+    expect(history.conclusion.exitCode).toBe(exitCode);
+    expect(historyText(history, 5).split('\n')[0]).toContain(history.conclusion.headline);
+  });
+
+  test('a doubled latency never passes, wherever it starts after the third run', () => {
+    for (const total of [8, 9, 10, 12])
+      for (let good = 3; good < total; good++) {
+        const { conclusion } = historyOf(series([good, {}], [total - good, { p99: 10 }]), p99, strict);
+        expect(conclusion.outcome, `${good} good runs of ${total}`).not.toBe('passed');
+      }
+  });
+
+  test.each(Object.entries(flawedRuns))('does not pass if the newest run %s', (_, flawed) => {
+    expect(historyOf([...series([12, {}]), flawed], p99, strict).conclusion.exitCode).toBeGreaterThanOrEqual(
+      4,
+    );
+  });
+
+  test('does not pass with an unreadable run', () => {
+    const { conclusion } = historyOf(series([12, {}]), p99, { ...strict, unreadable: ['x/results.json'] });
+    expect(conclusion.exitCode).toBe(5);
+  });
+
+  test('passes nine of ten steady histories', () => {
+    const random = new Xoshiro128([4, 5, 6]);
+    const outcomes = Array.from({ length: 200 }, () =>
+      historyOf(noisyRuns(random, 20, {}, 0.04), p99, strict),
+    );
+    expect(outcomes.filter(({ conclusion }) => conclusion.outcome === 'passed').length).toBeGreaterThan(180);
+  });
+});

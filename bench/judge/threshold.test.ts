@@ -1,0 +1,74 @@
+// Thresholds over operations that got no response. The oracle is the nearest-rank percentile of all requested operations.
+import { expect, test } from 'vitest';
+import type { Results } from '../../results/schema.js';
+import { unansweredNotes } from '../../results/unanswered.js';
+import type { WindowReport } from '../load/load-plan.js';
+import { RunTotals } from '../run/run-totals.js';
+import { LatencyHistogram } from '../statistics/latency-histogram.js';
+import { parseThreshold, type Threshold, withThresholds } from './threshold.js';
+
+interface Load {
+  timeouts?: number;
+  errors?: [count: number, ms: number];
+  dropped?: number;
+  unstarted?: number;
+}
+
+/** 1,000 successes that took 1, 2, ... 1,000 µs, with a timeout of 2 s. */
+function resultsOf({ timeouts = 0, errors = [0, 0], dropped = 0, unstarted = 0 }: Load): Results {
+  const times = (count: number, usAt: (index: number) => number) => {
+    const histogram = new LatencyHistogram();
+    for (let i = 0; i < count; i++) histogram.record(usAt(i));
+    return count === 0 ? null : histogram.encode();
+  };
+  const window = {
+    ...{ ok: 1000, missing: 0, failed: timeouts + errors[0], units: 1000, retried: 0, dropped },
+    latencies: times(1000, (i) => i + 1),
+    service: null,
+    failures: [times(timeouts, () => 2e6), times(errors[0], () => errors[1] * 1000), null],
+  };
+  const totals = new RunTotals(['get'], false);
+  totals.add({ measured: { operations: [window], errors: [], lags: null } } as unknown as WindowReport);
+  const statistics = totals.statistics({ measuredSeconds: 1, timeoutMs: 2000, unstarted });
+  return { run: { end: 'completed' }, ...statistics } as Results;
+}
+
+const check = (load: Load, ...texts: string[]) =>
+  withThresholds(
+    resultsOf(load),
+    texts.map((text) => parseThreshold(text) as Threshold),
+  ).thresholds![0]!;
+
+test.each<[Load, string, string]>([
+  [{}, 'p99 < 1s', 'passed'],
+  [{ timeouts: 10 }, 'p99 < 1s', 'passed'],
+  [{ timeouts: 11 }, 'p99 < 1s', 'failed'],
+  [{ timeouts: 11 }, 'get.service.p99 < 1s', 'failed'],
+  [{ timeouts: 11 }, 'p99 < 3s', 'inconclusive'],
+  [{ timeouts: 1 }, 'max < 3s', 'inconclusive'],
+  [{ timeouts: 1 }, 'mean < 1ms', 'failed'],
+  [{ dropped: 11 }, 'get.p99 < 1s', 'failed'],
+  [{ dropped: 11 }, 'service.p99 < 1s', 'passed'],
+  [{ unstarted: 11 }, 'get.p99 < 1s', 'failed'],
+  [{ errors: [50, 1500] }, 'p99 < 1s', 'failed'],
+  [{ errors: [50, 0.001] }, 'p99 < 1s', 'inconclusive'],
+  [{}, 'p9999 < 1s', 'inconclusive'],
+])('%o: %s is %s', (load, text, outcome) => {
+  expect(check(load, text)).toMatchObject({ outcome, passed: outcome === 'passed' });
+});
+
+test('unanswered operations raise the rank of a percentile, and fast errors do not lower it', () => {
+  expect(check({ timeouts: 60, dropped: 40, unstarted: 100 }, 'p50 < 1s').value).toBeCloseTo(0.6, 2);
+  expect(check({ errors: [900, 0.001] }, 'p50 < 1s', 'errors < 50%')).toMatchObject({
+    value: 0.5,
+    passed: true,
+  });
+});
+
+test('the report says which printed percentiles are understated', () => {
+  expect(resultsOf({ timeouts: 30 }).total.responseTimeMs!.p99).toBeCloseTo(0.99, 2);
+  expect(unansweredNotes(resultsOf({ timeouts: 30 }))).toEqual([
+    'get: 30 operations (2.9%) timed out. The table shows successful operations only, so p99 and above are understated.',
+  ]);
+  expect(unansweredNotes(resultsOf({}))).toEqual([]);
+});

@@ -1,0 +1,174 @@
+// Thresholds such as `get.p99 < 5ms`: their syntax, and their outcome in a run. A threshold passes only if the run measured
+// its metric, on a store that was serving the requested load.
+
+import { parseDurationMs, readNumber, readRate } from '../../platform/numbers.js';
+import type { CheckOutcome } from '../../results/checks.js';
+import { counted, percent } from '../../results/format.js';
+import type { OperationStatistics, Results, ThresholdOutcome } from '../../results/schema.js';
+import { isLowerBound, unansweredCount } from '../../results/unanswered.js';
+import { type LatencyQuantile, latencyQuantiles } from '../statistics/latency-histogram.js';
+import {
+  formatMetric,
+  type Metric,
+  metricValue,
+  parseMetric,
+  tooFewOperations,
+  unitOf,
+} from '../statistics/metric.js';
+
+/** A bound on a metric. */
+export interface Threshold {
+  /** As the user wrote it. */
+  readonly text: string;
+  readonly metric: Metric;
+  readonly comparison: Comparison;
+  /** The limit, in the unit that `metricValue` returns for the metric. */
+  readonly bound: number;
+}
+
+type Comparison = '<' | '<=' | '>' | '>=';
+
+const thresholdPattern = /^\s*(\S.*?)\s*(<=|>=|<|>)\s*([0-9.].*?)\s*$/;
+
+/** The syntax and parser of each kind of bound. Bounds use the same format as values in reports. */
+const bounds = {
+  ms: { units: 'us, µs, ms, s', read: parseDurationMs },
+  share: {
+    units: '%',
+    read: (text) => (text.endsWith('%') ? readNumber(`${text.slice(0, -1).trim()}e-2`) : undefined),
+  },
+  'ops/s': { units: '/s, ops/s, k, K', read: readRate },
+  'us/op': {
+    units: 'us, µs, ms',
+    read: (text) => {
+      const ms = parseDurationMs(text);
+      return typeof ms === 'number' ? Number((ms * 1000).toPrecision(15)) : ms;
+    },
+  },
+  bytes: { units: 'B, kB, KiB', read: readNumber },
+  'bytes/s': { units: 'B/s, kB/s, MB/s, MiB/s, GB/s', read: readRate },
+} satisfies Record<string, { units: string; read(text: string): number | string | undefined }>;
+
+/** Parses a threshold, or returns an error message. */
+export function parseThreshold(text: string): Threshold | string {
+  const match = thresholdPattern.exec(text);
+  if (match === null)
+    return `cannot read the threshold "${text}"; write for example "get.p99 < 5ms", "errors < 0.1%" or "put.rate > 10000"`;
+  const [, name = '', comparison, written = ''] = match;
+  const metric = parseMetric(name);
+  if (typeof metric === 'string') return metric;
+  const { units, read } = bounds[unitOf(metric.statistic)];
+  const bound = read(written);
+  if (typeof bound !== 'number') {
+    const suffix = written.replace(/^[\d.,\s]+/, '');
+    const given = suffix === '' ? 'has no unit' : `has the unit "${suffix}"`;
+    return `"${text}": the bound of ${metric.name} ${given}; write ${units.includes(',') ? 'one of' : 'it in'} ${units}`;
+  }
+  return { text: text.trim(), metric, comparison: comparison as Comparison, bound };
+}
+
+/**
+ * If a larger share of operations fails, the latencies of the successful operations do not describe the
+ * requested load.
+ */
+const errorShareMax = 0.01;
+
+/** Adds the outcome of each threshold to the results. */
+export function withThresholds(results: Results, thresholds: readonly Threshold[]): Results {
+  return { ...results, thresholds: thresholds.map((one) => checkThreshold(results, one, thresholds)) };
+}
+
+/** `others` are the run's other thresholds. A bound on `errors` among them states how many errors are acceptable. */
+export function checkThreshold(
+  results: Results,
+  threshold: Threshold,
+  others: readonly Threshold[] = [],
+): ThresholdOutcome {
+  const { metric, text } = threshold;
+  const value = metricValue(results, metric);
+  const result = (outcome: CheckOutcome, measured: string): ThresholdOutcome => ({
+    threshold: text,
+    passed: outcome === 'passed',
+    outcome,
+    value: typeof value === 'number' ? value : null,
+    measured,
+  });
+  if (typeof value === 'string') return result('inconclusive', value);
+  const statistics = metric.operation === null ? results.total : results.operations[metric.operation]!;
+  const { ok, failed } = statistics;
+  if (ok === 0 && failed > 0 && unitOf(metric.statistic) === 'ms')
+    return result('failed', `all ${counted(failed, 'operation')} failed`);
+  if (value === undefined)
+    return result(
+      'inconclusive',
+      ok + failed === 0 ? 'no operation ran' : `the run did not measure ${metric.name}`,
+    );
+  const measured = describeValue(results, statistics, metric, value);
+  if (!isWithin(value, threshold)) return result('failed', measured);
+  const doubt =
+    doubtAboutRun(results, statistics, metric) ?? doubtAboutLatency(statistics, threshold, others);
+  return doubt === undefined
+    ? result('passed', measured)
+    : result('inconclusive', `${measured}, but ${doubt}`);
+}
+
+function describeValue(
+  results: Results,
+  statistics: OperationStatistics,
+  metric: Metric,
+  value: number,
+): string {
+  const text = formatMetric(value, metric.statistic);
+  if (isLowerBound(statistics, metric))
+    return `at least ${text} (${counted(unansweredCount(statistics, metric.time), 'operation')} got no response)`;
+  const few = tooFewOperations(results, metric);
+  return few === undefined ? text : `${text} of ${counted(few, 'operation')}`;
+}
+
+function doubtAboutRun(
+  { run }: Results,
+  statistics: OperationStatistics,
+  metric: Metric,
+): string | undefined {
+  const { ok, missing, failed } = statistics;
+  if (run.end !== 'completed' && run.end !== 'all-workers-stopped') return `the run ended early (${run.end})`;
+  if (ok + failed === 0) return 'no operation ran';
+  if (metric.statistic === 'errors') return undefined;
+  if (ok === 0) return 'no operation succeeded';
+  return missing === ok
+    ? 'every read missed; use --preload, or --outcome missing=ok if that is intended'
+    : undefined;
+}
+
+function doubtAboutLatency(
+  statistics: OperationStatistics,
+  { metric, comparison }: Threshold,
+  others: readonly Threshold[],
+): string | undefined {
+  if (unitOf(metric.statistic) !== 'ms') return undefined;
+  if (isLowerBound(statistics, metric) && comparison.startsWith('<'))
+    return 'their true latency is unknown; use a --timeout above the bound';
+  const { ok, failed, failedTimeMs } = statistics;
+  const errorShare = (failed - (failedTimeMs?.timeout?.count ?? 0)) / (ok + failed);
+  const areErrorsBounded = others.some(
+    (one) => one.metric.statistic === 'errors' && [null, metric.operation].includes(one.metric.operation),
+  );
+  if (errorShare > errorShareMax && !areErrorsBounded)
+    return `${percent(errorShare)} of operations failed; add a threshold on errors if that is acceptable`;
+  // With fewer operations than this, the percentile would lie beyond the slowest measured operation.
+  const needed = Math.round(1 / (1 - (latencyQuantiles[metric.statistic as LatencyQuantile] ?? 0)));
+  return ok < needed ? `${metric.statistic} needs at least ${counted(needed, 'operation')}` : undefined;
+}
+
+function isWithin(value: number, { comparison, bound }: Threshold): boolean {
+  switch (comparison) {
+    case '<':
+      return value < bound;
+    case '<=':
+      return value <= bound;
+    case '>':
+      return value > bound;
+    case '>=':
+      return value >= bound;
+  }
+}

@@ -1,0 +1,122 @@
+// Connects to the NATS server that runs and agents share. Credentials and certificates come from the same
+// environment variables that the `nats` CLI uses.
+
+import type { NatsConnection } from '@nats-io/transport-node';
+import { openNatsConnection } from '../../../drivers/nats/nats-connection.js';
+import { withMachineLimit } from '../../../platform/machine-limits.js';
+import { RkvError } from '../../../platform/rkv-error.js';
+
+interface ConnectNatsOptions {
+  /**
+   * One or more comma-separated URLs of the form `nats://[USER:PASSWORD@]HOST:4222`. Use `tls://` for TLS.
+   */
+  url: string;
+  /** The connection name that the server shows in its monitoring. */
+  name: string;
+  /** Receives each distinct error that the server reports after connecting. */
+  note(line: string): void;
+}
+
+const connectMsMax = 5_000;
+
+const reconnectMs = 250;
+
+const leaveMsMax = 1_000;
+
+/** Returns the given URL, or else `NATS_URL`, or else the local default. */
+export function natsUrl(given: string | undefined): string {
+  return given ?? process.env.NATS_URL ?? 'nats://127.0.0.1:4222';
+}
+
+/** If the connection is lost later, the client keeps reconnecting indefinitely. */
+export async function connectNats({ url, name, note }: ConnectNatsOptions): Promise<NatsConnection> {
+  const shown = redactUrl(url);
+  let connection: NatsConnection;
+  try {
+    const urls = url.split(',').map(serverUrlOf);
+    connection = await openNatsConnection({
+      name,
+      servers: urls.map(({ host }) => host),
+      timeout: connectMsMax,
+      reconnectTimeWait: reconnectMs,
+      maxReconnectAttempts: -1,
+      ...credentialsOf(urls),
+      secure: urls.some(({ protocol }) => protocol === 'tls:') ? {} : undefined,
+    });
+  } catch (error) {
+    throw new RkvError(`cannot connect to NATS at ${shown}: ${withAdvice((error as Error).message)}`);
+  }
+  const reported = new Set<string>();
+  void (async () => {
+    for await (const status of connection.status()) {
+      if (status.type !== 'error' || reported.has(status.error.message)) continue;
+      reported.add(status.error.message);
+      note(`NATS at ${shown}: ${status.error.message}`);
+    }
+  })();
+  return connection;
+}
+
+/**
+ * The error message does not quote the URL, because any part of a malformed URL could be part of a password.
+ */
+function serverUrlOf(written: string): URL {
+  const text = written.includes('://') ? written.trim() : `nats://${written.trim()}`;
+  try {
+    const url = new URL(text);
+    decodeURIComponent(`${url.username}:${url.password}`);
+    if (url.host !== '' && !`${url.pathname}${url.search}${url.hash}`.includes('@')) return url;
+  } catch {
+    // The error is thrown below.
+  }
+  throw new Error(
+    'the URL is invalid; use nats://USER:PASSWORD@HOST:4222, and in a password, escape % , / ? # as %25 %2C %2F %3F %23',
+  );
+}
+
+function withAdvice(reason: string): string {
+  if (/authorization violation/i.test(reason))
+    return `${reason}; check the credentials: USER:PASSWORD@ in the URL, NATS_USER and NATS_PASSWORD, NATS_CREDS or NATS_NKEY`;
+  if (/self.signed|unable to (verify|get)/i.test(reason))
+    return `${reason}; set NATS_CA=FILE to the certificate authority that signed it`;
+  if (/does not support 'tls'/.test(reason))
+    return `${reason}; use nats:// instead of tls://, and unset NATS_CA and NATS_CERT`;
+  return withMachineLimit(reason);
+}
+
+/** Credential files take precedence over a user name and password. */
+function credentialsOf(urls: readonly URL[]): { user?: string | undefined; pass?: string | undefined } {
+  const { NATS_CREDS, NATS_NKEY } = process.env;
+  if (NATS_CREDS || NATS_NKEY) return {};
+  const { username, password } = urls.find((url) => url.username !== '') ?? {};
+  if (username === undefined) return {};
+  return { user: decodeURIComponent(username), pass: password ? decodeURIComponent(password) : undefined };
+}
+
+/**
+ * Redacts the credentials in a URL. A password may contain any character, so everything before the last @ is
+ * removed.
+ */
+export function redactUrl(url: string): string {
+  return url
+    .split(/,(?=\s*(?:nats|tls):\/\/)/i)
+    .map((one) => one.replace(/^(\s*[a-z]+:\/\/)?.*@/is, '$1'))
+    .join(',');
+}
+
+/** Flushes pending messages, unless the server is unreachable, and closes the connection. */
+export async function leaveNats(connection: NatsConnection): Promise<void> {
+  const timeout = setTimeout(() => void connection.close(), leaveMsMax);
+  await connection.drain().catch(() => {});
+  await connection.closed();
+  clearTimeout(timeout);
+}
+
+/**
+ * Resolves when the connection is closed. Rejects if the server revokes access, for example because the
+ * credentials expired.
+ */
+export async function untilDisconnected(connection: NatsConnection, url: string): Promise<void> {
+  const error = await connection.closed();
+  if (error instanceof Error) throw new RkvError(`NATS at ${redactUrl(url)}: ${error.message}`);
+}

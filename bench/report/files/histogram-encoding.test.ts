@@ -1,0 +1,34 @@
+import { inflateSync } from 'node:zlib';
+import fc from 'fast-check';
+import { decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
+import { expect, test } from 'vitest';
+import { LatencyHistogram } from '../../statistics/index.js';
+import { encodeHistogram } from './histogram-encoding.js';
+
+const countersOf = (base64: string) =>
+  inflateSync(Buffer.from(base64, 'base64').subarray(8)).subarray(40).toString('hex');
+
+test('encodes counts byte for byte like hdr-histogram-js, which can decode them', () => {
+  const latencies = fc.array(fc.oneof(fc.nat(20), fc.nat(5000), fc.integer({ min: 0, max: 2 ** 33 })), {
+    minLength: 1,
+    maxLength: 300,
+    size: 'max',
+  });
+  fc.assert(
+    fc.property(latencies, fc.nat(36), (values, doublings) => {
+      const histogram = new LatencyHistogram();
+      for (const us of values) histogram.record(us);
+      for (let i = 0; i < doublings; i++) histogram.mergeEncoded(histogram.encode());
+      const [encoded, folded] = [encodeHistogram(histogram), histogram.fold()];
+      expect(countersOf(encoded)).toBe(countersOf(encodeIntoCompressedBase64(folded)));
+      const decoded = decodeFromCompressedBase64(encoded, 64);
+      expect(decoded.totalCount).toBe(values.length * 2 ** doublings);
+      expect(decoded.getValueAtPercentile(100)).toBe(folded.getValueAtPercentile(100));
+    }),
+    { seed: 1 },
+  );
+});
+
+test('a window without samples is read back as empty', () => {
+  expect(decodeFromCompressedBase64(encodeHistogram(new LatencyHistogram())).totalCount).toBe(0);
+});

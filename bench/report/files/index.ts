@@ -1,0 +1,25 @@
+export type { AppendedFile } from './appended-file.js';
+export { highestOfCounter, visitCounters } from './histogram-encoding.js';
+export { checkJunit, type JunitSuite, writeJunit } from './junit-file.js';
+export {
+  collidingOperations,
+  HistogramLog,
+  MeasurementsFile,
+  SamplesFiles,
+  ScheduleFile,
+  TraceFile,
+  traceFileName,
+  WindowTables,
+  writeErrorsFile,
+  writeFaultsFile,
+  writePercentilesFile,
+  writeResultsFile,
+  writeViolationsFile,
+} from './result-files.js';
+export {
+  checkResultsBase,
+  createResultsFolder,
+  newRunId,
+  ResultsFolderError,
+  unwritableFolder,
+} from './results-folder.js';

@@ -1,0 +1,405 @@
+// The writers of a run's result files, one per format. Files that grow during the run have a class that wraps
+// an `AppendedFile`. All other files are written in one call. results/tables.ts defines the columns, and
+// bench/run/run-files.ts decides when each file is written.
+
+import { renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stringify } from 'csv-stringify/sync';
+import { type ErrorCount, type FaultReport, type Results, resultsSchema } from '../../../results/schema.js';
+import type { Measurement } from '../../../results/tables.js';
+import {
+  faultColumns,
+  fileLabel,
+  type LatencyRow,
+  latencyColumns,
+  measurementColumns,
+  type PercentileRow,
+  percentileColumns,
+  type ScheduleRow,
+  type SummaryRow,
+  scheduleColumns,
+  summaryColumns,
+  violationColumns,
+} from '../../../results/tables.js';
+import { writeWholeFile } from '../../../results/write-whole-file.js';
+import { recoveryOf } from '../../faults/recovery-checks.js';
+import type { LatencyHistogram } from '../../statistics/index.js';
+import { type RecordedChunk, type RecordedOperation, recordingHead } from '../../workload/trace/index.js';
+import { AppendedFile, CsvFile, keptBytes, quotedRows, textCell } from './appended-file.js';
+import { encodeHistogram } from './histogram-encoding.js';
+
+/**
+ * Returns two operations whose file names would collide, if any. The comparison ignores case, as some file
+ * systems do.
+ */
+export function collidingOperations(operations: readonly string[]): [string, string] | undefined {
+  const seen = new Map<string, string>();
+  for (const operation of operations) {
+    const file = fileLabel(operation).toLowerCase();
+    const earlier = seen.get(file);
+    if (earlier !== undefined) return [earlier, operation];
+    seen.set(file, operation);
+  }
+  return undefined;
+}
+
+/**
+ * Writes summary.csv and <op>_latencies.csv with one row per window, in exactly basho_bench's format. If
+ * service times differ from response times, the service times go to <op>_service.csv, which has the same
+ * columns.
+ */
+export class WindowTables {
+  readonly #summary: CsvFile;
+  readonly #latencies: CsvFile[];
+  readonly #service: CsvFile[];
+
+  constructor(folder: string, operations: readonly string[], { hasService = false } = {}) {
+    this.#summary = new CsvFile(join(folder, 'summary.csv'), summaryColumns);
+    this.#latencies = operations.map(
+      (operation) => new CsvFile(join(folder, `${fileLabel(operation)}_latencies.csv`), latencyColumns),
+    );
+    const measured = hasService ? operations : [];
+    this.#service = measured.map(
+      (operation) => new CsvFile(join(folder, `${fileLabel(operation)}_service.csv`), latencyColumns),
+    );
+  }
+
+  get files(): AppendedFile[] {
+    return [this.#summary, ...this.#latencies, ...this.#service].map(({ file }) => file);
+  }
+
+  /** `latencies` and `service` have one entry per operation. */
+  append(summary: SummaryRow, latencies: readonly LatencyRow[], service: readonly LatencyRow[] = []): void {
+    const [elapsed, window] = [seconds(summary.elapsedSeconds), seconds(summary.windowSeconds)];
+    const cells = { ...summary, elapsed, window };
+    this.#summary.append([summaryColumns.map((column) => cells[column])]);
+    latencies.forEach((row, index) => {
+      this.#latencies[index]!.append([latencyCells(row)]);
+    });
+    this.#service.forEach((file, index) => {
+      file.append([latencyCells(service[index]!)]);
+    });
+  }
+
+  close(): void {
+    this.#summary.close();
+    for (const file of [...this.#latencies, ...this.#service]) file.close();
+  }
+}
+
+function latencyCells(row: LatencyRow): (string | number)[] {
+  const { elapsedSeconds, windowSeconds, n, minUs, meanUs, medianUs, p95Us, p99Us, p999Us, maxUs, errors } =
+    row;
+  // basho_bench writes the mean as an integer 0 when there are no samples. `n` alone does not show that,
+  // because `n` counts units of work and a driver may report zero units for a success.
+  const mean = n === 0 && meanUs === 0 ? 0 : meanUs.toFixed(1);
+  const latencies = [Math.round(minUs), mean, medianUs, p95Us, p99Us, p999Us, Math.round(maxUs)];
+  return [seconds(elapsedSeconds), seconds(windowSeconds), n, ...latencies, errors];
+}
+
+/** Rounds to microseconds and always includes a decimal point, as Erlang does. */
+function seconds(value: number): string {
+  const rounded = Math.round(value * 1e6) / 1e6;
+  return Number.isInteger(rounded) ? rounded.toFixed(1) : String(rounded);
+}
+
+/**
+ * Writes schedule.csv, which has the offered operations and the schedule lag in each window of an open loop.
+ */
+export class ScheduleFile {
+  readonly #file: CsvFile;
+
+  constructor(folder: string) {
+    this.#file = new CsvFile(join(folder, 'schedule.csv'), scheduleColumns);
+  }
+
+  get file(): AppendedFile {
+    return this.#file.file;
+  }
+
+  append(row: ScheduleRow): void {
+    const { elapsedSeconds, windowSeconds, offered, dropped, backlog, limitedShare } = row;
+    const lags = [row.lagMedianUs, row.lagP99Us, row.lagMaxUs].map((us) => us.toFixed(0));
+    const spans = [elapsedSeconds.toFixed(6), windowSeconds.toFixed(6)];
+    this.#file.append([[...spans, offered, dropped, backlog, limitedShare.toFixed(4), ...lags]]);
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+}
+
+/**
+ * histograms.hlog: a histogram per operation and window, in the log format 1.3 of HdrHistogram's own tools. The tag
+ * is the operation, followed by `:service` for service times where those differ, or by `:timeout`, `:definite` or
+ * `:indefinite` for failures; `:schedule-lag` alone is the schedule lag of the window. Values are microseconds, and
+ * Interval_Max is in milliseconds, as those tools expect. To print milliseconds, run HistogramLogProcessor with
+ * -outputValueUnitRatio 1000.
+ */
+export class HistogramLog {
+  readonly file: AppendedFile;
+
+  constructor(folder: string) {
+    this.file = new AppendedFile(join(folder, 'histograms.hlog'));
+  }
+
+  /** Writes the header. Later timestamps are relative to `startedAtMs`, a Unix time in milliseconds. */
+  begin(startedAtMs: number): void {
+    const seconds = (startedAtMs / 1000).toFixed(3);
+    const date = new Date(startedAtMs).toISOString();
+    const lines = [
+      '#[Histogram log format version 1.3]',
+      `#[BaseTime: ${seconds} (seconds since epoch)]`,
+      `#[StartTime: ${seconds} (seconds since epoch), ${date}]`,
+      '#[Values: microseconds, response times unless the tag says otherwise; Interval_Max in milliseconds]',
+      '"StartTimestamp","Interval_Length","Interval_Max","Interval_Compressed_Histogram"',
+    ];
+    this.file.append(`${lines.join('\n')}\n`);
+  }
+
+  /** Appends one tag's histogram for one window. */
+  append(operation: string, fromMs: number, toMs: number, histogram: LatencyHistogram): void {
+    // Commas and spaces separate fields in this format.
+    const tag = operation.replace(/[,\s=]/g, '_');
+    const from = (fromMs / 1000).toFixed(3);
+    const length = ((toMs - fromMs) / 1000).toFixed(3);
+    const encoded = encodeHistogram(histogram);
+    this.file.append(`Tag=${tag},${from},${length},${(histogram.maxUs / 1000).toFixed(3)},${encoded}\n`);
+  }
+
+  close(): void {
+    this.file.close();
+  }
+}
+
+/**
+ * Writes measurements.csv, which has one row per sampled metric of the generator, the machine and the
+ * servers.
+ */
+export class MeasurementsFile {
+  readonly file: AppendedFile;
+
+  constructor(folder: string) {
+    this.file = new AppendedFile(join(folder, 'measurements.csv'));
+    this.#write([[...measurementColumns]]);
+  }
+
+  append(measurements: readonly Measurement[]): void {
+    this.#write(
+      measurements.map(({ elapsedSeconds, source, metric, unit, value }) => [
+        elapsedSeconds.toFixed(3),
+        textCell(source),
+        textCell(metric),
+        unit,
+        measuredText(value),
+      ]),
+    );
+  }
+
+  close(): void {
+    this.file.close();
+  }
+
+  /** Server metric names can contain commas and quotes, so this file uses RFC 4180 quoting. */
+  #write(rows: Parameters<typeof quotedRows>[0]): void {
+    if (rows.length > 0) this.file.append(quotedRows(rows));
+  }
+}
+
+/**
+ * Keeps six decimals, or six significant digits for values below 1. Rounding every value to six significant
+ * digits would hide small increments of large counters.
+ */
+function measuredText(value: number): string {
+  return String(Number(Math.abs(value) < 1 ? value.toPrecision(6) : value.toFixed(6)));
+}
+
+const sampleColumns = ['timestamp', 'unit', 'microseconds'];
+
+/**
+ * Writes <op>_single.csv with one row per successful operation. These files cost more to write than all other
+ * result files together.
+ */
+export class SamplesFiles {
+  readonly #files: CsvFile[];
+  #hasEnded = false;
+
+  constructor(folder: string, operations: readonly string[]) {
+    this.#files = operations.map(
+      (operation) => new CsvFile(join(folder, `${fileLabel(operation)}_single.csv`), sampleColumns),
+    );
+  }
+
+  /**
+   * Each sample is four numbers: operation, completion time (Unix milliseconds), units and latency in
+   * microseconds.
+   */
+  append(samples: Float64Array): void {
+    if (this.#hasEnded) return;
+    const rows = this.#files.map((): number[][] => []);
+    for (let at = 0; at < samples.length; at += 4) {
+      const elapsedUs = Math.round(samples[at + 3]!);
+      rows[samples[at]!]!.push([Math.floor(samples[at + 1]!), samples[at + 2]!, elapsedUs]);
+    }
+    rows.forEach((some, index) => {
+      this.#files[index]!.append(some);
+    });
+    if (this.files.some(({ problem }) => problem !== undefined)) this.giveWay();
+  }
+
+  get files(): AppendedFile[] {
+    return this.#files.map(({ file }) => file);
+  }
+
+  /** Stops writing and truncates the files, to make room for the run's other, much smaller files. */
+  giveWay(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    for (const file of this.files) file.endWithLine(keptBytes(file.bytes));
+  }
+
+  close(): void {
+    for (const file of this.#files) file.close();
+  }
+}
+
+export const traceFileName = 'operations.trace';
+
+/** Writes operations.trace from the chunks that the load threads encode (see bench/workload/trace/recording.ts). */
+export class TraceFile {
+  /** The number of operations written for each load thread. */
+  readonly operations: number[];
+  readonly file: AppendedFile;
+  readonly #chunks: { from: number; thread: number; operations: number }[] = [];
+  #hasEnded = false;
+
+  constructor(folder: string, operations: readonly RecordedOperation[], threads: number) {
+    this.file = new AppendedFile(join(folder, traceFileName));
+    this.operations = Array.from({ length: threads }, () => 0);
+    this.file.append(Buffer.from(recordingHead(operations)));
+  }
+
+  append(thread: number, { bytes, operations }: RecordedChunk): void {
+    if (this.#hasEnded) return;
+    this.#chunks.push({ from: this.file.bytes, thread, operations });
+    this.operations[thread]! += operations;
+    this.file.append(bytes);
+    if (this.file.problem !== undefined) this.giveWay();
+  }
+
+  get bytes(): number {
+    return this.file.bytes;
+  }
+
+  /** False once operations have been omitted because the disk was full. */
+  get isWhole(): boolean {
+    return !this.#hasEnded;
+  }
+
+  /** Stops writing and truncates the file at a chunk boundary, to make room for the run's other files. */
+  giveWay(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    const kept = keptBytes(this.file.bytes);
+    let end = this.file.bytes;
+    while (this.#chunks.length > 0 && end > kept) {
+      const { from, thread, operations } = this.#chunks.pop()!;
+      this.operations[thread]! -= operations;
+      end = from;
+    }
+    this.file.endAt(end);
+  }
+
+  close(): void {
+    this.file.close();
+  }
+}
+
+/**
+ * Rewrites errors.csv with the error counts so far. Reasons use basho_bench's notation, {{label,op},reason}.
+ */
+export function writeErrorsFile(folder: string, errors: readonly ErrorCount[]): void {
+  // The file has no column for `definite`, so definite and indefinite failures with the same code are merged.
+  const counts = new Map<string, number>();
+  for (const { operation, code, count } of errors) {
+    const reason = `{{${operation},${operation}},${code}}`;
+    counts.set(reason, (counts.get(reason) ?? 0) + count);
+  }
+  const rows = [...counts].map(([reason, count]) => [reason, String(count)]);
+  const text = stringify([['error', 'count'], ...rows], { quoted: true, record_delimiter: '\n' });
+  const path = join(folder, 'errors.csv');
+  writeFileSync(`${path}.new`, text);
+  renameSync(`${path}.new`, path);
+}
+
+/** Writes faults.csv with one row per fault, if there were any. A field is empty if it was not observed. */
+export function writeFaultsFile(folder: string, faults: readonly FaultReport[]): void {
+  if (faults.length === 0) return;
+  const rows = faults.map(({ label, kind, target, state, fromSeconds, toSeconds, effect }, index) => [
+    textCell(label),
+    kind,
+    target.join(' '),
+    state,
+    fixed(fromSeconds, 3),
+    fixed(toSeconds, 3),
+    fixed(effect?.beforePerSecond, 1),
+    fixed(effect?.lowestPerSecond, 1),
+    fixed(effect?.depth, 4),
+    effect === null ? '' : String(effect.errors),
+    fixed(effect?.firstErrorSeconds, 3),
+    fixed(effect?.worstLatencyMs, 3),
+    fixed(effect?.backSeconds, 3),
+    recoveryOf(faults[index]!).outcome,
+    ...outageCells(faults[index]!),
+  ]);
+  writeFileSync(join(folder, 'faults.csv'), quotedRows([faultColumns, ...rows]));
+}
+
+/** The lengths are empty unless the run found an outage or had the evidence to rule one out. */
+function outageCells({ state, effect }: FaultReport): string[] {
+  const { seconds, fullSeconds, periods = [], lowerBound, uncertain } = effect?.outage ?? {};
+  if (periods.length === 0 && (seconds === undefined || uncertain !== undefined || state === 'failed'))
+    return ['', '', 'inconclusive'];
+  const bound = lowerBound ? 'at-least' : uncertain === undefined ? 'measured' : 'approximate';
+  return [fixed(seconds, 3), fixed(fullSeconds, 3), bound];
+}
+
+function fixed(value: number | null | undefined, digits: number): string {
+  return value == null ? '' : value.toFixed(digits);
+}
+
+/** Writes percentiles.csv, the percentile curves of the measured phase. */
+export function writePercentilesFile(folder: string, rows: readonly PercentileRow[]): void {
+  const fields = rows.map(({ operation, time, percentile, us, count }) => [
+    textCell(operation),
+    time,
+    String(Number(percentile.toFixed(9))),
+    String(Number(us.toFixed(3))),
+    count,
+  ]);
+  writeFileSync(join(folder, 'percentiles.csv'), quotedRows([percentileColumns, ...fields]));
+}
+
+interface ViolationLine {
+  readonly kind: string;
+  readonly key: string;
+  readonly atSeconds: number;
+  readonly detail: string;
+}
+
+/** Writes violations.csv, a sample of the violations in time order. */
+export function writeViolationsFile(folder: string, violations: readonly ViolationLine[]): void {
+  const rows = violations.map(({ kind, key, atSeconds, detail }) => [
+    atSeconds.toFixed(6),
+    kind,
+    textCell(key),
+    textCell(detail),
+  ]);
+  writeFileSync(join(folder, 'violations.csv'), quotedRows([violationColumns, ...rows]));
+}
+
+/** Writes results.json atomically. */
+export async function writeResultsFile(folder: string, results: Results): Promise<void> {
+  const text = JSON.stringify(resultsSchema.parse(results), null, 2);
+  await writeWholeFile(join(folder, 'results.json'), `${text}\n`);
+}

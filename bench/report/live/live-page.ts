@@ -1,0 +1,181 @@
+// Serves the page of a live run, follows the run and the cluster's ring, and handles the page's buttons.
+
+import { setTimeout as wait } from 'node:timers/promises';
+import type { PageActivity, PageRun } from '../../../charts/page/page-run.js';
+import type { Topology } from '../../../results/fault-schema.js';
+import type { Verdict } from '../../../results/schema.js';
+import { describeLoad } from '../../config/describe-load.js';
+import type { FaultOutcome } from '../../faults/fault-runner.js';
+import { LiveRun } from './live-run.js';
+import { pageChoices, planPageFault } from './page-faults.js';
+import { openPageServer, type PageServer } from './page-server.js';
+import type { RunWatch, WatchedRun, WatchedWindow } from './run-watch.js';
+import { readLastRun, readPageRun } from './stored-run.js';
+
+/** A page disconnects briefly when it is reloaded. After this long, it is assumed to be closed. */
+const absentMsMax = 3000;
+
+export class LivePage implements RunWatch {
+  readonly #live = new LiveRun();
+  readonly #folders = new Map<string, string>();
+  #server!: PageServer;
+  #watched: WatchedRun | undefined;
+  #cluster: { end(): void } | undefined;
+  #outcomes: readonly FaultOutcome[] = [];
+  #stop = new AbortController();
+  #isRerunRequested = false;
+
+  /** Rejects if the port is in use. */
+  static async open(port: number): Promise<LivePage> {
+    const page = new LivePage();
+    page.#server = await openPageServer(port, {
+      live: page.#live,
+      control: {
+        stop: () => page.#stop.abort(),
+        again: () => {
+          page.#isRerunRequested = true;
+          return undefined;
+        },
+        addFault: (text) => page.#addFault(text),
+      },
+      runs: {
+        list: async () => [],
+        read: async (id) => page.#live.run?.id === id && page.#live.run,
+        folderOf: async (id) => page.#folders.get(id),
+      },
+    });
+    return page;
+  }
+
+  get url(): string {
+    return this.#server.url;
+  }
+
+  /** Aborted by the Stop button. */
+  get stopSignal(): AbortSignal {
+    return this.#stop.signal;
+  }
+
+  begin(watched: WatchedRun): void {
+    this.#watched = watched;
+    this.#outcomes = [];
+    const { id, plan, store, startedAtMs } = watched;
+    const { warmUpMs, durationMs, coolDownMs } = plan;
+    this.#live.begin({
+      id,
+      title: plan.name ?? id,
+      load: describeLoad(plan),
+      store,
+      startedAt: new Date(startedAtMs).toISOString(),
+      operations: plan.operations.map(({ name }) => name),
+      phases: {
+        warmUpSeconds: warmUpMs / 1000,
+        measuredSeconds: Number.isFinite(durationMs) ? durationMs / 1000 : null,
+        coolDownSeconds: coolDownMs / 1000,
+      },
+      activity: 'running',
+      ...{ windows: [], heat: [], violations: [], log: [], verdict: null, cluster: null, files: [] },
+      annotations: phaseSpans(plan),
+      ...(watched.addFault && { faultChoices: pageChoices(plan) }),
+    });
+    if (plan.cluster !== undefined) void this.#followCluster(plan.endpoints);
+    if (plan.name !== undefined) void this.#showLast(plan.testDir, plan.name, id);
+  }
+
+  window(window: WatchedWindow): void {
+    this.#live.window(window);
+  }
+
+  faults(outcomes: readonly FaultOutcome[]): void {
+    this.#outcomes = outcomes;
+    this.#live.faults(outcomes);
+  }
+
+  topology(topology: Topology): void {
+    this.#live.topology(topology);
+  }
+
+  verdict(verdict: Verdict | null): void {
+    this.#live.change({ verdict });
+  }
+
+  activity(activity: PageActivity): void {
+    if (activity !== 'running') this.#cluster?.end();
+    this.#live.change({ activity });
+  }
+
+  /** Adds a progress message to the page's log. */
+  note(text: string): void {
+    this.#live.log(text);
+  }
+
+  /** Replaces the live state with the run as read from its result files. */
+  async finish(folder: string): Promise<void> {
+    this.#cluster?.end();
+    const { log = [], cluster = null, last } = this.#live.run ?? {};
+    const stored = await readPageRun(folder);
+    this.#folders.set(stored.id, folder);
+    this.#live.begin({ ...stored, log, cluster, ...(last === undefined ? {} : { last }) });
+  }
+
+  /** Resolves with true if the user clicks Run again, and with false if the page is closed or on Ctrl-C. */
+  async isRerunRequested(signal: AbortSignal, onWait: () => void): Promise<boolean> {
+    this.#stop = new AbortController();
+    let absentMs = 0;
+    const stepMs = 100;
+    while (!this.#isRerunRequested && !signal.aborted && absentMs < absentMsMax) {
+      if (this.#server.readers > 0 && absentMs === 0) onWait();
+      absentMs = this.#server.readers > 0 ? 0 : absentMs + stepMs;
+      await wait(stepMs);
+    }
+    const isWanted = this.#isRerunRequested && !signal.aborted;
+    this.#isRerunRequested = false;
+    return isWanted;
+  }
+
+  close(): void {
+    this.#cluster?.end();
+    this.#server.close();
+  }
+
+  async #followCluster(endpoints: WatchedRun['plan']['endpoints']): Promise<void> {
+    // Imported lazily, so that only runs with the bundled cluster load the server's code.
+    const { ClusterWatch } = await import('./cluster-watch.js');
+    this.#cluster = new ClusterWatch(endpoints, (cluster) => this.#live.change({ cluster }));
+  }
+
+  async #showLast(testDir: string, name: string, id: string): Promise<void> {
+    const last = await readLastRun(testDir, name, id);
+    if (last !== undefined && this.#live.run?.id === id) this.#live.change({ last });
+  }
+
+  /** Returns an error message on failure. */
+  #addFault(text: string): string | undefined {
+    const { plan, addFault } = this.#watched ?? {};
+    if (plan === undefined || addFault === undefined || this.#live.run?.activity !== 'running')
+      return 'Faults can be injected only during a run on a store that rkv started.';
+    const fault = planPageFault(text, plan, this.#outcomes);
+    if (typeof fault === 'string') return fault;
+    addFault(fault);
+    return undefined;
+  }
+}
+
+function phaseSpans({ warmUpMs, durationMs, coolDownMs }: WatchedRun['plan']): PageRun['annotations'] {
+  const measuredTo = (warmUpMs + durationMs) / 1000;
+  return [
+    ...(warmUpMs > 0
+      ? [{ kind: 'warm-up', label: 'warm-up', fromSeconds: 0, toSeconds: warmUpMs / 1000 } as const]
+      : []),
+    ...(coolDownMs > 0
+      ? [
+          {
+            kind: 'cool-down',
+            label: 'cool-down',
+            fromSeconds: measuredTo,
+            toSeconds: measuredTo + coolDownMs / 1000,
+          } as const,
+        ]
+      : []),
+  ];
+}

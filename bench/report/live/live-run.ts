@@ -1,0 +1,117 @@
+// Holds the state of a live run and broadcasts updates to every open page. Metrics are updated once per
+// reporting window, never per operation.
+
+import { describeLeaders } from '../../../charts/describe-failover.js';
+import { nodeRows } from '../../../charts/event-rows.js';
+import {
+  applyUpdate,
+  type HeatColumn,
+  type PageOperation,
+  type PageRun,
+  type PageUpdate,
+  untilNow,
+} from '../../../charts/page/page-run.js';
+import type { Annotation, Topology } from '../../../results/schema.js';
+import type { FaultOutcome } from '../../faults/fault-runner.js';
+import { type NodeFault, nodeFaultOf } from '../../faults/leader-spans.js';
+import type { WatchedWindow } from './run-watch.js';
+
+export class LiveRun {
+  #run: PageRun | undefined;
+  /** The latest progress message from before the run starts, such as starting servers or preloading. */
+  #preparation: PageUpdate | undefined;
+  #topology: Topology | undefined;
+  #faults: readonly NodeFault[] = [];
+  readonly #listeners = new Set<(update: PageUpdate) => void>();
+
+  get run(): PageRun | undefined {
+    return this.#run;
+  }
+
+  begin(run: PageRun): void {
+    this.#topology = undefined;
+    this.#faults = [];
+    this.#apply({ kind: 'run', run });
+  }
+
+  change(change: Partial<PageRun>): void {
+    this.#apply({ kind: 'change', change });
+  }
+
+  window({ fromMs, toMs, operations, schedule }: WatchedWindow): void {
+    const span = { from: fromMs / 1000, to: toMs / 1000 };
+    const counted = operations.map(countOperation);
+    const heat: HeatColumn = { ...span, counts: counted.map(({ counts }) => counts) };
+    const seconds = span.to - span.from;
+    const offered = schedule === undefined || seconds <= 0 ? null : schedule.offered / seconds;
+    this.#apply({
+      kind: 'window',
+      window: { ...span, offered, operations: counted.map(({ shown }) => shown) },
+      heat,
+    });
+  }
+
+  log(text: string): void {
+    const startedMs = Date.parse(this.#run?.startedAt ?? '');
+    const seconds = Number.isNaN(startedMs) ? 0 : Math.max(0, (Date.now() - startedMs) / 1000);
+    const update: PageUpdate = {
+      kind: 'log',
+      line: { seconds, text: text.replace(/^At [\d.]+ s: /, '') },
+    };
+    if (this.#run === undefined) this.#preparation = update;
+    this.#apply(update);
+  }
+
+  faults(outcomes: readonly FaultOutcome[]): void {
+    this.change({ annotations: [...phaseSpans(this.#run), ...outcomes.flatMap(faultSpans)] });
+    this.#faults = outcomes.map(nodeFaultOf);
+    if (this.#topology !== undefined) this.topology(this.#topology);
+  }
+
+  topology(topology: Topology): void {
+    this.#topology = topology;
+    const facts = describeLeaders(topology, this.#faults, untilNow);
+    this.change({ failover: { facts, rows: nodeRows(topology, this.#faults, untilNow) } });
+  }
+
+  /** Sends the current state, then every update. Returns an unsubscribe function. */
+  subscribe(listener: (update: PageUpdate) => void): () => void {
+    if (this.#run !== undefined) listener({ kind: 'run', run: this.#run });
+    else if (this.#preparation !== undefined) listener(this.#preparation);
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  #apply(update: PageUpdate): void {
+    this.#run = applyUpdate(this.#run, update);
+    for (const listener of this.#listeners) listener(update);
+  }
+}
+
+function countOperation({ ok, failed, latencies }: WatchedWindow['operations'][number]): {
+  shown: PageOperation;
+  counts: number[];
+} {
+  if (latencies.count === 0) return { shown: { ok, failed, p50: null, p99: null, max: null }, counts: [] };
+  const [p50 = 0, p99 = 0] = latencies.percentilesUs([50, 99]).map((us) => Math.min(us, latencies.maxUs));
+  const counts = [...latencies.stepCounts()].flat();
+  return { shown: { ok, failed, p50, p99, max: latencies.maxUs }, counts };
+}
+
+/** Returns the warm-up and cool-down spans, which never change. */
+function phaseSpans(run: PageRun | undefined): Annotation[] {
+  return run?.annotations.filter(({ kind }) => kind === 'warm-up' || kind === 'cool-down') ?? [];
+}
+
+function faultSpans({ fault, state, fromMs, undoneFromMs, toMs }: FaultOutcome): Annotation[] {
+  if (state === 'not-begun') return [];
+  const until = toMs === null ? untilNow : toMs / 1000;
+  const span = { kind: 'fault', label: fault.label, fromSeconds: fromMs / 1000 } as const;
+  if (undoneFromMs === null || fault.kind !== 'kill') return [{ ...span, toSeconds: until }];
+  const startedFrom = undoneFromMs / 1000;
+  const label = toMs === null ? 'starting' : `back after ${((toMs - fromMs) / 1000).toFixed(1)} s`;
+  return [
+    { ...span, toSeconds: startedFrom },
+    { kind: 'starting', label, fromSeconds: startedFrom, toSeconds: until },
+  ];
+}

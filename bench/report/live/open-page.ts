@@ -1,0 +1,45 @@
+// Serves a page on the requested port and opens it in the local browser.
+import { spawn } from 'node:child_process';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+
+interface PortOptions {
+  /** The value of the flag, or an empty string for any free port. */
+  port: string;
+  flag: string;
+  note(line: string): void;
+}
+
+/**
+ * Falls back to a free port, with a note, if the requested one is unavailable. Rejects if `port` is not a
+ * valid port.
+ */
+export async function openOnPort<Page>(
+  { port, flag, note }: PortOptions,
+  open: (port: number) => Promise<Page>,
+): Promise<Page> {
+  if (port !== '' && !(/^\d{1,5}$/.test(port) && Number(port) <= 65_535)) {
+    const message = `"${port}" is not a port; use 1 to 65535, or leave it out for any free port`;
+    throw new ConfigurationError([{ path: flag, message, found: port, expected: 'a port, or none for any' }]);
+  }
+  try {
+    return await open(Number(port));
+  } catch (error) {
+    if (port === '') throw error;
+    const { code, message } = error as NodeJS.ErrnoException;
+    const reason = code === 'EADDRINUSE' ? 'is in use' : `cannot be used (${message})`;
+    note(`Port ${port} ${reason}; using a free port instead.`);
+    return open(0);
+  }
+}
+
+/** Opens the URL if there is a display. A missing browser is not an error, since the URL has been printed. */
+export function openBrowser(url: string): void {
+  const { platform, env } = process;
+  const isLocal = platform !== 'linux' || env.DISPLAY !== undefined || env.WAYLAND_DISPLAY !== undefined;
+  if (!isLocal || env.CI !== undefined || process.stderr.isTTY !== true) return;
+  const [program, ...words] =
+    platform === 'darwin' ? ['open'] : platform === 'win32' ? ['cmd', '/c', 'start', ''] : ['xdg-open'];
+  const browser = spawn(program!, [...words, url], { stdio: 'ignore', detached: true });
+  browser.on('error', () => {});
+  browser.unref();
+}

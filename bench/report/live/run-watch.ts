@@ -1,0 +1,38 @@
+// The events that a run sends to a live page. All calls come from the main thread, at most a few per second.
+import type { PageActivity } from '../../../charts/page/page-run.js';
+import type { Topology } from '../../../results/fault-schema.js';
+import type { Verdict } from '../../../results/schema.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import type { FaultOutcome } from '../../faults/fault-runner.js';
+import type { PlannedFault } from '../../faults/index.js';
+import type { LatencyHistogram } from '../../statistics/index.js';
+
+export interface RunWatch {
+  begin(run: WatchedRun): void;
+  /** The window is valid only during the call. */
+  window(window: WatchedWindow): void;
+  faults(outcomes: readonly FaultOutcome[]): void;
+  /** Reports the cluster's nodes and all role changes so far. Call it after `begin`, and at each change. */
+  topology(topology: Topology): void;
+  /** Reports the verdict so far, or null if it is too early for one. */
+  verdict(verdict: Verdict | null): void;
+  activity(activity: PageActivity): void;
+}
+
+export interface WatchedRun {
+  readonly id: string;
+  readonly plan: BenchPlan;
+  /** A description of the store. */
+  readonly store: string;
+  readonly startedAtMs: number;
+  /** Injects a fault now. Undefined if rkv did not start the store. */
+  readonly addFault: ((fault: PlannedFault) => void) | undefined;
+}
+
+/** The part of a collected window (bench/run/collected-window.ts) that a page shows. */
+export interface WatchedWindow {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly operations: readonly { ok: number; failed: number; latencies: LatencyHistogram }[];
+  readonly schedule: { offered: number } | undefined;
+}

@@ -1,0 +1,62 @@
+// Reads a completed run from its folder for display on the page.
+
+import { existsSync, statSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { type PageRun, type RunSummary, toneOf } from '../../../charts/page/page-run.js';
+import { storedPageRun } from '../../../charts/stored-page-run.js';
+import { type HistogramWindow, readHistograms } from '../../../results/histogram-windows.js';
+import { readResults, readRun } from '../../../results/read-run.js';
+import type { Results } from '../../../results/schema.js';
+import { isLowerBound } from '../../../results/unanswered.js';
+import { conclusionOf } from '../../judge/conclude-run.js';
+
+/** The page may link to these types of file. */
+const linkedFiles = /\.(html|png|csv|json)$/;
+
+/** Rejects with a RunFileError if the folder does not contain a run. */
+export async function readPageRun(folder: string): Promise<PageRun> {
+  const log = join(folder, 'histograms.hlog');
+  const histograms = existsSync(log) ? await readHistograms(log) : new Map<string, HistogramWindow[]>();
+  const files = (await readdir(folder)).filter((name) => linkedFiles.test(name)).sort();
+  const tables = await readRun(folder);
+  const run = { ...storedPageRun(tables, basename(folder), histograms), files };
+  return tables.results === null ? run : { ...run, summary: summaryOf(tables.results) };
+}
+
+export function summaryOf(results: Results): RunSummary {
+  const conclusion = conclusionOf(results);
+  const { outcome, headline } = conclusion;
+  const { opsPerSecond, responseTimeMs, failed } = results.total;
+  return {
+    outcome,
+    headline,
+    tone: toneOf(conclusion),
+    opsPerSecond,
+    p99Ms: isLowerBound(results.total, { time: 'response', statistic: 'p99' })
+      ? null
+      : (responseTimeMs?.p99 ?? null),
+    failed,
+  };
+}
+
+/** The search for a previous run covers only this many of the newest folders. */
+const searchedMax = 200;
+
+/** Returns the latest run with this name other than `except`, without its heat map. */
+export async function readLastRun(runs: string, name: string, except: string): Promise<PageRun | undefined> {
+  const ids = (await readdir(runs).catch(() => [])).filter((id) => id !== 'current' && id !== except);
+  const started = ids.flatMap((id) => {
+    const file = join(runs, id, 'results.json');
+    const ms = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    return ms === undefined ? [] : [{ folder: join(runs, id), file, ms }];
+  });
+  started.sort((a, b) => b.ms - a.ms);
+  for (const { folder, file } of started.slice(0, searchedMax)) {
+    const results = await readResults(file).catch(() => undefined);
+    if (results?.run.name !== name) continue;
+    const run = await readPageRun(folder).catch(() => undefined);
+    if (run !== undefined) return { ...run, heat: [], title: 'last run' };
+  }
+  return undefined;
+}

@@ -1,0 +1,206 @@
+// Sends the metrics of each window to an OpenTelemetry collector over HTTP. It uses the OpenTelemetry SDK, which is large and
+// therefore an optional package.
+import http from 'node:http';
+import https from 'node:https';
+import type { MeterProvider, PushMetricExporter } from '@opentelemetry/sdk-metrics';
+import { splitHttpCredentials } from '../../../platform/http-login.js';
+import { latencyFigures, quantiles, type Sink, type SinkRun, type WindowFigures } from './sink.js';
+
+/** The timeout for one export. */
+const exportMsMax = 5_000;
+/** Keeps the SDK's own export timer from firing, because rkv exports at the end of each window. */
+const ownIntervalMs = 2 ** 31 - 1;
+
+export class OtlpSink implements Sink {
+  readonly name: string;
+  readonly #provider: MeterProvider;
+  /** Export errors that have not been reported yet. */
+  readonly #problems: Error[];
+  readonly #counts = new Map<string, { ok: number; failed: number }>();
+  #latest: WindowFigures | undefined;
+  #pending: Promise<void> | undefined;
+
+  /** Rejects when the SDK is not installed. */
+  static async open(address: string, run: SinkRun): Promise<OtlpSink> {
+    const { url, headers } = splitHttpCredentials(address);
+    let modules: Awaited<ReturnType<typeof importSdk>>;
+    try {
+      modules = await importSdk();
+    } catch (cause) {
+      throw new Error(`the OpenTelemetry SDK is not installed; run npm install ${packages.join(' ')}`, {
+        cause,
+      });
+    }
+    const { sdk, exporter, resources } = modules;
+    const problems: Error[] = [];
+    const reader = new sdk.PeriodicExportingMetricReader({
+      exporter: collectingErrors(
+        new exporter.OTLPMetricExporter({
+          url,
+          headers,
+          timeoutMillis: exportMsMax,
+          httpAgentOptions: () => collectorAgent(new URL(url), problems),
+        }),
+        problems,
+      ),
+      exportIntervalMillis: ownIntervalMs,
+      exportTimeoutMillis: exportMsMax,
+    });
+    const attributes = { 'service.name': 'rkv-bench', 'rkv.run': run.id, 'rkv.driver': run.driver };
+    const resource = resources.resourceFromAttributes(attributes);
+    return new OtlpSink(url, new sdk.MeterProvider({ resource, readers: [reader] }), problems);
+  }
+
+  private constructor(url: string, provider: MeterProvider, problems: Error[]) {
+    this.#problems = problems;
+    this.name = `otlp:${url}`;
+    this.#provider = provider;
+    const meter = provider.getMeter('rkv-bench');
+    const operations = meter.createObservableCounter('rkv.bench.operations', {
+      description: 'Completed operations, including warm-up',
+    });
+    operations.addCallback((result) => {
+      for (const [operation, { ok, failed }] of this.#counts) {
+        result.observe(ok, { operation, outcome: 'ok' });
+        result.observe(failed, { operation, outcome: 'failed' });
+      }
+    });
+    const rate = meter.createObservableGauge('rkv.bench.operations.rate', {
+      unit: '1/s',
+      description: 'Successful operations per second in the last window',
+    });
+    rate.addCallback((result) => {
+      for (const { name: operation, opsPerSecond } of this.#latest?.operations ?? [])
+        result.observe(opsPerSecond, { operation });
+    });
+    const latency = meter.createObservableGauge('rkv.bench.response_time', {
+      unit: 's',
+      description: 'Response time in the last window by quantile; 1 is the maximum',
+    });
+    latency.addCallback((result) => {
+      for (const { name: operation, responseTimeMs } of this.#latest?.operations ?? []) {
+        if (responseTimeMs === null) continue;
+        for (const figure of latencyFigures)
+          result.observe(responseTimeMs[figure] / 1000, { operation, quantile: quantiles[figure] });
+      }
+    });
+    const offered = meter.createObservableGauge('rkv.bench.offered', { unit: '1/s' });
+    offered.addCallback((result) => {
+      const schedule = this.#latest?.schedule;
+      if (schedule) result.observe(schedule.offeredPerSecond);
+    });
+    const backlog = meter.createObservableGauge('rkv.bench.backlog');
+    backlog.addCallback((result) => {
+      const schedule = this.#latest?.schedule;
+      if (schedule) result.observe(schedule.backlog);
+    });
+  }
+
+  async window(figures: WindowFigures): Promise<void> {
+    this.#latest = figures;
+    for (const { name, ok, failed } of figures.operations) {
+      const counts = this.#counts.get(name) ?? { ok: 0, failed: 0 };
+      this.#counts.set(name, { ok: counts.ok + ok, failed: counts.failed + failed });
+    }
+    // A slow collector misses this window's gauges. The counters are cumulative, so they stay complete.
+    if (this.#pending !== undefined) return;
+    this.#pending = this.#provider.forceFlush({ timeoutMillis: exportMsMax }).finally(() => {
+      this.#pending = undefined;
+    });
+    await this.#pending;
+    this.#throwProblem();
+  }
+
+  async end(): Promise<void> {
+    await this.#pending?.catch(() => {});
+    // The SDK exports once more when it shuts down, so the collector receives the final counter values.
+    await this.#provider.shutdown({ timeoutMillis: exportMsMax });
+    this.#throwProblem();
+  }
+
+  #throwProblem(): void {
+    const [problem] = this.#problems.splice(0);
+    if (problem !== undefined) throw problem;
+  }
+}
+
+/**
+ * Returns an HTTP agent that works around two SDK behaviors: the SDK drops the URL's query string, and it
+ * only logs replies that reject data points.
+ */
+function collectorAgent({ protocol, search }: URL, problems: Error[]): http.Agent {
+  const agent = new (protocol === 'https:' ? https : http).Agent({ keepAlive: true }) as http.Agent & {
+    addRequest(request: http.ClientRequest, options: unknown): void;
+  };
+  const addRequest = agent.addRequest.bind(agent);
+  agent.addRequest = (request, options) => {
+    if (!request.path.includes('?')) request.path += search;
+    request.once('response', (response) => {
+      let body = '';
+      response.on('data', (chunk: Buffer) => {
+        if (body.length < replyBytesMax) body += chunk.toString();
+      });
+      response.once('end', () => {
+        const problem = rejectionIn(body);
+        if (problem !== undefined) problems.push(problem);
+      });
+    });
+    addRequest(request, options);
+  };
+  return agent;
+}
+
+const replyBytesMax = 64 * 1024;
+
+/**
+ * Returns an error for an OTLP partial success, which is a 200 reply that rejects data points. If the
+ * rejected count is 0, the reply's message is only a warning.
+ */
+function rejectionIn(body: string): Error | undefined {
+  try {
+    const { rejectedDataPoints, errorMessage } = JSON.parse(body).partialSuccess;
+    if (!(Number(rejectedDataPoints) > 0)) return undefined;
+    const reason = errorMessage
+      ? `: ${String(errorMessage)
+          .replace(/\p{Cc}+/gu, ' ')
+          .slice(0, 200)}`
+      : '';
+    return new Error(`the collector rejected ${Number(rejectedDataPoints)} data points${reason}`);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Collects export errors, which the SDK's reader would only log. */
+function collectingErrors(exporter: PushMetricExporter, problems: Error[]): PushMetricExporter {
+  return {
+    export: (metrics, done) =>
+      exporter.export(metrics, (result) => {
+        if (result.code !== exportSuccess)
+          problems.push(result.error ?? new Error('the collector rejected the metrics'));
+        done({ code: exportSuccess });
+      }),
+    // Applies OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE.
+    selectAggregationTemporality: (type) => exporter.selectAggregationTemporality!(type),
+    forceFlush: () => exporter.forceFlush(),
+    shutdown: () => exporter.shutdown(),
+  };
+}
+
+/** The value of `ExportResultCode.SUCCESS` in `@opentelemetry/core`. */
+const exportSuccess = 0;
+
+const packages = [
+  '@opentelemetry/sdk-metrics@2.1.0',
+  '@opentelemetry/resources@2.1.0',
+  '@opentelemetry/exporter-metrics-otlp-http@0.205.0',
+];
+
+async function importSdk() {
+  const [sdk, exporter, resources] = await Promise.all([
+    import('@opentelemetry/sdk-metrics'),
+    import('@opentelemetry/exporter-metrics-otlp-http'),
+    import('@opentelemetry/resources'),
+  ]);
+  return { sdk, exporter, resources };
+}

@@ -1,0 +1,86 @@
+// The interface of live sinks. A sink is called once per window and never per operation, so it cannot slow down the load.
+import type { Results } from '../../../results/schema.js';
+import { type LatencyHistogram, latencyStatistics } from '../../statistics/index.js';
+
+export interface Sink {
+  /** The kind and address, such as `prometheus:127.0.0.1:9464`. */
+  readonly name: string;
+  /** Publishes one window. If it throws or rejects, the error is reported and the run continues. */
+  window(figures: WindowFigures): void | Promise<void>;
+  /** Flushes and closes the sink. `results` is undefined if the run failed. */
+  end(results: Results | undefined): Promise<void>;
+}
+
+export interface SinkRun {
+  /** The name of the run's folder. */
+  readonly id: string;
+  readonly driver: string;
+}
+
+/** The metrics of one report interval, as passed to sinks and to `onWindow`. */
+export interface WindowFigures {
+  /** The end of the window, in seconds since the start of the run. */
+  readonly elapsedSeconds: number;
+  readonly windowSeconds: number;
+  readonly operations: readonly OperationFigures[];
+  /** The scheduled rate, and the operations that were due but not started at the window's end. Null in a closed loop. */
+  readonly schedule: { readonly offeredPerSecond: number; readonly backlog: number } | null;
+}
+
+/** The metrics of one operation in one window. */
+export interface OperationFigures {
+  readonly name: string;
+  readonly ok: number;
+  readonly failed: number;
+  readonly opsPerSecond: number;
+  /** Null if no operation succeeded. */
+  readonly responseTimeMs: Readonly<Record<LatencyFigure, number>> | null;
+}
+
+export const latencyFigures = ['p50', 'p95', 'p99', 'p999', 'max'] as const;
+type LatencyFigure = (typeof latencyFigures)[number];
+
+/** The values of the `quantile` label. */
+export const quantiles: Readonly<Record<LatencyFigure, string>> = {
+  p50: '0.5',
+  p95: '0.95',
+  p99: '0.99',
+  p999: '0.999',
+  max: '1',
+};
+
+/** The part of a collected window (bench/run/collected-window.ts) that sinks show. */
+interface CountedWindow {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly operations: readonly { ok: number; failed: number; latencies: LatencyHistogram }[];
+  readonly schedule: { offered: number; backlog: number } | undefined;
+}
+
+/** Computing percentiles costs CPU time, so call this only in runs that have a sink. */
+export function windowFigures(names: readonly string[], window: CountedWindow): WindowFigures {
+  const windowSeconds = (window.toMs - window.fromMs) / 1000;
+  const perSecond = (count: number): number => (windowSeconds > 0 ? count / windowSeconds : 0);
+  return {
+    elapsedSeconds: window.toMs / 1000,
+    windowSeconds,
+    operations: window.operations.map(({ ok, failed, latencies }, index) => ({
+      name: names[index]!,
+      ok,
+      failed,
+      opsPerSecond: perSecond(ok),
+      responseTimeMs: responseTimes(latencies),
+    })),
+    schedule:
+      window.schedule === undefined
+        ? null
+        : { offeredPerSecond: perSecond(window.schedule.offered), backlog: window.schedule.backlog },
+  };
+}
+
+function responseTimes(latencies: LatencyHistogram): OperationFigures['responseTimeMs'] {
+  const statistics = latencyStatistics(latencies);
+  if (statistics === null) return null;
+  const { p50, p95, p99, p999, max } = statistics;
+  return { p50, p95, p99, p999, max };
+}

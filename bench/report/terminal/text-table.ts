@@ -1,0 +1,31 @@
+// Helpers for printing tables and untrusted text on a terminal.
+import { coloursFor } from '../../../results/text/formats.js';
+
+/** The first row is the header. Columns listed in `left` are left-aligned, and the others right-aligned. */
+export function textTable(rows: readonly (readonly string[])[], left: readonly number[]): string[] {
+  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
+  const [heading = '', ...lines] = rows.map((row) =>
+    row
+      .map((cell, column) =>
+        left.includes(column) ? cell.padEnd(widths[column]!) : cell.padStart(widths[column]!),
+      )
+      .join('  ')
+      .trimEnd(),
+  );
+  return [coloursFor(process.stdout).dim(heading), ...lines];
+}
+
+/** Puts a user's text on one line and removes terminal control characters. */
+export function plainText(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
+  const plain = text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]+/gu, ' ').trim();
+  return plain.length <= lengthMax ? plain : `${plain.slice(0, lengthMax - 1)}…`;
+}
+
+/** Formats a start time like `2026-12-21 14:08`, in the local time zone. */
+export function startText(startedAt: string): string {
+  const at = new Date(startedAt);
+  if (Number.isNaN(at.getTime())) return plainText(startedAt, 16);
+  const two = (value: number): string => String(value).padStart(2, '0');
+  const date = [at.getFullYear(), two(at.getMonth() + 1), two(at.getDate())].join('-');
+  return `${date} ${two(at.getHours())}:${two(at.getMinutes())}`;
+}

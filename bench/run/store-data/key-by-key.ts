@@ -1,0 +1,207 @@
+// Cleanup for stores that cannot list keys by prefix. It checks and deletes each key that the run may write,
+// using the driver's `get` and `delete`, and touches no other keys.
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
+import type { Driver } from '../../config/driver.js';
+import type { OperationsReport } from '../../load/load-plan.js';
+import { localHost } from '../../load/load-threads.js';
+import {
+  busyWorkers,
+  type LoadContext,
+  type LoadOutcome,
+  runUnmeasured,
+} from '../../load/unmeasured-load.js';
+import { SeenKeys } from './seen-keys.js';
+import { describeKeys, listWrittenKeys } from './written-keys.js';
+
+/** Checking this many keys takes 100 seconds at 100,000 reads per second. */
+const keysMax = 10_000_000;
+/** A busy store may reject some requests. Both operations are safe to retry. */
+const retriesMax = 20;
+/**
+ * The cleanup gives up on a store that has not replied for this long, or for twice the timeout if that is
+ * longer.
+ */
+const silenceMsMin = 10_000;
+/** The cleanup stops after this many failed deletes. */
+const undeletedMax = 1000;
+/**
+ * How often load threads report. The check for existing keys can therefore continue for this long after it
+ * finds one.
+ */
+const reportIntervalMs = 100;
+
+const looking = [{ name: 'get', weight: 1 }];
+/**
+ * The `get` step serves only to count existing keys. Every key is deleted even if the `get` misses, because a
+ * replica may lag behind.
+ */
+const deleting = {
+  operations: [{ name: 'delete', weight: 1, steps: [{ operation: 'get' }, { operation: 'delete' }] }],
+  shutdownOnError: undeletedMax,
+};
+const deletingOne = {
+  ...{ operations: [{ name: 'delete', weight: 1 }], operationsMax: 1, concurrentWorkers: 1, threads: 1 },
+  retries: { max: 0, on: 'any' as const },
+};
+
+/** One scan over all keys of a key generator, on one endpoint. */
+interface Pass {
+  readonly count: number;
+  readonly load: Pick<LoadContext['plan'], 'keyGenerator' | 'operationsMax' | 'endpoints'>;
+}
+
+export class KeyByKey {
+  readonly #context: LoadContext;
+  readonly #driver: Driver;
+  readonly #passes: readonly Pass[];
+  /** The passes whose keys have all been deleted. */
+  readonly #cleared = new Set<Pass>();
+  readonly #seen = new SeenKeys();
+  /** The number of keys that the run may write. */
+  readonly count: number;
+
+  /** Throws a ConfigurationError if the driver or the keys do not allow this kind of cleanup. */
+  constructor(context: LoadContext, driver: Driver) {
+    const { plan } = context;
+    const lists = driverProblem(driver) ?? listWrittenKeys(plan);
+    if (typeof lists === 'string') throw refusal(lists);
+    this.#context = context;
+    this.#driver = driver;
+    this.count = lists.reduce((sum, { count }) => sum + count, 0);
+    if (this.count > keysMax)
+      throw refusal(
+        `driver "${driver.name}" can only check keys one by one, which is too slow for ${formatCount(this.count)} keys; use ${formatCount(keysMax)} at most, or remove --clean-up`,
+      );
+    this.#passes = lists.flatMap(({ count, ...list }) =>
+      placesOf(plan).map((endpoints) => ({ count, load: { ...list, endpoints } })),
+    );
+  }
+
+  /**
+   * Resolves with the name of an existing key, or undefined if there is none or the check was interrupted.
+   * Rejects if the store cannot confirm that the keys are absent, or does not allow deletes.
+   */
+  async find(): Promise<string | undefined> {
+    const { signal, plan } = this.#context;
+    for (const { count, load } of this.#passes) {
+      const enough = new AbortController();
+      const seen = new SeenKeys();
+      const until = AbortSignal.any([signal, enough.signal]);
+      const onOperations = (report: OperationsReport): void => {
+        seen.add(report);
+        if (seen.hasFound) enough.abort();
+      };
+      const look = { ...load, operations: looking };
+      const { ok, missing, problem } = await this.#run(look, { signal: until, onOperations });
+      if (signal.aborted) return undefined;
+      if (ok > missing)
+        return seen.first?.toString() ?? `one of these: ${describeKeys(load.keyGenerator, plan.keyPrefix)}`;
+      if (problem !== undefined)
+        throw new Error(
+          `cannot check whether this run’s keys already exist (${problem}); nothing was written`,
+        );
+      if (missing < count)
+        throw new Error(
+          'the driver does not report whether each key exists, which --clean-up requires; remove --clean-up',
+        );
+    }
+    await this.#tryDelete();
+    return undefined;
+  }
+
+  /** The number of existing keys that all calls of `delete` have removed. */
+  get deleted(): number {
+    return this.#seen.deleted;
+  }
+
+  /**
+   * Deletes every key and resolves with `deleted`. Rejects with the first error if any key remains. Calling
+   * it again repeats only the passes that failed.
+   */
+  async delete(): Promise<number> {
+    // Cleanup continues after the first Ctrl-C. A second one exits the process.
+    const { signal } = new AbortController();
+    const onOperations = (report: OperationsReport): void => this.#seen.add(report);
+    let first: string | undefined;
+    for (const pass of this.#passes) {
+      if (this.#cleared.has(pass)) continue;
+      const { count, load } = pass;
+      // Keep going if one server fails, because the other servers may be up.
+      const { ok, problem } = await this.#run({ ...load, ...deleting }, { signal, onOperations }).catch(
+        (error: Error) => ({ ok: 0, problem: error.message }),
+      );
+      if (problem === undefined && ok >= count) this.#cleared.add(pass);
+      else first ??= problem ?? `${formatCount(count - ok)} keys were not deleted`;
+    }
+    if (first !== undefined) throw new Error(first);
+    return this.deleted;
+  }
+
+  /**
+   * Some store accounts may write but not delete. Deleting an absent key detects this before anything is
+   * written.
+   */
+  async #tryDelete(): Promise<void> {
+    const [first] = this.#passes;
+    if (first === undefined) return;
+    // Run in this thread, because starting a load thread would take longer than the delete.
+    const here = { driver: { object: this.#driver }, host: localHost };
+    const { problem } = await this.#run({ ...first.load, ...deletingOne }, here);
+    if (problem !== undefined)
+      throw new Error(`the store does not delete keys (${problem}); remove --clean-up`);
+  }
+
+  /** Rejects if the store is unusable. In the result, `problem` describes the first failed operation. */
+  async #run(
+    load: Parameters<typeof runUnmeasured>[1],
+    changed: Partial<LoadContext>,
+  ): Promise<Pick<LoadOutcome, 'ok' | 'missing'> & { problem: string | undefined }> {
+    const { onOperations, signal, ...context } = { ...this.#context, ...changed };
+    const silence = new AbortController();
+    const timer = setTimeout(() => silence.abort(), Math.max(silenceMsMin, 2 * context.plan.timeoutMs));
+    const until = {
+      signal: AbortSignal.any([signal, silence.signal]),
+      onOperations(report: OperationsReport): void {
+        timer.refresh();
+        onOperations?.(report);
+      },
+    };
+    const done = await runUnmeasured(
+      { ...context, ...until },
+      {
+        concurrentWorkers: busyWorkers(context.plan),
+        // Shared connections pipeline the requests, which is much cheaper for both the store and this
+        // machine.
+        connections: 'shared',
+        valueGenerator: ['fixed_bin', 1],
+        retries: { max: retriesMax, on: 'any' },
+        reportIntervalMs,
+        // Verification records are used here only to get the key names.
+        verify: { operationsMax: 0, bodyShare: 0, keysAreBytes: true, hasDeletes: false, expect: [] },
+        ...load,
+      },
+    ).finally(() => clearTimeout(timer));
+    const silent = silence.signal.aborted ? 'the store does not reply' : undefined;
+    const { ok, missing, failure, abortReason } = done ?? { ok: 0, missing: 0 };
+    return { ok, missing, problem: abortReason ?? failure?.reason ?? silent };
+  }
+}
+
+function refusal(message: string): ConfigurationError {
+  return new ConfigurationError([{ path: 'cleanUp', message }]);
+}
+
+function driverProblem({ name, operations = [], forgetsAtClose }: Driver): string | undefined {
+  if (forgetsAtClose === true)
+    return `driver "${name}" discards all keys when the run ends; remove --clean-up`;
+  const lacking = ['get', 'delete'].filter((one) => !operations.includes(one));
+  if (lacking.length === 0) return undefined;
+  return `needs the operations get and delete, and driver "${name}" does not list ${lacking.join(' and ')}; remove --clean-up`;
+}
+
+/** With most drivers each worker writes to one endpoint, so a key can be on any of them. */
+function placesOf({ endpoints }: LoadContext['plan']): Pass['load']['endpoints'][] {
+  const places = new Map(endpoints.map((endpoint) => [formatEndpoint(endpoint), [endpoint]]));
+  return places.size === 0 ? [[]] : [...places.values()];
+}

@@ -1,0 +1,35 @@
+// Preloads the store before the run with one put or command per key, unmeasured. If a record cannot be
+// written, the run does not start.
+import { RkvError } from '../../../platform/rkv-error.js';
+import { formatCount } from '../../../results/text/formats.js';
+import { busyWorkers, type LoadContext, runUnmeasured } from '../../load/unmeasured-load.js';
+
+/**
+ * Resolves when all records are written or the signal is aborted. Rejects with an RkvError if a write fails.
+ */
+export async function preloadStore(context: LoadContext & { note(line: string): void }): Promise<void> {
+  const { plan, signal, note } = context;
+  const trace = plan.trace?.preload && { ...plan.trace, entries: plan.trace.preload };
+  if (plan.preload === undefined && trace === undefined) return;
+  const { command, ...generators } = plan.preload ?? {};
+  note('Loading the records ...');
+  const startedMs = performance.now();
+  const loaded = await runUnmeasured(context, {
+    ...generators,
+    trace,
+    operations: [{ name: 'put', weight: 1, ...(command === undefined ? {} : { command }) }],
+    concurrentWorkers: busyWorkers(plan),
+    // rkv cannot tell what a custom command writes, so verification cannot record the command as a put.
+    ...(command !== undefined && { verify: undefined }),
+  });
+  if (loaded === undefined) return;
+  const { ok, failure, abortReason } = loaded;
+  if (abortReason !== undefined)
+    throw new RkvError(`the driver aborted the load (${abortReason}); nothing was measured`);
+  if (failure !== undefined)
+    throw new RkvError(
+      `loading failed after ${formatCount(ok)} records (${failure.reason}); nothing was measured`,
+    );
+  const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
+  if (!signal.aborted) note(`Loaded ${formatCount(ok)} records in ${seconds} s.`);
+}

@@ -1,0 +1,259 @@
+// Prepares the store's data before the load and cleans up afterwards, without harming data that the run does
+// not own. It announces writes before they happen, and runs the setup, preload and teardown. `--clean-up`
+// deletes a prefix only if no key had that prefix before the run. None of this is measured.
+
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
+import { oneLine } from '../../../results/format.js';
+import type { Results } from '../../../results/schema.js';
+import { formatCount, formatEndpoint } from '../../../results/text/formats.js';
+import type { StoreMaintenance } from '../../config/driver.js';
+import type { PlannedCommand } from '../../config/plan-operations.js';
+import { redactWrittenCommand } from '../../config/redact-plan.js';
+import type { FoundDriver } from '../../load/find-driver.js';
+import { type LoadContext, runUnmeasured } from '../../load/unmeasured-load.js';
+import { isSqlDialect } from '../../workload/custom-commands/sql-text.js';
+import { KeyByKey } from './key-by-key.js';
+import { preloadStore } from './preload.js';
+import { describeWrites } from './written-keys.js';
+
+/** The key count is only informative, so rkv does not wait long for it. */
+const countMsMax = 1000;
+/**
+ * The minimum timeout for setup and teardown commands. Building an index or flushing a database takes much
+ * longer than a normal operation.
+ */
+const commandMsMin = 10 * 60_000;
+
+/** Cleanup retries for this long, because the store may be restarting after a fault. */
+const deleteMsMax = 10_000;
+/** The first pause between attempts. It doubles each time, because an attempt may scan all keys. */
+const deletePauseMs = 500;
+
+interface StoreDataOptions extends Omit<LoadContext, 'driver'> {
+  found: FoundDriver;
+  note(line: string): void;
+  /** Receives the announcement of which keys will be written. */
+  onWrites(line: string): void;
+  /** Set in a verified run, which records what the preload writes. */
+  preload?: Pick<LoadContext, 'plan' | 'onOperations'> | undefined;
+}
+
+type ListingStore = Required<Pick<StoreMaintenance, 'findKeys' | 'deleteKeys'>>;
+type Restored = Pick<Results, 'cleanUp' | 'teardownProblem'>;
+
+export class StoreData {
+  readonly #options: StoreDataOptions;
+  readonly #context: LoadContext;
+  /** Whether the prefix was unused before the run, so that all of its keys belong to the run. */
+  #ownsPrefix = false;
+  /** Set only for a store that cannot list its keys. */
+  #keys: KeyByKey | undefined;
+  #isSetUp = false;
+
+  constructor(options: StoreDataOptions) {
+    this.#options = options;
+    this.#context = { ...options, driver: options.found.reference };
+  }
+
+  /** Rejects before the first write if the store is unusable or the cleanup would be unsafe. */
+  async prepare(): Promise<void> {
+    const { plan, found, signal, note, onWrites } = this.#options;
+    if (plan.cleanUp === true) await this.#claimPrefix(plan.keyPrefix!);
+    if (signal.aborted) return;
+    // Some drivers find their store without an endpoint; DynamoDB's uses the region.
+    const isOfOthers =
+      plan.cluster === undefined && (plan.endpoints.length > 0 || found.driver.logsIn === true);
+    if (isOfOthers && describeWrites(plan, '') !== undefined)
+      onWrites(describeWrites(plan, await this.#place())!);
+    if (plan.setup !== undefined) {
+      this.#isSetUp = true;
+      const problem = await this.#runCommands(plan.setup, signal);
+      if (problem !== undefined) throw new RkvError(`setup: ${problem}; nothing was measured`);
+    }
+    if (!signal.aborted) await this.#checkCommands();
+    if (!signal.aborted) await preloadStore({ ...this.#context, ...this.#options.preload, note });
+  }
+
+  /** Runs the cleanup and teardown, however the run ended. Failures are returned rather than thrown. */
+  async restore(): Promise<Restored> {
+    const { plan, note } = this.#options;
+    const restored: Restored = {};
+    if (this.#ownsPrefix) restored.cleanUp = await this.#deleteKeys(plan.keyPrefix!);
+    if (plan.teardown === undefined || (plan.setup !== undefined && !this.#isSetUp)) return restored;
+    // Teardown continues after the first Ctrl-C. A second one exits the process.
+    const problem = await this.#runCommands(plan.teardown, new AbortController().signal).catch(errorLine);
+    if (problem === undefined) return restored;
+    note(`teardown: ${problem}`);
+    return { ...restored, teardownProblem: problem };
+  }
+
+  /**
+   * Describes the store, as in `127.0.0.1:6379, db 0, which holds 1,234 keys`. Details that are slow to get
+   * are omitted.
+   */
+  async #place(): Promise<string> {
+    const { plan, found } = this.#options;
+    // An endpoint can be listed more than once to get more connections.
+    const [first = `the ${plan.driver} store`, ...others] = new Set(plan.endpoints.map(formatEndpoint));
+    const where = others.length > 2 ? `${first} and ${others.length} others` : [first, ...others].join(', ');
+    // Custom statements use their own tables, so the driver's table is irrelevant.
+    if (isSqlDialect(found.driver.takesCommands) && hasOnlyCommands(plan)) return where;
+    let isOpen = false;
+    const asked = this.#use(async (store) => {
+      isOpen = true;
+      return { place: store.place, keys: await store.countKeys?.() };
+    });
+    const answer = await inTime(
+      asked.catch(() => null),
+      countMsMax,
+    );
+    // If the load's driver cannot connect either, fail with that error before any writes are announced.
+    if (answer === null && !isOpen) await this.#openLoad();
+    const { place, keys } = answer ?? {};
+    const verb = others.length > 0 && place === undefined ? 'hold' : 'holds';
+    const holds =
+      keys === undefined ? '' : `, which ${verb} ${formatCount(keys)} ${keys === 1 ? 'key' : 'keys'}`;
+    return `${where}${place === undefined ? '' : `, ${place}`}${holds}`;
+  }
+
+  async #claimPrefix(prefix: string): Promise<void> {
+    const found = await this.#findKeys(prefix).catch((error: unknown) => {
+      throw error instanceof ConfigurationError ? error : new RkvError(errorLine(error));
+    });
+    if (found === undefined || this.#options.signal.aborted) return;
+    if (found.length > 0) {
+      const names = found.map((name) => oneLine(name, 100)).join(', ');
+      const message = `would delete existing keys, such as ${names}; choose an unused --key-prefix, or remove --clean-up`;
+      throw new ConfigurationError([{ path: 'cleanUp', message }]);
+    }
+    this.#ownsPrefix = true;
+  }
+
+  /** Returns existing keys that the cleanup would delete, or undefined if interrupted. */
+  async #findKeys(prefix: string): Promise<readonly string[] | undefined> {
+    const { signal, note, found } = this.#options;
+    const looking = this.#use(async (store) =>
+      canListKeys(store) ? store.findKeys(Buffer.from(prefix)) : 'one by one',
+    );
+    const slow = `Looking for keys that begin with ${prefix} ...`;
+    const listed = await notedWhenSlow(unlessAborted(looking, signal), slow, note);
+    if (listed !== 'one by one') return listed?.map((key) => key.toString('utf8'));
+    this.#keys = new KeyByKey(this.#context, found.driver);
+    const first = await notedWhenSlow(
+      this.#keys.find(),
+      `Checking whether ${formatCount(this.#keys.count)} keys exist ...`,
+      note,
+    );
+    return first === undefined ? [] : [first];
+  }
+
+  async #deleteKeys(prefix: string): Promise<NonNullable<Results['cleanUp']>> {
+    const { signal, note } = this.#options;
+    const leave = signal.aborted ? ' (press Ctrl-C again to leave them)' : '';
+    note(`Deleting the keys that begin with ${prefix}${leave} ...`);
+    let failedMs: number | undefined;
+    for (let pauseMs = deletePauseMs; ; pauseMs *= 2) {
+      try {
+        // When deleting by prefix, keys removed by an earlier failed attempt are not counted.
+        const deleted = await (this.#keys?.delete() ??
+          this.#use(async (store) => store.deleteKeys!(Buffer.from(prefix))));
+        return { keyPrefix: prefix, deleted, problem: null };
+      } catch (error) {
+        failedMs ??= performance.now();
+        const leftMs = failedMs + deleteMsMax - performance.now();
+        if (leftMs <= 0)
+          return { keyPrefix: prefix, deleted: this.#keys?.deleted ?? 0, problem: errorLine(error) };
+        await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, leftMs)));
+      }
+    }
+  }
+
+  /** Checks that the store accepts the load's commands before a long preload, rather than after it. */
+  async #checkCommands(): Promise<void> {
+    const { operations, preload } = this.#options.plan;
+    if (preload === undefined || operations.every(({ command }) => command === undefined)) return;
+    await this.#openLoad();
+  }
+
+  /** Opens the driver without running any operation. Rejects with the driver's error. */
+  async #openLoad(): Promise<void> {
+    const nothing = { operationsMax: 0, concurrentWorkers: 1, threads: 1, verify: undefined };
+    await runUnmeasured(this.#context, { operations: this.#options.plan.operations, ...nothing });
+  }
+
+  /** Runs the commands in order and describes the first one that fails. */
+  async #runCommands(commands: readonly PlannedCommand[], signal: AbortSignal): Promise<string | undefined> {
+    const { plan } = this.#options;
+    const texts = commands.map(({ written = '' }) => redactWrittenCommand(written));
+    const done = await runUnmeasured(
+      { ...this.#context, signal },
+      {
+        operations: commands.map((command, index) => ({ name: String(index), weight: 1, command })),
+        order: 'sequence',
+        operationsMax: commands.length,
+        concurrentWorkers: 1,
+        threads: 1,
+        verify: undefined,
+        timeoutMs: Math.max(plan.timeoutMs, commandMsMin),
+      },
+    );
+    const failure = done?.failure;
+    return (
+      failure && `the command "${oneLine(texts[Number(failure.operation)]!)}" failed (${failure.reason})`
+    );
+  }
+
+  async #use<T>(use: (maintenance: StoreMaintenance) => Promise<T>): Promise<T> {
+    const { plan, found } = this.#options;
+    const { timeoutMs, concurrentWorkers, driverOptions: settings } = plan;
+    // Remove duplicate endpoints so that their keys are counted once.
+    const endpoints = [...new Map(plan.endpoints.map((one) => [formatEndpoint(one), one])).values()];
+    const maintenance = await found.driver.openMaintenance?.({
+      ...{ endpoints, timeoutMs, concurrentWorkers, settings },
+      connections: 'shared',
+    });
+    if (maintenance === undefined) return use({ close: () => {} });
+    try {
+      return await use(maintenance);
+    } finally {
+      await maintenance.close();
+    }
+  }
+}
+
+function hasOnlyCommands({ operations, preload }: LoadContext['plan']): boolean {
+  return [...operations, ...(preload === undefined ? [] : [preload])].every(
+    ({ command }) => command !== undefined,
+  );
+}
+
+function canListKeys(store: StoreMaintenance): store is StoreMaintenance & ListingStore {
+  return store.findKeys !== undefined && store.deleteKeys !== undefined;
+}
+
+async function notedWhenSlow<T>(work: Promise<T>, line: string, note: StoreDataOptions['note']): Promise<T> {
+  const timer = setTimeout(() => note(line), countMsMax);
+  return work.finally(() => clearTimeout(timer));
+}
+
+function errorLine(error: unknown): string {
+  return oneLine(reasonOf(error));
+}
+
+/** Resolves with undefined if the promise takes longer than `ms`. */
+async function inTime<T>(promise: Promise<T>, ms: number): Promise<T | undefined> {
+  return unlessAborted(promise, AbortSignal.timeout(ms));
+}
+
+async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  let forget = (): void => {};
+  const aborted = new Promise<undefined>((resolve) => {
+    const onAbort = (): void => resolve(undefined);
+    forget = () => signal.removeEventListener('abort', onAbort);
+    if (signal.aborted) onAbort();
+    else signal.addEventListener('abort', onAbort, { once: true });
+  });
+  promise.catch(() => {});
+  return Promise.race([promise, aborted]).finally(forget);
+}

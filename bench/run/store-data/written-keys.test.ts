@@ -1,0 +1,137 @@
+import { describe, expect, test } from 'vitest';
+import { resolveBenchPlan } from '../../config/bench-plan.js';
+import type { BenchConfigInput } from '../../config/schema.js';
+import { describeWrites, listWrittenKeys } from './written-keys.js';
+
+const driver = {
+  name: 'x',
+  takesCommands: true,
+  operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
+  openTicketed: () => Promise.reject(new Error('not opened')),
+};
+const puts = { put: 1, get: 9 };
+
+const place = '127.0.0.1:6379, db 0';
+
+test.each<[string | undefined, BenchConfigInput]>([
+  ['writes keys 1 to 100000 of PLACE', {}],
+  ['writes keys 1 to 7 of PLACE', { operations: { get_or_put: 1 }, keyGenerator: 'uniform_int:7' }],
+  ['writes keys 5 to 14 of PLACE', { operations: { delete: 1 }, keyGenerator: 'uniform_int:5:10' }],
+  [
+    'writes keys b:user001 to b:user100 of PLACE',
+    prefixed({ keyGenerator: ['to_binstr', 'user~3..0b', ['uniform_int', 100]] }),
+  ],
+  [
+    'writes keys of ycsb_key(scrambled_zipfian_int:10) behind b: of PLACE',
+    prefixed({ keyGenerator: ['ycsb_key', ['scrambled_zipfian_int', 10]] }),
+  ],
+  ['writes keys of uuid_v4 of PLACE', { operations: puts, keyGenerator: 'uuid_v4' }],
+  ['writes keys 1 to 10 of PLACE', { operations: { get: 1 }, keyGenerator: 'uniform_int:10', preload: true }],
+  [
+    'writes keys 1 to 9, keys 0 to 4 of PLACE',
+    {
+      operations: [{ name: 'put' }, { name: 'delete', keyGenerator: 'zipfian_int:5' }],
+      keyGenerator: 'uniform_int:9',
+    },
+  ],
+  [
+    'may write keys b:user:1:seen to b:user:9:seen of PLACE',
+    prefixed({ commands: { visit: 'INCR user:{key}:seen' }, keyGenerator: 'uniform_int:9' }),
+  ],
+  [
+    'may write keys h:1 to h:9 of PLACE',
+    {
+      operations: [
+        { name: 'set', command: 'HSET h:{key} a 1', weight: 0 },
+        { name: 'both', steps: ['get', 'set'] },
+      ],
+      keyGenerator: 'uniform_int:9',
+    },
+  ],
+  ['writes the key 1 of PLACE', { keyGenerator: 'uniform_int:1' }],
+  ['sends "LPUSH list {value}" to PLACE', { commands: { push: 'LPUSH list {value}' } }],
+  [
+    'sends "SET a 1 ; DEL b" to PLACE',
+    {
+      commands: {
+        both: [
+          ['SET', 'a', '1'],
+          ['DEL', 'b'],
+        ],
+      },
+    },
+  ],
+  // {key} is not always the command's key, and a command may have several keys.
+  ...[
+    'ZADD board:{int:1:10} {now} {key}',
+    'SET a{key} 1 ; DEL sessions',
+    'SET a{key} 1 ; FLUSHDB',
+    'RENAME a{key} latest',
+    'SET a{key}:{worker} 1',
+    'EVAL script 1 {key}',
+    'POST /search {key}',
+  ].map((own): [string, BenchConfigInput] => [`sends "${own}" to PLACE`, { commands: { own } }]),
+  [
+    'may write keys a1 to a9, keys b1 to b9, keys c1 to c9 of PLACE',
+    {
+      commands: { own: 'MULTI ; GET x{key} ; MSET a{key} v{key} b{key} 2 ; INCR c{key} ; EXEC' },
+      keyGenerator: 'uniform_int:9',
+    },
+  ],
+  [
+    'writes keys 1 to 9 of PLACE, and sends "FLUSHDB", "AUTH (not kept)"',
+    { setup: ['FLUSHDB', 'PING', 'AUTH secret'], operations: { put: 1 }, keyGenerator: 'uniform_int:9' },
+  ],
+  [
+    'writes the key b:list of PLACE',
+    prefixed({ operations: { put: 1 }, keyGenerator: ['constant', 'list'] }),
+  ],
+  [undefined, { operations: { get: 3, scan: 1 } }],
+  [undefined, { commands: { read: 'HGET user:{key} name', both: 'GET a{key} ; TTL a{key}' } }],
+])('users are told that a run %s', (expected, config) => {
+  const said = describeWrites(resolveBenchPlan(driver, config), place);
+  expect(said).toBe(expected && `This run ${expected.replace('PLACE', place)}.`);
+});
+
+describe('the list of the keys that a run may write', () => {
+  const listOf = (config: BenchConfigInput, more: object = {}) =>
+    listWrittenKeys(resolveBenchPlan({ ...driver, ...more }, config));
+  const range = (first: number, count: number) => ['partitioned_sequential_int', first, count];
+  const endless = Number.POSITIVE_INFINITY;
+
+  test('includes each key of write operations and preloaded records once', () => {
+    const config: BenchConfigInput = {
+      operations: [
+        { name: 'put' },
+        { name: 'get', keyGenerator: 'uuid_v4' },
+        { name: 'delete', keyGenerator: 'uniform_int:5:10' },
+        { name: 'read_modify_write', keyGenerator: ['constant', 'one'] },
+      ],
+      keyGenerator: ['ycsb_key', ['zipfian_int', 9]],
+      preload: { keyGenerator: ['ycsb_key', ['partitioned_sequential_int', 9]] },
+    };
+    expect(listOf(config)).toEqual([
+      { keyGenerator: ['ycsb_key', range(0, 9)], count: 9, operationsMax: endless },
+      { keyGenerator: range(5, 10), count: 10, operationsMax: endless },
+      { keyGenerator: ['constant', 'one'], count: 1, operationsMax: 1 },
+    ]);
+    expect(listOf({ operations: { get_or_put: 1 }, keyGenerator: 'uniform_int:7' })).toEqual([
+      { keyGenerator: range(1, 7), count: 7, operationsMax: endless },
+    ]);
+    expect(listOf({ operations: { get: 1 }, keyGenerator: 'uuid_v4' })).toEqual([]);
+  });
+
+  test.each<[RegExp, BenchConfigInput, object?]>([
+    [/the keys of uuid_v4 are not known/, { operations: puts, keyGenerator: 'uuid_v4' }],
+    [/the keys of insert_sequence:5 are not known/, { operations: puts, keyGenerator: 'insert_sequence:5' }],
+    [/which keys "INCR x\{key\}" writes/, { commands: { own: 'INCR x{key}' } }],
+    [/which keys "SET \{key\} 1" writes/, { operations: puts, preload: { command: 'SET {key} 1' } }],
+    [/which keys the operation "incr" writes/, { operations: { incr: 1 } }, { operations: ['incr'] }],
+  ])('is rejected when %s', (message, config, more) => {
+    expect(listOf(config, more)).toMatch(message);
+  });
+});
+
+function prefixed(config: BenchConfigInput): BenchConfigInput {
+  return { keyPrefix: 'b:', ...config };
+}

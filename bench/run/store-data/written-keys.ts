@@ -1,0 +1,178 @@
+// Works out which keys a run will write, as a sentence for the user and, if they are known in advance, as a
+// list.
+
+import { oneLine } from '../../../results/format.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { everyKeyOf, keyListingContext, keyRangeOf } from '../../config/key-range.js';
+import { askedOf, type PlannedCommand, type PlannedOperation } from '../../config/plan-operations.js';
+import { redactWrittenCommand } from '../../config/redact-plan.js';
+import { counterPrefix } from '../../load/atomic-operations.js';
+import { keyName } from '../../load/command-fields.js';
+import {
+  type CommandPart,
+  keySlot,
+  type StoreCommand,
+} from '../../workload/custom-commands/command-template.js';
+import { stepsOf } from '../../workload/custom-commands/get-or-put.js';
+import { onlyReads, writtenWords } from '../../workload/custom-commands/written-words.js';
+import {
+  createKeyGenerator,
+  decimalEncoding,
+  describeSpec,
+  type GeneratorSpec,
+} from '../../workload/generators/index.js';
+
+const reads = ['get', 'get_own_puts', 'scan'];
+/** In every driver, these operations write only the generated key. */
+const writes = ['put', 'delete'];
+/** These converters preserve the order of integers, so the first and last key describe the range. */
+const inOrder = ['int_to_str', 'to_binstr', 'to_str', 'str_to_bin', 'bin_to_str'];
+
+/**
+ * Returns a sentence such as `This run writes keys 1 to 100000 of 127.0.0.1:6379.`, or undefined for a
+ * read-only run. `place` describes the store. Commands with unknown keys are quoted.
+ */
+export function describeWrites(plan: BenchPlan, place: string): string | undefined {
+  const { preload, trace, keyPrefix = '', setup = [], teardown = [] } = plan;
+  const writing = writingOperations(plan);
+  const isSure =
+    (preload ?? trace?.preload) !== undefined || writing.some(({ command }) => command === undefined);
+  const keys = new Set<string>();
+  const sent = new Set([...setup, ...teardown].filter((command) => !onlyReads(command)).map(shownCommand));
+  if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
+    keys.add(`the keys of ${trace.file}${keyPrefix === '' ? '' : `, each prefixed with ${keyPrefix}`}`);
+  const drawn = trace === undefined ? writing : [];
+  for (const one of preload === undefined ? drawn : [preload, ...drawn]) {
+    const { keyGenerator, command } = one;
+    const own = 'atomic' in one && one.atomic === 'incr' ? [counterPrefix, keySlot] : [keySlot];
+    const names = command === undefined ? [own] : namesIn(command);
+    if (names === undefined) sent.add(shownCommand(command!));
+    else for (const name of names) keys.add(describeKeys(keyGenerator ?? plan.keyGenerator, keyPrefix, name));
+  }
+  const commands = [...sent].join(', ');
+  if (keys.size === 0) return commands === '' ? undefined : `This run sends ${commands} to ${place}.`;
+  const also = commands === '' ? '' : `, and sends ${commands}`;
+  return `This run ${isSure ? 'writes' : 'may write'} ${[...keys].join(', ')} of ${place}${also}.`;
+}
+
+/** A set of keys that a load can enumerate. Together, its workers generate each key once. */
+export interface KeyList {
+  keyGenerator: GeneratorSpec;
+  count: number;
+  /**
+   * 1 for a generator that repeats one key forever. Other generators need no limit, because they stop after
+   * their last key.
+   */
+  operationsMax: number;
+}
+
+/**
+ * Lists every key that the operations and the preload may write, or explains why that is impossible. Setup
+ * and teardown commands are not included.
+ */
+export function listWrittenKeys(plan: BenchPlan): readonly KeyList[] | string {
+  const { preload, trace } = plan;
+  const writing = writingOperations(plan);
+  const cannot = `driver "${plan.driver}" cannot list the keys of its store, and`;
+  const unknown = (what: string): string =>
+    `${cannot} rkv cannot tell which keys ${what} writes; remove --clean-up`;
+  const own = [...writing, preload].find((one) => one?.command !== undefined)?.command;
+  if (own !== undefined) return unknown(shownCommand(own));
+  const custom = writing
+    .flatMap((one) => (one.atomic === 'cas' ? [] : askedOf(one)))
+    .find((name) => ![...reads, ...writes].includes(name));
+  if (custom !== undefined) return unknown(`the operation "${custom}"`);
+  if (trace !== undefined && (writing.length > 0 || trace.preload !== undefined))
+    return unknown(`a replay of ${trace.file}`);
+  const lists = new Map<string, KeyList>();
+  for (const { keyGenerator = plan.keyGenerator } of preload === undefined
+    ? writing
+    : [preload, ...writing]) {
+    const list = listOf(keyGenerator);
+    if (list === undefined)
+      return `${cannot} the keys of ${describeSpec(keyGenerator)} are not known before the run; use a bounded integer generator such as uniform_int:100000, or remove --clean-up`;
+    lists.set(JSON.stringify(list.keyGenerator), list);
+  }
+  return [...lists.values()];
+}
+
+function listOf(spec: GeneratorSpec): KeyList | undefined {
+  if (spec[0] === 'constant') return { keyGenerator: spec, count: 1, operationsMax: 1 };
+  const [range, keyGenerator] = [keyRangeOf(spec), everyKeyOf(spec)];
+  const operationsMax = Number.POSITIVE_INFINITY;
+  return range && keyGenerator && { keyGenerator, count: range.count, operationsMax };
+}
+
+/**
+ * Returns the operations that may write. Each step of a multi-step operation counts as a separate operation
+ * with the same keys.
+ */
+function writingOperations({ operations }: BenchPlan): PlannedOperation[] {
+  const commandOf = (step: string) => operations.find(({ name }) => name === step)?.command;
+  const single = operations.flatMap((planned) => {
+    if (stepsOf(planned) === undefined) return [planned];
+    const { steps: _, ...one } = planned;
+    return askedOf(planned).map((operation) => {
+      const command = commandOf(operation);
+      return { ...one, operation, ...(command && { command }) };
+    });
+  });
+  return single.filter(mayWrite);
+}
+
+/** Unknown commands and custom operations are assumed to write. */
+function mayWrite(one: PlannedOperation): boolean {
+  if (one.command !== undefined) return !onlyReads(one.command);
+  return askedOf(one).some((name) => !reads.includes(name));
+}
+
+function shownCommand({ written = '' }: PlannedCommand): string {
+  return `"${oneLine(redactWrittenCommand(written), 200)}"`;
+}
+
+/** Returns text such as `keys bench:1 to bench:100`. `name` is the key template of a command. */
+export function describeKeys(
+  spec: GeneratorSpec,
+  prefix = '',
+  name: readonly CommandPart[] = [keySlot],
+): string {
+  if (spec[0] === 'constant' && name.length === 1) return `the key ${prefix}${spec.at(-1)}`;
+  const [before = '', after = ''] = [
+    name.slice(0, name.indexOf(keySlot)),
+    name.slice(name.indexOf(keySlot) + 1),
+  ].map((parts) => parts.join(''));
+  const range = keyRangeOf(spec);
+  if (range === undefined || !isInOrder(spec)) {
+    const behind = prefix + before === '' ? '' : ` behind ${prefix}${before}`;
+    return `keys of ${describeSpec(spec)}${behind}`;
+  }
+  const keys = createKeyGenerator(spec, keyListingContext);
+  const encoding = (keys.kind === 'integer' ? keys.encoding : undefined) ?? decimalEncoding;
+  const nameOf = (integer: number): string => {
+    const key = Buffer.alloc(encoding.sizeBytesMax);
+    return `${prefix}${before}${key.toString('utf8', 0, encoding.write(integer, key, 0))}${after}`;
+  };
+  if (range.count === 1) return `the key ${nameOf(range.first)}`;
+  return `keys ${nameOf(range.first)} to ${nameOf(range.first + range.count - 1)}`;
+}
+
+/**
+ * Returns the templates of the keys that the commands write. Returns undefined unless `{key}` is the only
+ * placeholder in each template.
+ */
+function namesIn({ commands }: PlannedCommand): StoreCommand | undefined {
+  const written = commands.map(writtenWords);
+  if (!written.every((words) => words !== undefined)) return undefined;
+  const names = written.flat();
+  return names.every(isKeyName) ? names : undefined;
+}
+
+function isKeyName(word: readonly CommandPart[]): boolean {
+  const drawn = word.filter((part) => typeof part !== 'string' || !keyName.test(part));
+  return drawn.length === 1 && drawn[0] === keySlot;
+}
+
+function isInOrder([name, ...parameters]: GeneratorSpec): boolean {
+  const inner = parameters.find((one) => typeof one === 'object');
+  return inner === undefined || (inOrder.includes(name) && isInOrder(inner));
+}

@@ -1,0 +1,74 @@
+// Inspects the first etcd endpoint through its Prometheus metrics. Every member holds all of the data.
+import { Client } from 'undici';
+import { placeOf } from '../../../../drivers/wire/connect-errors.js';
+import { loginSettings, secureOptionsOf, serverNameOf } from '../../../../drivers/wire/login.js';
+import { microseconds, type OpenInspector, type StoreReading, sizeText, sumOf } from './store-inspector.js';
+
+const pageBytesMax = 8 * 2 ** 20;
+
+export const openEtcdInspector: OpenInspector = async ({ endpoints, settings, timeoutMs }) => {
+  const endpoint = endpoints[0]!;
+  const secure = await secureOptionsOf(loginSettings.loose().parse(settings).tls);
+  const tls = secure && {
+    ca: secure.ca,
+    cert: secure.cert,
+    key: secure.key,
+    ...serverNameOf(endpoint.host, secure),
+  };
+  const client = new Client(`${secure === undefined ? 'http' : 'https'}://${placeOf(endpoint)}`, {
+    connect: { timeout: timeoutMs, ...tls },
+    headersTimeout: timeoutMs,
+    bodyTimeout: timeoutMs,
+    maxResponseSize: pageBytesMax,
+  });
+  const scrape = async (): Promise<string> => {
+    const { statusCode, body } = await client.request({ method: 'GET', path: '/metrics' });
+    const page = await body.text();
+    if (statusCode !== 200) throw new Error(`GET /metrics failed with status ${statusCode}`);
+    return page;
+  };
+  return {
+    async describe(args) {
+      const page = await scrape();
+      const version = /^etcd_server_version\{server_version="([^"]*)"/m.exec(page)?.[1];
+      if (version === undefined) throw new Error('the metrics have no etcd_server_version');
+      const skipsFsync = args?.some((word) => /^--unsafe-no-fsync(=true)?$/.test(word));
+      return {
+        product: 'etcd',
+        version,
+        settings: {
+          persistence: args && `write-ahead log (${skipsFsync ? 'no fsync' : 'fsync on commit'})`,
+          memoryLimit: sizeText(gauge(page, 'etcd_server_quota_backend_bytes'))?.concat(' (database quota)'),
+          eviction: 'none',
+        },
+      };
+    },
+    async read() {
+      const page = await scrape();
+      // With several endpoints, the first member's counters cover only part of the load, so they are omitted.
+      const counters = endpoints.length === 1 ? countersOf(page) : {};
+      return {
+        ...counters,
+        keys: gauge(page, 'etcd_debugging_mvcc_keys_total'),
+        dataBytes: gauge(page, 'etcd_mvcc_db_total_size_in_use_in_bytes'),
+      };
+    },
+    // Scrape rarely, because etcd needs a few milliseconds to render its metrics page.
+    intervalMsMin: 2000,
+    close: () => client.destroy(),
+  };
+};
+
+function countersOf(page: string): StoreReading {
+  return {
+    instance: gauge(page, 'process_start_time_seconds')?.toString(),
+    cpuUs: microseconds(gauge(page, 'process_cpu_seconds_total')),
+    receivedBytes: gauge(page, 'etcd_network_client_grpc_received_bytes_total'),
+    sentBytes: gauge(page, 'etcd_network_client_grpc_sent_bytes_total'),
+    rssBytes: gauge(page, 'process_resident_memory_bytes'),
+  };
+}
+
+function gauge(page: string, name: string): number | undefined {
+  return sumOf(new RegExp(`^${name} (\\S+)`, 'm').exec(page)?.[1]);
+}

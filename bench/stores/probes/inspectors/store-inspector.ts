@@ -1,0 +1,80 @@
+// Queries a store's own statistics over a separate connection. An inspector only reads, and any method may reject.
+import type { StoreTotals } from '../../../../results/schema.js';
+import type { DriverOptions } from '../../../config/driver.js';
+
+/** Counters since the server started, and current sizes. A field is undefined if the store does not report it. */
+export type StoreReading = Omit<StoreTotals, 'seconds' | 'freshDataBytes'> & {
+  /** Changes when the server restarts, which resets its counters. */
+  instance?: string | undefined;
+};
+
+export interface StoreFacts {
+  product: string;
+  version: string | undefined;
+  /**
+   * All inspectors use the same setting names and describe equal values in the same words, so that a sweep
+   * can list the differences between stores.
+   */
+  settings: { [Name in 'persistence' | 'threads' | 'memoryLimit' | 'eviction']?: string | undefined };
+}
+
+export interface StoreInspector {
+  /** `args` are the command-line arguments that the user gave for the store, if rkv started the store. */
+  describe(args: readonly string[] | undefined): Promise<StoreFacts>;
+  /** This method is called during the load, so it must be cheap. */
+  read?(): Promise<StoreReading>;
+  /**
+   * The minimum interval between calls to `read`. Set it if `read` is too expensive to call in every window.
+   */
+  readonly intervalMsMin?: number;
+  /**
+   * If defined, this method is used instead of `read` to measure the size of a store that rkv started. It is
+   * never called during the load.
+   */
+  measureSize?(): Promise<Pick<StoreReading, 'keys' | 'dataBytes'>>;
+  close(): void | Promise<void>;
+}
+
+export type OpenInspector = (options: DriverOptions) => Promise<StoreInspector>;
+
+/** Sums the values. Returns undefined if there are none, or if any of them is missing or not a number. */
+export function sumOf(...values: readonly unknown[]): number | undefined {
+  const numbers = values.map((value) => (value == null || value === '' ? Number.NaN : Number(value)));
+  const sum = numbers.reduce((total, one) => total + one, 0);
+  return values.length > 0 && Number.isFinite(sum) ? sum : undefined;
+}
+
+export function microseconds(seconds: number | undefined): number | undefined {
+  return seconds === undefined ? undefined : seconds * 1e6;
+}
+
+export function sizeText(bytes: number | undefined): string | undefined {
+  if (bytes === undefined) return undefined;
+  return bytes === 0 ? 'none' : `${Number((bytes / 2 ** 20).toFixed(1))} MiB`;
+}
+
+const summed = ['cpuUs', 'receivedBytes', 'sentBytes', 'evictions', 'keys', 'dataBytes', 'rssBytes'] as const;
+
+/**
+ * Opens an inspector for each server, and adds up their readings. `describe` queries only the first server.
+ */
+export async function inspectAll<Server>(
+  servers: readonly Server[],
+  open: (server: Server) => Promise<StoreInspector>,
+): Promise<StoreInspector> {
+  const opened = await Promise.allSettled(servers.map(open));
+  const all = opened.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  const close = async (): Promise<void> => void (await Promise.all(all.map((one) => one.close())));
+  const failed = opened.find((one) => one.status === 'rejected');
+  if (failed !== undefined) {
+    await close();
+    throw failed.reason;
+  }
+  if (all.length === 1) return all[0]!;
+  const read = async (): Promise<StoreReading> => {
+    const readings = await Promise.all(all.map((one) => one.read!()));
+    const sums = summed.map((field) => [field, sumOf(...readings.map((reading) => reading[field]))]);
+    return { ...Object.fromEntries(sums), instance: readings.map(({ instance }) => instance).join() };
+  };
+  return { ...all[0]!, read, close };
+}

@@ -1,0 +1,272 @@
+// Samples the machine during a run, so that the verdict can tell a change in the store from a change in the
+// machine. It records CPU usage by the benchmark and by other programs, steal time, CPU pressure, and the
+// speed of a fixed calculation. A sample takes well under a millisecond, and there is about one per second.
+import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+import { SlicedWork, type Steps } from '../../../platform/sliced-work.js';
+import type { MachineLoad } from '../../../results/schema.js';
+import type { Measurement } from '../../../results/tables.js';
+
+/** Cumulative counters in milliseconds. A field is null if the system does not report it. */
+export interface MachineReading {
+  atMs: number;
+  /** The total across all cores. */
+  totalMs: number;
+  busyMs: number;
+  /** The part of `busyMs` used by programs, excluding interrupt handling. */
+  programsMs: number;
+  /** The part of `programsMs` used by the load generator and the servers that it started. */
+  ownMs: number | null;
+  /** Steal time: CPU time that the hypervisor gave to other guests. */
+  stolenMs: number | null;
+  /** Time during which some process was waiting for a CPU. */
+  waitedMs: number | null;
+  /** Time during which the container was throttled by its CPU limit. */
+  throttledMs: number | null;
+  /** How long the fixed calculation took in this sample. */
+  workMs: number;
+}
+
+interface MachineWatchOptions {
+  intervalMs: number;
+  /** Returns the CPU time of the servers that the run started, or null if it is unavailable. */
+  serversCpuMs(): number | null;
+  onSample(measurements: readonly Measurement[]): void;
+}
+
+/** Beyond this many readings, every second one is dropped. */
+const readingsMax = 1024;
+
+export class MachineWatch {
+  readonly #options: MachineWatchOptions;
+  /**
+   * `ResourceProbe` starts sampling at the same time. This pause is longer than the probe's, so the probe's
+   * work runs first.
+   */
+  readonly #work = new SlicedWork({ pauseMs: 6 });
+  #readings: MachineReading[] = [];
+  #stride = 1;
+  #seen = 0;
+  #startedMs = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: MachineWatchOptions) {
+    this.#options = options;
+    // Warm up the calculation so that V8 compiles it.
+    for (let round = 0; round < 20; round++) timeWork();
+  }
+
+  /**
+   * `startedMs` is the run's start time on the `performance.now()` clock. It may be slightly in the future.
+   */
+  start(startedMs: number): void {
+    this.#startedMs = startedMs;
+    this.#readNow();
+    this.#timer = setInterval(() => this.#work.begin(this.#read()), this.#options.intervalMs);
+  }
+
+  /** The readings so far, oldest first. */
+  get readings(): readonly MachineReading[] {
+    return this.#readings;
+  }
+
+  /** Stops sampling and returns the readings, oldest first. */
+  stop(): readonly MachineReading[] {
+    if (this.#timer === undefined) return this.#readings;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    this.#stride = 1;
+    this.#readNow();
+    return this.#readings;
+  }
+
+  #readNow(): void {
+    this.#work.begin(this.#read());
+    this.#work.finish();
+  }
+
+  *#read(): Steps {
+    const sums = readSums(performance.now() - this.#startedMs, this.#options.serversCpuMs());
+    yield;
+    const reading = { workMs: timeWork(), ...sums };
+    yield;
+    const last = this.#readings.at(-1);
+    if (last !== undefined) this.#options.onSample(measurementsOf(last, reading));
+    if (this.#seen++ % this.#stride !== 0) return;
+    this.#readings.push(reading);
+    if (this.#readings.length < readingsMax) return;
+    this.#readings = this.#readings.filter((_, index) => index % 2 === 0);
+    this.#stride *= 2;
+  }
+}
+
+/** Summarizes the machine's load over part of the run. Undefined if there are fewer than two readings. */
+export function machineLoad(
+  readings: readonly MachineReading[],
+  fromMs: number,
+  toMs: number,
+): MachineLoad | undefined {
+  const within = readings.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+  // A short run has only the readings at its start and end.
+  const [first, last] = within.length > 1 ? [within[0]!, within.at(-1)!] : [readings[0], readings.at(-1)];
+  if (first === undefined || last === undefined || last.totalMs <= first.totalMs) return undefined;
+  const third = Math.max(1, Math.floor(within.length / 3));
+  const early = medianWorkMs(within.length > 1 ? within.slice(0, third) : [first]);
+  const late = medianWorkMs(within.length > 1 ? within.slice(-third) : [last]);
+  return { ...sharesBetween(first, last), speedChange: early / late - 1 };
+}
+
+function medianWorkMs(readings: readonly MachineReading[]): number {
+  return readings.map(({ workMs }) => workMs).sort((a, b) => a - b)[readings.length >> 1]!;
+}
+
+/**
+ * Returns the CPU capacity available to the run between consecutive readings, relative to the machine's
+ * initial speed. For example, the result is 0.5 if the CPU runs at half speed, or if other programs use half
+ * of the machine. `countsOthers` includes the CPU usage of other programs. Set it only if the store's CPU
+ * time can be told apart from theirs.
+ */
+export function capacities(
+  readings: readonly MachineReading[],
+  { fromMs, countsOthers }: { fromMs: number; countsOthers: boolean },
+): number[] {
+  const measured = readings.filter(({ atMs }) => atMs >= fromMs);
+  return measured.slice(1).map((reading, index) => {
+    const { othersShare, stolenShare } = sharesBetween(measured[index]!, reading);
+    const speed = measured[0]!.workMs / reading.workMs;
+    const taken = (stolenShare ?? 0) + (countsOthers ? (othersShare ?? 0) : 0);
+    return speed * Math.max(0, 1 - taken);
+  });
+}
+
+function sharesBetween(from: MachineReading, to: MachineReading): Omit<MachineLoad, 'speedChange'> {
+  const totalMs = Math.max(1, to.totalMs - from.totalMs);
+  const elapsedMs = Math.max(1, to.atMs - from.atMs);
+  const share = (before: number | null, after: number | null, ofMs: number): number | null =>
+    before === null || after === null ? null : Math.min(1, Math.max(0, after - before) / ofMs);
+  const othersMs = ({ programsMs, ownMs }: MachineReading): number | null =>
+    ownMs === null ? null : programsMs - ownMs;
+  return {
+    cpuShare: share(from.busyMs, to.busyMs, totalMs)!,
+    othersShare: share(othersMs(from), othersMs(to), totalMs),
+    stolenShare: share(from.stolenMs, to.stolenMs, totalMs),
+    waitingShare: share(from.waitedMs, to.waitedMs, elapsedMs),
+    throttledShare: share(from.throttledMs, to.throttledMs, elapsedMs),
+  };
+}
+
+function measurementsOf(from: MachineReading, to: MachineReading): Measurement[] {
+  const { othersShare, stolenShare, waitingShare } = sharesBetween(from, to);
+  const row = { elapsedSeconds: Math.max(0, to.atMs / 1000), source: 'machine' };
+  const shares = { cpu_others: othersShare, cpu_stolen: stolenShare, cpu_waiting: waitingShare };
+  return [
+    ...Object.entries(shares).flatMap(([metric, value]) =>
+      value === null ? [] : [{ ...row, metric, unit: 'share', value }],
+    ),
+    { ...row, metric: 'fixed_work', unit: 'ms', value: to.workMs },
+  ];
+}
+
+function readSums(atMs: number, serversCpuMs: number | null): Omit<MachineReading, 'workMs'> {
+  const { user, system } = process.cpuUsage();
+  return {
+    atMs,
+    ...readCpuTimes(),
+    ownMs: serversCpuMs === null ? null : serversCpuMs + (user + system) / 1000,
+    waitedMs: microseconds(/^some .*total=(\d+)/m, '/proc/pressure/cpu'),
+    throttledMs: microseconds(/^throttled_usec (\d+)/m, '/sys/fs/cgroup/cpu.stat'),
+  };
+}
+
+type CpuTimes = Pick<MachineReading, 'totalMs' | 'busyMs' | 'programsMs' | 'stolenMs'>;
+
+export function readCpuTimes(): CpuTimes {
+  return parseCpuTimes(readText('/proc/stat')) ?? portableTimes();
+}
+
+/** /proc reports CPU time in hundredths of a second, regardless of the kernel's tick rate. */
+const tickMs = 10;
+
+/** Parses /proc/stat. Returns undefined for any other text. */
+export function parseCpuTimes(text: string | undefined): CpuTimes | undefined {
+  const ticks = /^cpu +([\d ]+)/m
+    .exec(text ?? '')?.[1]
+    ?.split(' ')
+    .map(Number);
+  if (ticks === undefined || ticks.length < 7) return undefined;
+  const [
+    user = 0,
+    nice = 0,
+    system = 0,
+    idle = 0,
+    waiting = 0,
+    interrupts = 0,
+    softInterrupts = 0,
+    stolen = 0,
+  ] = ticks;
+  const programs = user + nice + system;
+  const busy = programs + interrupts + softInterrupts;
+  return {
+    programsMs: programs * tickMs,
+    busyMs: busy * tickMs,
+    stolenMs: stolen * tickMs,
+    totalMs: (busy + idle + waiting + stolen) * tickMs,
+  };
+}
+
+function portableTimes(): CpuTimes {
+  const sums = { programsMs: 0, busyMs: 0, totalMs: 0, stolenMs: null };
+  for (const { times } of cpus()) {
+    const programsMs = times.user + times.nice + times.sys;
+    sums.programsMs += programsMs;
+    sums.busyMs += programsMs + times.irq;
+    sums.totalMs += programsMs + times.irq + times.idle;
+  }
+  return sums;
+}
+
+function microseconds(pattern: RegExp, path: string): number | null {
+  const found = pattern.exec(readText(path) ?? '')?.[1];
+  return found === undefined ? null : Number(found) / 1000;
+}
+
+function readText(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return undefined;
+  }
+}
+
+const workRounds = 5;
+const workSteps = 50_000;
+
+/**
+ * Times the calculation and returns the fastest of a few rounds, because interruptions only make a round
+ * slower.
+ */
+function timeWork(): number {
+  let fastestMs = Number.POSITIVE_INFINITY;
+  let state = 0x9e37_79b9 | 0;
+  for (let round = 0; round < workRounds; round++) {
+    const fromMs = performance.now();
+    state = work(state);
+    // The state is never zero. Testing it stops the compiler from removing the work.
+    if (state !== 0) fastestMs = Math.min(fastestMs, performance.now() - fromMs);
+  }
+  return Math.max(fastestMs, 0.001);
+}
+
+/**
+ * The loop is in a separate function. Otherwise V8 would optimize it before the code that follows the loop
+ * has ever run, and would deoptimize it after every round.
+ */
+function work(seed: number): number {
+  let state = seed;
+  for (let step = 0; step < workSteps; step++) {
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
+  }
+  return state;
+}

@@ -1,0 +1,273 @@
+// Records the store's product, settings and resource usage. CPU time and memory come from the store's process
+// if rkv started it. Everything else comes from the statistics that the store reports. The probe never fails
+// a run, and the load never waits for it. If the store rejects the first query, no further queries are sent.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { redactCommand, redactText } from '../../../platform/redact.js';
+import { reasonOf } from '../../../platform/rkv-error.js';
+import { oneLine } from '../../../results/format.js';
+import type { StoreReport, StoreTotals } from '../../../results/schema.js';
+import type { Measurement } from '../../../results/tables.js';
+import { formatEndpoint } from '../../../results/text/formats.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import type { PlannedLaunch } from '../../config/plan-store.js';
+import type { DriverReference } from '../../load/find-driver.js';
+import { inspectors } from './inspectors/index.js';
+import type {
+  OpenInspector,
+  StoreFacts,
+  StoreInspector,
+  StoreReading,
+} from './inspectors/store-inspector.js';
+import { ServerUsage } from './process-usage.js';
+import { StoreReadings, withoutUndefined } from './store-readings.js';
+
+interface StoreProbeOptions {
+  plan: BenchPlan;
+  driver: DriverReference;
+  /** Undefined unless rkv started the store. */
+  started: { product: string; pinning?: StoreReport['pinning'] | undefined; pids(): number[] } | undefined;
+}
+
+type Edge = 'start' | 'end';
+
+const intervalMsMin = 250;
+/** How long the run waits for the store's statistics before and after the load. */
+const waitMsMax = { running: 1500, started: 10_000 };
+/**
+ * A reading counts as the start or end of the measured phase only if it is late by at most this much, or by
+ * 5% of the phase if that is longer.
+ */
+const lateMsMin = 100;
+/**
+ * How long to wait before the final size measurement, so that the store can free the buffers of closed
+ * connections or commit its last batch.
+ */
+const settleMs = 120;
+
+export class StoreProbe {
+  readonly #options: StoreProbeOptions;
+  readonly #openInspector: OpenInspector | undefined;
+  readonly #waitMs: number;
+  readonly #usage = new ServerUsage();
+  readonly #ofProcess = new StoreReadings();
+  readonly #ofStore = new StoreReadings();
+  readonly #timers: NodeJS.Timeout[] = [];
+  #onSample: (measurements: readonly Measurement[]) => void = () => {};
+  #inspector: StoreInspector | undefined;
+  #facts: StoreFacts | undefined;
+  #problem: string | undefined;
+  #hasProcess = false;
+  #before: StoreReading | undefined;
+  #sizes: Pick<StoreTotals, 'keys' | 'dataBytes' | 'freshDataBytes'> = {};
+  /** Queries are chained onto this promise, so that they run one at a time. */
+  #queue: Promise<void> = Promise.resolve();
+  #queued = 0;
+  #askedMs = 0;
+  #startedMs = 0;
+  #hasEnded = false;
+
+  constructor(options: StoreProbeOptions) {
+    const { plan, driver, started } = options;
+    this.#options = options;
+    const canAsk = 'name' in driver && plan.cluster === undefined && plan.endpoints.length > 0;
+    this.#openInspector = canAsk ? inspectors[driver.name] : undefined;
+    this.#waitMs = started === undefined ? waitMsMax.running : waitMsMax.started;
+  }
+
+  /** The CPU time of the servers that rkv started: 0 if there are none, and null if the system does not report it. */
+  serversCpuMs(): number | null {
+    const { started } = this.#options;
+    const cpuUs = started === undefined ? 0 : this.#usage.read(started.pids())?.cpuUs;
+    return cpuUs === undefined ? null : cpuUs / 1000;
+  }
+
+  /** Call this before anything is written to the store. */
+  async measureFresh(): Promise<void> {
+    this.#sizes = withoutUndefined({ freshDataBytes: (await this.#measureSize())?.dataBytes });
+  }
+
+  /** Call this after the load has connected, so that the probe cannot take a connection that the load needs. */
+  async open(): Promise<void> {
+    const { plan } = this.#options;
+    this.#inspector = await this.#connect(async (inspector) => {
+      this.#facts = await inspector.describe(plan.store?.launch?.args);
+      this.#before = await inspector.read?.();
+    });
+    if (this.#inspector?.read === undefined) await this.close();
+  }
+
+  /** `startedMs` is the run's start time on the `performance.now()` clock. */
+  start(startedMs: number, onSample: (measurements: readonly Measurement[]) => void): void {
+    const { warmUpMs, durationMs, coolDownMs, reportIntervalMs } = this.#options.plan;
+    this.#startedMs = startedMs;
+    this.#onSample = onSample;
+    const edge = warmUpMs === 0 ? 'start' : undefined;
+    this.#readProcess(edge);
+    if (this.#before !== undefined) this.#ofStore.add({ ...this.#before, atMs: 0 }, edge);
+    const at = (atMs: number, which: Edge): void => {
+      const delayMs = startedMs + atMs - performance.now();
+      // Skip delays of 2^31 ms or more, because Node.js would fire such a timer at once.
+      if (delayMs < 2 ** 31) this.#timers.push(setTimeout(() => this.#read(which, atMs), delayMs));
+    };
+    if (warmUpMs > 0) at(warmUpMs, 'start');
+    if (coolDownMs > 0) at(warmUpMs + durationMs, 'end');
+    this.#timers.push(setInterval(() => this.#read(), Math.max(reportIntervalMs, intervalMsMin)));
+  }
+
+  /** Takes the last reading. Call this as soon as the load has ended. */
+  async stop(): Promise<void> {
+    this.#timers.forEach(clearTimeout);
+    if (!this.#hasEnded) this.#read('end');
+    await this.#inTime(this.#queue).catch((error: unknown) => this.#failed(error));
+    await this.close();
+  }
+
+  /** Call this after the load has disconnected, because a store counts its connections' buffers as memory. */
+  async measureFinal(): Promise<void> {
+    if (this.#sizes.freshDataBytes === undefined) return;
+    await sleep(settleMs);
+    const { keys, dataBytes } = (await this.#measureSize()) ?? {};
+    this.#sizes = keys === undefined || dataBytes === undefined ? {} : { ...this.#sizes, keys, dataBytes };
+  }
+
+  async close(): Promise<void> {
+    this.#timers.forEach(clearTimeout);
+    const inspector = this.#inspector;
+    this.#inspector = undefined;
+    await this.#release(inspector);
+  }
+
+  /** Returns undefined if there is no information about the store. */
+  report(rkvVersion: string): StoreReport | undefined {
+    const { plan, started } = this.#options;
+    if (this.#openInspector === undefined && started === undefined && plan.store === undefined)
+      return undefined;
+    const facts = plan.cluster === undefined ? this.#facts : bundledFacts(plan.cluster, rkvVersion);
+    const settings = Object.entries(facts?.settings ?? {}).filter(([, value]) => value);
+    const launch = plan.store?.launch;
+    const isModule = launch?.definition.includes('/');
+    const [ofStore, ofProcess] = [this.#ofStore.totals(), this.#ofProcess.totals()];
+    const measured = ofProcess ?? ofStore;
+    // A store that rkv started may be a Redis-compatible product that INFO does not name.
+    const isGeneric = facts === undefined || (facts.product === 'Redis' && isModule);
+    return withoutUndefined({
+      label: plan.store?.label ?? plan.driver,
+      product: (isGeneric ? started?.product : undefined) ?? facts?.product ?? null,
+      version: facts?.version ? shown(facts.version) : null,
+      settings: Object.fromEntries(settings.map(([name, value]) => [name, shown(value!)])),
+      started: started !== undefined,
+      command: launch && commandOf(launch),
+      pinning: started?.pinning ?? null,
+      totals: measured && { ...ofStore, ...measured, ...this.#sizes },
+      problem: this.#problem,
+    });
+  }
+
+  /**
+   * Takes a reading. `edge` is set if the reading marks the start or end of the measured phase. `dueMs` is
+   * when that reading was scheduled, and is omitted if the load has already ended.
+   */
+  #read(edge?: Edge, dueMs?: number): void {
+    if (edge === 'end') this.#hasEnded = true;
+    const lateMs = Math.max(lateMsMin, this.#options.plan.durationMs / 20);
+    const edgeNow = () => (dueMs !== undefined && this.#nowMs() - dueMs > lateMs ? undefined : edge);
+    this.#readProcess(edgeNow());
+    const inspector = this.#inspector;
+    if (inspector === undefined) return;
+    const isTooSoon = this.#queued > 0 || this.#nowMs() - this.#askedMs < (inspector.intervalMsMin ?? 0);
+    if (edge === undefined && isTooSoon) return;
+    this.#askedMs = this.#nowMs();
+    this.#queued++;
+    this.#queue = this.#queue
+      .then(async () => {
+        const reading = this.#inspector && (await inspector.read!());
+        if (reading === undefined || this.#inspector === undefined) return;
+        const own = this.#hasProcess ? { ...reading, cpuUs: undefined, rssBytes: undefined } : reading;
+        this.#onSample(this.#ofStore.add({ ...own, atMs: this.#nowMs() }, edgeNow()));
+      })
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => this.#queued--);
+  }
+
+  #readProcess(edge: Edge | undefined): void {
+    const { started } = this.#options;
+    const usage = started && this.#usage.read(started.pids());
+    if (usage === undefined) return;
+    this.#hasProcess = true;
+    const rssBytes = usage.rssBytes > 0 ? usage.rssBytes : undefined;
+    this.#onSample(this.#ofProcess.add({ cpuUs: usage.cpuUs, rssBytes, atMs: this.#nowMs() }, edge));
+  }
+
+  async #measureSize(): Promise<StoreReading | undefined> {
+    if (this.#options.started === undefined) return undefined;
+    let size: StoreReading | undefined;
+    const inspector = await this.#connect(async (opened) => {
+      // Call `describe` first. Redis allocates 25 kB of statistics at the first use of each command, and that
+      // memory must not count as data growth.
+      await opened.describe(undefined);
+      size = await (opened.measureSize ?? opened.read)?.();
+    });
+    await this.#release(inspector);
+    return size;
+  }
+
+  /** Opens an inspector and calls `first` with it. Resolves with undefined if that fails or takes too long. */
+  async #connect(first: (inspector: StoreInspector) => Promise<void>): Promise<StoreInspector | undefined> {
+    const { endpoints: listed, driverOptions: settings } = this.#options.plan;
+    // An endpoint can be listed more than once to get more connections.
+    const endpoints = [...new Map(listed.map((one) => [formatEndpoint(one), one])).values()];
+    const options = { endpoints, settings, timeoutMs: this.#waitMs, concurrentWorkers: 1 };
+    const opening = this.#openInspector?.({ ...options, connections: 'shared' });
+    if (opening === undefined) return undefined;
+    try {
+      await this.#inTime(opening.then(first));
+      return await opening;
+    } catch (error) {
+      this.#failed(error);
+      opening.then((inspector) => inspector.close()).catch(() => {});
+      return undefined;
+    }
+  }
+
+  /** Closes the inspector with a time limit, because a store that has stalled may never confirm the close. */
+  async #release(inspector: StoreInspector | undefined): Promise<void> {
+    await this.#inTime((async () => inspector?.close())()).catch(() => {});
+  }
+
+  async #inTime(work: Promise<void>): Promise<void> {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<never>((_, reject) => {
+      timer = setTimeout(() => reject(new Error(`no reply within ${this.#waitMs / 1000} s`)), this.#waitMs);
+    });
+    await Promise.race([work, late]).finally(() => clearTimeout(timer));
+  }
+
+  #failed(error: unknown): void {
+    this.#problem ??= shown(reasonOf(error));
+  }
+
+  #nowMs(): number {
+    return performance.now() - this.#startedMs;
+  }
+}
+
+/** Returns the value of `--store` that starts the same store. A program's path alone would start a single server. */
+function commandOf({ definition, program, args, cluster }: PlannedLaunch): string[] {
+  if (cluster === undefined) return [definition.includes('/') ? definition : program, ...redactCommand(args)];
+  const { nodes, failureTimeoutMs } = cluster;
+  const timeout = failureTimeoutMs === null ? [] : ['--failure-timeout', `${failureTimeoutMs}ms`];
+  return [definition, ...redactCommand(args), '--nodes', `${nodes}`, ...timeout];
+}
+
+function bundledFacts(
+  { dataDir, durability }: NonNullable<BenchPlan['cluster']>,
+  version: string,
+): StoreFacts {
+  const persistence = dataDir === undefined ? 'none' : `on disk (${durability})`;
+  return { product: 'rkv', version, settings: { persistence } };
+}
+
+/** Reduces text from the store to one line and redacts secrets, because the text may contain anything. */
+function shown(text: string): string {
+  return redactText(oneLine(text));
+}

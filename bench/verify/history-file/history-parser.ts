@@ -1,0 +1,230 @@
+// Parses a history in JSON Lines, one event per line, into the operations of each key. Line numbers serve as
+// the call and return times of operations. See docs/reference/history-format.md.
+import { createHash } from 'node:crypto';
+import { RkvError } from '../../../platform/rkv-error.js';
+import { oneLine } from '../../../results/format.js';
+import type { RegisterOperation } from '../index.js';
+
+export const lineLengthMax = 1_000_000;
+const operationsMaxDefault = 5_000_000;
+const depthMax = 32;
+/** Longer texts are kept as a digest, so that memory does not depend on the size of the values. */
+const keptLengthMax = 64;
+
+/**
+ * A JSON value in a form that can be compared with `===`. JSON null becomes undefined. Large values that are
+ * equal are represented by the same object.
+ */
+export type Token = string | number | boolean | { readonly text: string } | undefined;
+
+export interface ParsedHistory {
+  /** Failed operations other than mismatches, and reads without a result, are left out. */
+  readonly keys: ReadonlyMap<Token, readonly RegisterOperation<Token>[]>;
+  /** If the history is marked as incomplete, the reason that it gives for the missing operations. */
+  readonly incomplete: string | undefined;
+}
+
+type Fields = Partial<Record<'process' | 'type' | 'f' | 'value' | 'key' | 'time' | 'mismatch', unknown>>;
+
+interface Invocation extends Omit<RegisterOperation<Token>, 'return'> {
+  readonly key: Token;
+}
+
+const types = ['invoke', 'ok', 'fail', 'info'] as const;
+const functions = ['read', 'write', 'cas'] as const;
+
+export class HistoryParser {
+  readonly #name: string;
+  readonly #operationsMax: number;
+  readonly #keys = new Map<Token, RegisterOperation<Token>[]>();
+  readonly #inFlight = new Map<unknown, Invocation>();
+  readonly #largeValues = new Map<string, Token>();
+  #incomplete: string | undefined;
+  #hasKeys: boolean | undefined;
+  #unfinishedLine = '';
+  #line = 0;
+  #invoked = 0;
+  #time = -Infinity;
+
+  /** `name` is the file's name in error messages. */
+  constructor(name: string, operationsMax = operationsMaxDefault) {
+    this.#name = name;
+    this.#operationsMax = operationsMax;
+  }
+
+  /** Takes the next piece of the text, which may end anywhere. Throws an RkvError at the first malformed line. */
+  push(text: string): void {
+    // A final carriage return is held back, because a line feed may follow it.
+    const lines = (this.#unfinishedLine + text).split(/\r?\n|\r(?!$)/);
+    this.#unfinishedLine = lines.pop()!;
+    for (const line of lines) this.#parseLine(line);
+    if (this.#unfinishedLine.length > lineLengthMax + 1) this.#parseLine(this.#unfinishedLine);
+  }
+
+  /** An operation that is still in flight has an unknown outcome. */
+  end(): ParsedHistory {
+    this.#parseLine(this.#unfinishedLine);
+    for (const invocation of this.#inFlight.values()) this.#add(invocation, invocation.value, Infinity);
+    return { keys: this.#keys, incomplete: this.#incomplete };
+  }
+
+  #parseLine(untrimmed: string): void {
+    this.#line++;
+    if (untrimmed.length > lineLengthMax)
+      this.#reject(
+        `the line is longer than ${lineLengthMax.toLocaleString('en-US')} characters; write one event per line`,
+      );
+    // Trimming also removes byte order marks, which concatenated files have in the middle.
+    const line = untrimmed.trim();
+    if (line === '') return;
+    const event = this.#objectOf(line);
+    const { process } = event;
+    if (process === 'nemesis' || process === ':nemesis') {
+      if (event.f === 'incomplete')
+        this.#incomplete ??= oneLine(typeof event.value === 'string' ? event.value : 'no reason given', 400);
+      return;
+    }
+    if (typeof process !== 'string' && typeof process !== 'number')
+      this.#reject(`"process" must be a number or a string, found ${shown(process)}`);
+    const type = this.#choice('type', event.type, types);
+    const kind = this.#choice('f', event.f, functions);
+    this.#checkTime(event.time);
+    if (type === 'invoke') this.#invoke(event, kind);
+    else this.#complete(event, kind, type);
+  }
+
+  #objectOf(line: string): Fields {
+    if (/^\[?\{\s*:/.test(line))
+      this.#reject('this is EDN; convert it to JSON Lines, with one JSON object per line');
+    if (line.startsWith('['))
+      this.#reject(`expected one JSON object per line, found an array; convert it with jq -c '.[]'`);
+    try {
+      if (line.startsWith('{')) return JSON.parse(line);
+    } catch {
+      // The message below quotes the line, which helps more than the parser's position.
+    }
+    return this.#reject(`expected one complete JSON object per line, found ${oneLine(line, 80)}`);
+  }
+
+  /** Accepts a leading colon, which some converters keep from Jepsen's keywords. */
+  #choice<Name extends string>(field: string, given: unknown, names: readonly Name[]): Name {
+    const name = typeof given === 'string' && given.startsWith(':') ? given.slice(1) : given;
+    return (
+      names[names.indexOf(name as Name)] ??
+      this.#reject(`"${field}" must be one of ${names.join(', ')}, found ${shown(given)}`)
+    );
+  }
+
+  /**
+   * Rejects timestamps that go backwards. The checker orders events by line, so its verdict would be
+   * meaningless if the timestamps contradicted that order.
+   */
+  #checkTime(time: unknown): void {
+    if (time === undefined || time === null) return;
+    if (typeof time !== 'number') this.#reject(`"time" must be a number, found ${shown(time)}`);
+    if (time < this.#time)
+      this.#reject(`"time" goes back from ${this.#time} to ${time}; sort the events by time`);
+    this.#time = time;
+  }
+
+  #invoke(event: Fields, kind: (typeof functions)[number]): void {
+    const earlier = this.#inFlight.get(event.process);
+    if (earlier !== undefined)
+      this.#reject(
+        `process ${shown(event.process)} still has the operation of line ${earlier.call} in flight; give concurrent operations different processes`,
+      );
+    if (++this.#invoked > this.#operationsMax)
+      this.#reject(
+        `the history has more than ${this.#operationsMax.toLocaleString('en-US')} operations; split it by key`,
+      );
+    const key = this.#tokenOf(event.key);
+    this.#hasKeys ??= key !== undefined;
+    if (this.#hasKeys !== (key !== undefined))
+      this.#reject('only some operations have a "key"; give one to all or to none');
+    if (kind === 'read' && key === undefined && Array.isArray(event.value) && event.value.length === 2)
+      this.#reject('the value of this read looks like [key, value]; move the key to the field "key"');
+    const [expected, value] = kind === 'read' ? [] : this.#argumentsOf(kind, event.value);
+    this.#inFlight.set(event.process, { kind, key, expected, value, call: this.#line });
+  }
+
+  #complete(event: Fields, kind: (typeof functions)[number], type: 'ok' | 'fail' | 'info'): void {
+    const invocation =
+      this.#inFlight.get(event.process) ??
+      this.#reject(
+        `process ${shown(event.process)} has no operation in flight; each "${type}" needs an "invoke" before it`,
+      );
+    this.#inFlight.delete(event.process);
+    const mismatch = (field: string): never =>
+      this.#reject(`"${field}" differs from that of the invocation on line ${invocation.call}`);
+    if (kind !== invocation.kind) mismatch('f');
+    if ((this.#tokenOf(event.key) ?? invocation.key) !== invocation.key) mismatch('key');
+    if (type === 'info') this.#add(invocation, invocation.value, Infinity);
+    if (type === 'fail' && kind === 'cas' && event.mismatch === true)
+      this.#add({ ...invocation, kind: 'mismatch' }, invocation.value, this.#line);
+    if (type !== 'ok') return;
+    if (kind === 'read' && event.value === undefined)
+      this.#reject('this read has no "value"; use null if it found nothing');
+    if (kind !== 'read' && event.value !== undefined && event.value !== null) {
+      const [expected, value] = this.#argumentsOf(kind, event.value);
+      if (expected !== invocation.expected || value !== invocation.value) mismatch('value');
+    }
+    this.#add(invocation, kind === 'read' ? this.#tokenOf(event.value) : invocation.value, this.#line);
+  }
+
+  #argumentsOf(kind: 'write' | 'cas', value: unknown): [expected: Token, value: Token] {
+    if (kind === 'write' && value === undefined)
+      this.#reject('this write has no "value"; use null for a delete');
+    if (kind === 'write') return [undefined, this.#tokenOf(value)];
+    if (!Array.isArray(value) || value.length !== 2)
+      this.#reject(`the "value" of a cas must be [expected, new], found ${shown(value)}`);
+    return [this.#tokenOf(value[0]), this.#tokenOf(value[1])];
+  }
+
+  #add({ kind, key, expected, call }: Invocation, value: Token, returned: number): void {
+    if (kind === 'read' && returned === Infinity) return;
+    const operation = { kind, value, expected, call, return: returned };
+    if (this.#keys.get(key)?.push(operation) === undefined) this.#keys.set(key, [operation]);
+  }
+
+  #tokenOf(given: unknown): Token {
+    const value = this.#canonical(given, 0) ?? undefined;
+    if (typeof value !== 'object' && (typeof value !== 'string' || value.length <= keptLengthMax))
+      return value as Token;
+    const text = JSON.stringify(value);
+    const digest = text.length <= keptLengthMax ? text : createHash('sha256').update(text).digest('base64');
+    if (!this.#largeValues.has(digest)) this.#largeValues.set(digest, { text: shown(value) });
+    return this.#largeValues.get(digest);
+  }
+
+  /**
+   * Sorts the fields of objects. Rejects very large numbers and invalid UTF-8, because parsing can make two
+   * such values equal when they were different in the file.
+   */
+  #canonical(value: unknown, depth: number): unknown {
+    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+      this.#reject('a number is too large to compare exactly; write it as a string');
+    if (typeof value === 'string' && value.includes('\ufffd'))
+      this.#reject('a key or value is not valid UTF-8; save the file as UTF-8');
+    if (typeof value !== 'object' || value === null) return value;
+    if (depth === depthMax) this.#reject(`a key or value is nested more than ${depthMax} levels deep`);
+    if (Array.isArray(value)) return value.map((one) => this.#canonical(one, depth + 1));
+    const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+    return Object.fromEntries(fields.map(([name, one]) => [name, this.#canonical(one, depth + 1)]));
+  }
+
+  #reject(problem: string): never {
+    throw new RkvError(`${this.#name}, line ${this.#line}: ${problem}`);
+  }
+}
+
+export function tokenText(token: Token): string {
+  return typeof token === 'object' ? token.text : shown(token ?? null);
+}
+
+function shown(value: unknown): string {
+  try {
+    return value === undefined ? 'nothing' : oneLine(JSON.stringify(value).slice(0, 200), 60);
+  } catch {
+    return 'a deeply nested value';
+  }
+}

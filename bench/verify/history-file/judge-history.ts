@@ -1,0 +1,69 @@
+// Checks each key of a parsed history for linearizability, and combines the results into one check.
+import type { Check } from '../../../results/checks.js';
+import { counted } from '../../../results/format.js';
+import {
+  checkRegister,
+  type RegisterOperation,
+  searchStepsMax,
+  stepsPerOperation,
+  undecidedKeysMax,
+} from '../index.js';
+import { type ParsedHistory, type Token, tokenText } from './history-parser.js';
+
+export interface JudgedHistory {
+  readonly check: Check;
+  /** One sentence for each key that is not linearizable, in the order of the file. */
+  readonly violations: readonly string[];
+}
+
+export function judgeHistory({ keys, incomplete }: ParsedHistory, stepsMax = searchStepsMax): JudgedHistory {
+  const invalid: { key: Token; operation: RegisterOperation<Token> }[] = [];
+  const undecided: Token[] = [];
+  let operations = 0;
+  let hasRead = false;
+  for (const [key, history] of keys) {
+    operations += history.length;
+    hasRead ||= history.some(({ kind }) => kind === 'read');
+    const limit = undecided.length < undecidedKeysMax ? stepsMax : stepsMax / 100;
+    const found = checkRegister(history, limit + stepsPerOperation * history.length);
+    if (found.verdict === 'invalid') invalid.push({ key, operation: found.operation });
+    else if (found.verdict === 'unknown') undecided.push(key);
+  }
+  const violations = invalid
+    .sort((a, b) => a.operation.return - b.operation.return)
+    .map(({ key, operation }) => `no order of the operations${onKey(key)} explains ${describe(operation)}`);
+  const result = (outcome: Check['outcome'], reason: string): JudgedHistory => ({
+    check: { kind: 'guarantee', name: 'linearizable', required: true, outcome, reason },
+    violations,
+  });
+  const ofKeys = (count: number): string =>
+    `${count.toLocaleString('en-US')} of ${counted(keys.size, 'key')}`;
+  const open = undecided.length > 0 ? `, ${undecided.length.toLocaleString('en-US')} undecided` : '';
+  if (invalid.length > 0)
+    return result(
+      'failed',
+      `${violations[0]}${keys.size > 1 ? ` (${ofKeys(invalid.length)} failed${open})` : ''}`,
+    );
+  if (undecided.length > 0) {
+    const where = keys.size > 1 ? ` and left ${ofKeys(undecided.length)} undecided` : '';
+    return result(
+      'inconclusive',
+      `the search reached its limit${onKey(undecided[0])}${where}; use unique values, or fewer concurrent operations per key`,
+    );
+  }
+  if (incomplete !== undefined) return result('inconclusive', `the history is incomplete: ${incomplete}`);
+  if (!hasRead) return result('inconclusive', 'the history has no completed read');
+  return result(
+    'passed',
+    `found a valid order for ${counted(operations, 'operation')} on ${counted(keys.size, 'key')}`,
+  );
+}
+
+function onKey(key: Token): string {
+  return key === undefined ? '' : ` on key ${tokenText(key)}`;
+}
+
+function describe({ kind, value, expected, call, return: returned }: RegisterOperation<Token>): string {
+  const what = kind === 'cas' || kind === 'mismatch' ? `from ${tokenText(expected)} to` : 'of';
+  return `the ${kind === 'mismatch' ? 'failed cas' : kind} ${what} ${tokenText(value)} on line ${returned} (invoked on line ${call})`;
+}

@@ -1,0 +1,137 @@
+// Converts keys to bytes. An encoded integer key stays an integer, so it can be stored and compared as a
+// number. Its bytes are written only when a driver needs them.
+import type { Random } from '../../statistics/random/index.js';
+import {
+  type ByteKeys,
+  exhausted,
+  GeneratorError,
+  type IntegerKeys,
+  type KeyEncoding,
+  type KeyGenerator,
+  type ValueGenerator,
+} from './generator.js';
+
+/** Turns a key's bytes into other bytes. */
+export interface KeyTransform {
+  /** Returns the maximum output size for an input of at most `bytes`. */
+  sizeBytesMax(bytes: number): number;
+  /**
+   * Writes the converted `input` at `offset` and returns the end offset. `input` and `buffer` never overlap.
+   */
+  write(input: Buffer, buffer: Buffer, offset: number): number;
+}
+
+/** Creates a generator of unencoded integers. `next` may return `exhausted`. */
+export function integerKeys(keySpace: number, next: (random: Random) => number): IntegerKeys {
+  // Keep `keySpace` first. With `kind` first, this object would share a V8 hidden class with the garbage
+  // collection entries of Node's perf_hooks, and creating those entries would deoptimize the hot path.
+  return { keySpace, kind: 'integer', next, encoding: undefined };
+}
+
+/**
+ * Sets the encoding of integer keys. Throws a GeneratorError that names `converter` if the keys are already
+ * bytes.
+ */
+export function integersOf(source: KeyGenerator, converter: string, encoding: KeyEncoding): IntegerKeys {
+  if (source.kind === 'integer' && source.encoding === undefined) return { ...source, encoding };
+  throw new GeneratorError(`${converter} converts integers, but the generator inside it makes bytes`);
+}
+
+export function transformKeys(source: KeyGenerator, transform: KeyTransform): KeyGenerator {
+  if (source.kind === 'integer') {
+    const inner = source.encoding ?? decimalEncoding;
+    const scratch = Buffer.alloc(inner.sizeBytesMax);
+    const encoding: KeyEncoding = {
+      sizeBytesMax: transform.sizeBytesMax(inner.sizeBytesMax),
+      write: (integer, buffer, offset) => {
+        const end = inner.write(integer, scratch, 0);
+        return transform.write(end === scratch.length ? scratch : scratch.subarray(0, end), buffer, offset);
+      },
+    };
+    return { ...source, encoding };
+  }
+  const scratch = Buffer.alloc(source.sizeBytesMax);
+  return {
+    kind: 'bytes',
+    keySpace: source.keySpace,
+    sizeBytesMax: transform.sizeBytesMax(source.sizeBytesMax),
+    write: (random, buffer, offset) => {
+      const end = source.write(random, scratch, 0);
+      return end === exhausted ? exhausted : transform.write(scratch.subarray(0, end), buffer, offset);
+    },
+  };
+}
+
+/** Wraps a generator so that it writes its keys as bytes. */
+export function bytesOf(keys: KeyGenerator): ByteKeys {
+  if (keys.kind === 'bytes') return keys;
+  const { sizeBytesMax, write } = keys.encoding ?? decimalEncoding;
+  return {
+    kind: 'bytes',
+    keySpace: keys.keySpace,
+    sizeBytesMax,
+    write(random, buffer, offset) {
+      const integer = keys.next(random);
+      return integer === exhausted ? exhausted : write(integer, buffer, offset);
+    },
+  };
+}
+
+/** Uses keys as values. When the keys run out, the last value is repeated. */
+export function valuesOfKeys(keys: KeyGenerator): ValueGenerator {
+  const source = bytesOf(keys);
+  const pool = Buffer.alloc(Math.max(1, source.sizeBytesMax));
+  return {
+    sizeBytesMax: source.sizeBytesMax,
+    pool,
+    start: 0,
+    end: 0,
+    draw(random: Random) {
+      const end = source.write(random, pool, 0);
+      if (end !== exhausted) this.end = end;
+    },
+  };
+}
+
+export function keyBytesMax(keys: KeyGenerator): number {
+  return keys.kind === 'bytes' ? keys.sizeBytesMax : (keys.encoding ?? decimalEncoding).sizeBytesMax;
+}
+
+/** The number of digits in 2^53. */
+const decimalBytesMax = 16;
+
+export const decimalEncoding: KeyEncoding = {
+  sizeBytesMax: decimalBytesMax,
+  write: (integer, buffer, offset) => writeDecimal(buffer, offset, integer),
+};
+
+/** Writes an integer from 0 to 2^53 as ASCII digits at `offset`, and returns the end offset. */
+export function writeDecimal(buffer: Buffer, offset: number, value: number): number {
+  const end = offset + digitsOf(value);
+  let rest = value;
+  // Integer division is faster, but only correct below 2^31.
+  let at = end;
+  while (rest >= 0x7fff_ffff) {
+    const quotient = Math.floor(rest / 10);
+    buffer[--at] = 48 + (rest - quotient * 10);
+    rest = quotient;
+  }
+  let small = rest | 0;
+  while (at > offset) {
+    const quotient = (small / 10) | 0;
+    buffer[--at] = 48 + (small - quotient * 10);
+    small = quotient;
+  }
+  return end;
+}
+
+function digitsOf(value: number): number {
+  // Most keys are below a million, and a few comparisons are faster than the loop.
+  if (value < 1_000_000) {
+    if (value < 1000) return value < 10 ? 1 : value < 100 ? 2 : 3;
+    return value < 10_000 ? 4 : value < 100_000 ? 5 : 6;
+  }
+  let digits = 7;
+  for (let bound = 10_000_000; value >= bound; bound *= 10) digits++;
+  return digits;
+}

@@ -1,0 +1,180 @@
+// Chooses a worker's next operation: randomly by weight, in a fixed cycle, or with a Markov chain. Random
+// numbers come from the stream that each worker uses for choosing operations.
+import type { Random } from '../../statistics/random/index.js';
+import { GeneratorError } from './generator.js';
+import { greatestCommonDivisor } from './zipf.js';
+
+/**
+ * The order of a worker's operations.
+ * - random: operations are chosen at random by weight.
+ * - even: a fixed cycle spreads the operations evenly. Weights of 2 for put and 1 for get give put, get, put.
+ * - sequence: operations run in list order, each repeated as often as its weight.
+ * - transitions: each operation lists the weights of the operations that may follow it. An operation without
+ * such a list ends the session, and the first operation of the next session is chosen by the normal weights.
+ */
+export type OperationOrder = 'random' | 'even' | 'sequence' | { transitions: Transitions };
+
+export type Transitions = Readonly<Record<string, Readonly<Record<string, number>>>>;
+
+/** Chooses the next operation when the choice depends on the worker's previous ones. */
+export interface OrderedChoice {
+  /** Returns the index of the worker's next operation. */
+  next(worker: number, random: Random): number;
+}
+
+/** Above this total weight, cumulative sums replace the lookup table. */
+const listMax = 65_536;
+
+/** Fractional weights are scaled so that they add up to about this number. */
+const fractionSteps = 2 ** 28;
+
+/**
+ * Chooses operations by weight. For integer weights it matches rcl_bench: a table lists each operation as
+ * often as its weight, and one entry is picked uniformly.
+ */
+export class OperationMix {
+  /** The lookup table. Undefined if it would be too long. */
+  readonly #list: Uint16Array | undefined;
+  /** The cumulative weights. */
+  readonly #ends: Float64Array;
+  readonly #places: number;
+
+  /** Throws a GeneratorError if a weight is negative or all weights are zero. */
+  constructor(weights: readonly number[]) {
+    const odd = weights.findIndex((weight) => !(weight >= 0 && Number.isFinite(weight)));
+    if (odd >= 0) throw new GeneratorError(`a weight must be a number of at least 0, not ${weights[odd]}`);
+    const sum = weights.reduce((total, weight) => total + weight, 0);
+    if (sum === 0)
+      throw new GeneratorError('all weights are zero; give at least one operation a weight above zero');
+    if (sum === Number.POSITIVE_INFINITY) throw new GeneratorError('the sum of the weights is too large');
+    const isWhole = weights.every(Number.isSafeInteger) && Number.isSafeInteger(sum);
+    const places = isWhole ? weights : scaled(weights, sum);
+    let end = 0;
+    this.#ends = Float64Array.from(places, (count) => {
+      end += count;
+      return end;
+    });
+    this.#places = end;
+    if (end <= listMax) {
+      this.#list = Uint16Array.from(
+        places.flatMap((count, operation) => Array.from({ length: count }, () => operation)),
+      );
+    }
+  }
+
+  /** Returns the index of the next operation. It consumes one random number. */
+  next(random: Random): number {
+    const place = random.uniform(this.#places);
+    if (this.#list !== undefined) return this.#list[place - 1]!;
+    let operation = 0;
+    while (this.#ends[operation]! < place) operation++;
+    return operation;
+  }
+}
+
+/** Scales the weights to integers. A positive weight stays at least 1. */
+function scaled(weights: readonly number[], sum: number): number[] {
+  return weights.map((weight) =>
+    weight === 0 ? 0 : Math.max(1, Math.round((weight / sum) * fractionSteps)),
+  );
+}
+
+interface OrderedOperations {
+  order: OperationOrder;
+  operations: readonly { name: string; weight: number }[];
+  /** Worker IDs start at 1. */
+  workerIds: readonly number[];
+}
+
+/**
+ * Returns undefined for the `random` order, which needs only `OperationMix`. Throws a GeneratorError for
+ * invalid weights.
+ */
+export function orderedChoice({
+  order,
+  operations,
+  workerIds,
+}: OrderedOperations): OrderedChoice | undefined {
+  const weights = operations.map(({ weight }) => weight);
+  if (order === 'random') return undefined;
+  if (order === 'sequence') {
+    const cycle = wholeWeights(weights).flatMap((weight, operation) => Array<number>(weight).fill(operation));
+    return new Cycle(cycle, new Int32Array(workerIds.length));
+  }
+  if (order === 'even') {
+    const cycle = evenCycle(wholeWeights(weights));
+    // Each worker starts at a different position in the cycle. In an open loop the workers take turns, so
+    // they would otherwise all send the same operation one after another.
+    return new Cycle(
+      cycle,
+      Int32Array.from(workerIds, (id) => (id - 1) % cycle.length),
+    );
+  }
+  const rows = operations.map(({ name }) => {
+    const row = Object.hasOwn(order.transitions, name) ? order.transitions[name]! : undefined;
+    return row && new OperationMix(operations.map((to) => (Object.hasOwn(row, to.name) ? row[to.name]! : 0)));
+  });
+  return new Chain(new OperationMix(weights), rows, workerIds.length);
+}
+
+const cycleMax = 65_536;
+
+function wholeWeights(weights: readonly number[]): readonly number[] {
+  const sum = weights.reduce((total, weight) => total + weight, 0);
+  if (weights.every(Number.isSafeInteger) && sum <= cycleMax) return weights;
+  throw new GeneratorError(
+    `the orders even and sequence need whole weights with a sum of at most ${cycleMax}, not ${weights.join(', ')}`,
+  );
+}
+
+/** Spreads the operations evenly with nginx's smooth weighted round-robin. */
+function evenCycle(weights: readonly number[]): number[] {
+  const divisor = weights.reduce(greatestCommonDivisor, 0);
+  const sum = weights.reduce((total, weight) => total + weight, 0) / divisor;
+  const due = weights.map(() => 0);
+  return Array.from({ length: sum }, () => {
+    weights.forEach((weight, operation) => {
+      due[operation]! += weight / divisor;
+    });
+    const next = due.indexOf(Math.max(...due));
+    due[next]! -= sum;
+    return next;
+  });
+}
+
+/** Each worker goes through the same cycle of operations. */
+class Cycle implements OrderedChoice {
+  readonly #cycle: Uint16Array;
+  readonly #places: Int32Array;
+
+  constructor(cycle: readonly number[], places: Int32Array) {
+    this.#cycle = Uint16Array.from(cycle);
+    this.#places = places;
+  }
+
+  next(worker: number): number {
+    const place = this.#places[worker]!;
+    this.#places[worker] = place + 1 === this.#cycle.length ? 0 : place + 1;
+    return this.#cycle[place]!;
+  }
+}
+
+/** A Markov chain: each worker's next operation depends on its previous one. */
+class Chain implements OrderedChoice {
+  readonly #first: OperationMix;
+  readonly #rows: readonly (OperationMix | undefined)[];
+  /** The last operation of each worker, or -1 before its first. */
+  readonly #last: Int32Array;
+
+  constructor(first: OperationMix, rows: readonly (OperationMix | undefined)[], workers: number) {
+    this.#first = first;
+    this.#rows = rows;
+    this.#last = new Int32Array(workers).fill(-1);
+  }
+
+  next(worker: number, random: Random): number {
+    const operation = (this.#rows[this.#last[worker]!] ?? this.#first).next(random);
+    this.#last[worker] = operation;
+    return operation;
+  }
+}

@@ -1,0 +1,96 @@
+// The set of keys that a worker has written, so it can read them back. Adding and picking take constant time,
+// using an open-addressing hash table and a dense list. Memory grows with the number of distinct keys. Once
+// full, the set is a uniform reservoir sample (Vitter's algorithm R), and an evicted key counts as new if it
+// is written again.
+import assert from 'node:assert/strict';
+import { type Random, spreadInteger, Xoshiro128 } from '../../statistics/random/index.js';
+
+const capacityMin = 64;
+/** Marks a free slot. Keys are never negative. */
+const empty = -1;
+
+export class OwnPuts {
+  readonly #keysMax: number;
+  /** The distinct keys, in insertion order until the set is full. */
+  #keys = new Float64Array(capacityMin / 2);
+  #count = 0;
+  /** A hash table of the same keys, at most half full. */
+  #table = new Float64Array(capacityMin).fill(empty);
+  /** The number of new keys seen, including those that were not kept. */
+  #offered = 0;
+  /** Chooses the key to evict. Its seed is fixed, so the sample depends only on the keys. */
+  #evictions: Xoshiro128 | undefined;
+
+  /** Keeps at most `keysMax` keys, which take 24 to 48 bytes each. */
+  constructor(keysMax: number) {
+    assert(keysMax >= 1, 'keysMax is at least 1');
+    this.#keysMax = keysMax;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Adds a key from 0 to 2^53 - 1. Duplicates are ignored. */
+  add(key: number): void {
+    assert(key >= 0, 'a key is a number from 0 up');
+    const place = this.#placeOf(key);
+    if (this.#table[place] === key) return;
+    this.#offered++;
+    if (this.#count === this.#keysMax) {
+      this.#replace(key);
+      return;
+    }
+    this.#table[place] = key;
+    if (this.#count === this.#keys.length) this.#grow();
+    this.#keys[this.#count++] = key;
+  }
+
+  /** Picks a key uniformly. If the set is empty, returns undefined without consuming a random number. */
+  pick(random: Random): number | undefined {
+    return this.#count === 0 ? undefined : this.#keys[random.uniform(this.#count) - 1];
+  }
+
+  /** Returns the key's slot in the table, or the free slot where it belongs. */
+  #placeOf(key: number): number {
+    const table = this.#table;
+    const mask = table.length - 1;
+    let place = spreadInteger(key) & mask;
+    for (let found = table[place]; found !== key && found !== empty; found = table[place]) {
+      place = (place + 1) & mask;
+    }
+    return place;
+  }
+
+  #replace(key: number): void {
+    this.#evictions ??= new Xoshiro128([this.#keysMax, 0, 0]);
+    const index = Math.floor((this.#evictions.next() / 2 ** 32) * this.#offered);
+    if (index >= this.#count) return;
+    this.#remove(this.#keys[index]!);
+    this.#keys[index] = key;
+    this.#table[this.#placeOf(key)] = key;
+  }
+
+  /** Removes a key, and shifts back any later keys that the gap would make unreachable. */
+  #remove(key: number): void {
+    const table = this.#table;
+    const mask = table.length - 1;
+    let gap = this.#placeOf(key);
+    for (let next = (gap + 1) & mask; table[next] !== empty; next = (next + 1) & mask) {
+      const home = spreadInteger(table[next]!) & mask;
+      if (((next - home) & mask) < ((next - gap) & mask)) continue;
+      table[gap] = table[next]!;
+      gap = next;
+    }
+    table[gap] = empty;
+  }
+
+  #grow(): void {
+    const keys = new Float64Array(this.#keys.length * 2);
+    keys.set(this.#keys);
+    const old = this.#table;
+    this.#table = new Float64Array(keys.length * 2).fill(empty);
+    for (const key of old) if (key !== empty) this.#table[this.#placeOf(key)] = key;
+    this.#keys = keys;
+  }
+}

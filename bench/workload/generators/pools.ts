@@ -1,0 +1,124 @@
+// Most values are slices of a pool of random bytes. A pool is filled once from the seed, so values are the
+// same on every machine. The workers of a thread share it, and generating a value copies nothing.
+import { type Random, Xoshiro128 } from '../../statistics/random/index.js';
+import type { ValueGenerator } from './generator.js';
+
+/**
+ * The default pool size, as in rcl_bench. If a value is larger than half of this size, the pool size is the
+ * value size plus this size.
+ */
+const poolBytesDefault = 1024 * 1024;
+
+/** Creates pools of random bytes and caches them by size. */
+export class RandomPools {
+  readonly #seed: readonly [number, number, number];
+  readonly #sourceBytes: number;
+  readonly #made = new Map<number, Buffer>();
+
+  /** `sourceBytes` is the minimum pool size. A larger pool repeats less and uses more memory. */
+  constructor(seed: readonly [number, number, number], sourceBytes = poolBytesDefault) {
+    this.#seed = seed;
+    this.#sourceBytes = sourceBytes;
+  }
+
+  /** Returns a pool for values of at most `valueBytes`. */
+  pool(valueBytes: number): Buffer {
+    const source = this.#sourceBytes;
+    const bytes = valueBytes <= source / 2 ? source : valueBytes + source;
+    let pool = this.#made.get(bytes);
+    if (pool === undefined) {
+      pool = randomBytes(bytes, this.#seed);
+      this.#made.set(bytes, pool);
+    }
+    return pool;
+  }
+}
+
+function randomBytes(bytes: number, seed: readonly [number, number, number]): Buffer {
+  const words = new Uint32Array(Math.ceil(bytes / 4));
+  const random = new Xoshiro128(seed);
+  for (let at = 0; at < words.length; at++) words[at] = random.next();
+  return Buffer.from(words.buffer, 0, bytes);
+}
+
+/** Generates each value by sampling a size and then a position in the pool. */
+export class SlicedValues implements ValueGenerator {
+  readonly pool: Buffer;
+  readonly sizeBytesMax: number;
+  start = 0;
+  end = 0;
+  readonly #drawSize: (random: Random) => number;
+
+  /** `drawSize` must return at most `sizeBytesMax`, which must be less than the pool size. */
+  constructor(pool: Buffer, sizeBytesMax: number, drawSize: (random: Random) => number) {
+    this.pool = pool;
+    this.sizeBytesMax = sizeBytesMax;
+    this.#drawSize = drawSize;
+  }
+
+  draw(random: Random): void {
+    const size = this.#drawSize(random);
+    this.start = random.uniform(this.pool.length - size) - 1;
+    this.end = this.start + size;
+  }
+}
+
+/** Returns a copy of `pool` mapped almost uniformly to the 95 printable ASCII characters. */
+export function printablePool(pool: Buffer): Buffer {
+  return derive(pool, 'printable', (copy) => {
+    for (let at = 0; at < copy.length; at++) copy[at] = 32 + ((copy[at]! * 95) >>> 8);
+    return copy;
+  });
+}
+
+/** A semi-compressible pool alternates between random bytes and repeated text in blocks of this size. */
+const semiBlockBytes = 4096;
+
+const repeatedText = Buffer.from('the quick brown fox jumps over the lazy dog; ');
+
+/** Returns a copy of `pool` in which every second block is repeated text. */
+export function semiCompressiblePool(pool: Buffer): Buffer {
+  return derive(pool, 'semi', (copy) => {
+    for (let at = semiBlockBytes; at < copy.length; at += 2 * semiBlockBytes) {
+      copy.fill(repeatedText, at, Math.min(at + semiBlockBytes, copy.length));
+    }
+    return copy;
+  });
+}
+
+/** The block size of a compressible pool. It fits well within the window of every compressor. */
+const ratioBlockBytes = 256;
+
+/** Returns a copy of `pool` that compresses to about `ratio` of its size. */
+export function compressiblePool(pool: Buffer, ratio: number): Buffer {
+  return derive(pool, `ratio ${ratio}`, (copy) => {
+    const randomPart = Math.round(ratioBlockBytes * ratio);
+    // The last block may be shorter.
+    for (let at = 0; at + randomPart < copy.length; at += ratioBlockBytes)
+      copy.fill(0, at + randomPart, Math.min(at + ratioBlockBytes, copy.length));
+    return copy;
+  });
+}
+
+/** Repeats `content` until it has at least `bytes`. */
+export function repeatedPool(content: Buffer, bytes: number): Buffer {
+  if (content.length >= bytes) return content;
+  return derive(content, `repeated ${bytes}`, () => Buffer.alloc(bytes, content));
+}
+
+/** Caches derived pools by their source, so the workers of a thread share them. */
+const derived = new WeakMap<Buffer, Map<string, Buffer>>();
+
+function derive(pool: Buffer, how: string, change: (copy: Buffer) => Buffer): Buffer {
+  let made = derived.get(pool);
+  if (made === undefined) {
+    made = new Map();
+    derived.set(pool, made);
+  }
+  let result = made.get(how);
+  if (result === undefined) {
+    result = change(Buffer.from(pool));
+    made.set(how, result);
+  }
+  return result;
+}

@@ -1,0 +1,188 @@
+// Computes when the operations of an open loop are due. The times depend only on the seed and the schedule,
+// not on the store or the number of threads. This is what avoids coordinated omission.
+import { type Random, type Seed, workerStreams } from '../../statistics/random/index.js';
+import { RateCurve, type RateProfile } from './rate-profile.js';
+
+/** A cursor over arrival times. */
+export interface Arrivals {
+  /** The time of the current arrival since the start of the run, or Infinity after the last one. */
+  readonly atUs: number;
+  /** The zero-based index of the current arrival. */
+  readonly index: number;
+  advance(): void;
+}
+
+/**
+ * How arrivals are distributed over time.
+ * - constant: evenly spaced.
+ * - uniform: one at a random time in each interval. The rate is exact, but cannot resonate with periodic work
+ * in the store.
+ * - poisson: exponentially distributed gaps, as from many independent users.
+ */
+export const arrivalModels = ['constant', 'poisson', 'uniform'] as const;
+
+type ArrivalModel = (typeof arrivalModels)[number];
+
+/**
+ * What happens to an operation that is due while every worker is busy.
+ * - queue: it starts as soon as a worker is free, however late; its response time includes the wait.
+ * - drop: it never starts, and counts as dropped.
+ * - skip-late: it waits for up to `lateAfterMs`; after that it never starts, and counts as dropped.
+ */
+export const limitPolicies = ['queue', 'drop', 'skip-late'] as const;
+
+type LimitPolicy = (typeof limitPolicies)[number];
+
+/** The schedule of an open loop, as plain data. */
+export interface OpenSchedule {
+  profile: RateProfile;
+  arrival: ArrivalModel;
+  /** Whether the profile is the rate of all workers together, or of each worker. */
+  per: 'run' | 'worker';
+  atLimit: LimitPolicy;
+  lateAfterMs: number;
+}
+
+export interface ArrivalSource {
+  schedule: OpenSchedule;
+  randomAlgorithm: string;
+  randomSeed: Seed;
+  /** The number of workers across all threads. */
+  workers: number;
+  operationsMax: number;
+  /** Arrival times from a trace, which replace the schedule. */
+  listed?: { offsetUs: Float64Array; speed: number } | undefined;
+}
+
+/**
+ * Returns the arrivals of a run-wide schedule. They use the random stream of worker ID 0, which is free
+ * because worker IDs start at 1.
+ */
+export function runArrivals(source: ArrivalSource): Arrivals {
+  if (source.listed !== undefined) return new ListedArrivals(source.listed.offsetUs, source.listed.speed);
+  return sequence(source, streamOf(source, 0), 0, source.operationsMax);
+}
+
+/**
+ * Returns the arrivals of worker `id` (from 1) in a per-worker schedule. With constant arrivals, the workers
+ * are staggered.
+ */
+export function workerArrivals(source: ArrivalSource, id: number): ArrivalSequence {
+  const { workers, operationsMax } = source;
+  const share = Math.floor(operationsMax / workers) + (id <= operationsMax % workers ? 1 : 0);
+  const limit = Number.isFinite(operationsMax) ? share : operationsMax;
+  return sequence(source, streamOf(source, id), (id - 1) / workers, limit);
+}
+
+function streamOf({ randomAlgorithm, randomSeed }: ArrivalSource, id: number): Random {
+  return workerStreams(randomAlgorithm, randomSeed, id).arrival;
+}
+
+function sequence(
+  { schedule }: ArrivalSource,
+  random: Random,
+  offset: number,
+  limit: number,
+): ArrivalSequence {
+  return new ArrivalSequence(
+    unitArrivals(schedule.arrival, random, offset),
+    new RateCurve(schedule.profile),
+    limit,
+  );
+}
+
+/** Generates up to `limit` arrivals for the whole run or for one worker. */
+export class ArrivalSequence implements Arrivals {
+  atUs: number;
+  index = 0;
+  readonly #unit: UnitArrivals;
+  readonly #curve: RateCurve;
+  readonly #limit: number;
+
+  constructor(unit: UnitArrivals, curve: RateCurve, limit: number) {
+    this.#unit = unit;
+    this.#curve = curve;
+    this.#limit = limit;
+    this.atUs = this.#due();
+  }
+
+  advance(): void {
+    this.index++;
+    this.atUs = this.#due();
+  }
+
+  #due(): number {
+    if (this.index >= this.#limit) return Number.POSITIVE_INFINITY;
+    return this.#curve.secondsAt(this.#unit.next()) * 1e6;
+  }
+}
+
+/** Reads arrivals from a trace. A `speed` of 2 replays them twice as fast. */
+class ListedArrivals implements Arrivals {
+  index = 0;
+  readonly #offsetUs: Float64Array;
+  readonly #speed: number;
+
+  constructor(offsetUs: Float64Array, speed: number) {
+    this.#offsetUs = offsetUs;
+    this.#speed = speed;
+  }
+
+  get atUs(): number {
+    const offsetUs = this.#offsetUs[this.index];
+    return offsetUs === undefined ? Number.POSITIVE_INFINITY : offsetUs / this.#speed;
+  }
+
+  advance(): void {
+    this.index++;
+  }
+}
+
+function unitArrivals(model: ArrivalModel, random: Random, offset: number): UnitArrivals {
+  switch (model) {
+    case 'constant':
+      return constantArrivals(offset);
+    case 'uniform':
+      return uniformArrivals(random);
+    case 'poisson':
+      return poissonArrivals(random);
+  }
+}
+
+/** Arrivals at a rate of one per second; `RateCurve` converts them to the schedule's rate. */
+interface UnitArrivals {
+  /** Returns the position of the next arrival. Positions never decrease. */
+  next(): number;
+}
+
+/** Arrival k is at k + `offset`. Offsets below 1 stagger several sequences that have the same rate. */
+function constantArrivals(offset = 0): UnitArrivals {
+  let k = -1;
+  return {
+    next: () => {
+      k++;
+      return k + offset;
+    },
+  };
+}
+
+function uniformArrivals(random: Random): UnitArrivals {
+  let k = -1;
+  return {
+    next: () => {
+      k++;
+      return k + random.float();
+    },
+  };
+}
+
+function poissonArrivals(random: Random): UnitArrivals {
+  let at = 0;
+  return {
+    next: () => {
+      // The float is below 1, so that the logarithm is finite.
+      at -= Math.log(1 - random.float());
+      return at;
+    },
+  };
+}

@@ -1,0 +1,381 @@
+// The dynamodb driver: GetItem, PutItem and DeleteItem on DynamoDB or a compatible server, through the optional package
+// `@aws-sdk/client-dynamodb`. Each request is sent once. Nothing is sent until the user has set an endpoint or a region.
+// See docs/reference/drivers/dynamodb.md.
+import { isUtf8 } from 'node:buffer';
+import { Agent as HttpAgent } from 'node:http';
+import { Agent } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AttributeValue, DynamoDBClient, DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
+import * as z from 'zod';
+import type { DriverOptions, Outcome } from '../../bench/config/driver.js';
+import { RkvError } from '../../platform/rkv-error.js';
+import { isConnectError } from '../definite-failures.js';
+import { sharedStores } from '../embedded/shared-store.js';
+import { Failover } from '../failover.js';
+import {
+  badKey,
+  createOnce,
+  type Endpoint,
+  type Failed,
+  importPackage,
+  type KeyValueStore,
+  keyValueDriver,
+  readSettings,
+  reconnectPauseMs,
+} from '../key-value.js';
+import {
+  foreignMessage,
+  placeOf,
+  silenceMessage,
+  tlsMessage,
+  unreachableMessage,
+} from '../wire/connect-errors.js';
+import { UnreachableError } from '../wire/connection.js';
+import { loginOf, loginSettings, secureOptionsOf, serverNameOf } from '../wire/login.js';
+import { routeTo } from '../wire/routes.js';
+
+const settingsSchema = loginSettings.extend({
+  region: z.string().min(1).optional(),
+  table: z
+    .string()
+    .regex(/^[-\w.]{3,255}$/)
+    .default('rkv_bench'),
+  consistent: z.boolean().default(false),
+});
+type Settings = z.output<typeof settingsSchema>;
+type Sdk = typeof import('@aws-sdk/client-dynamodb');
+type SdkError = Error & { code?: string; $metadata?: { httpStatusCode?: number } };
+
+/** The table's partition key. */
+interface KeyAttribute {
+  name: string;
+  /** Binary, string or number. */
+  type: 'B' | 'S' | 'N';
+}
+
+/** The open table, which all workers of a load thread share. */
+interface Table {
+  readonly sdk: Sdk;
+  readonly settings: Settings;
+  /** One client per endpoint, or a single client for the region. */
+  readonly clients: readonly DynamoDBClient[];
+  readonly failover: Failover;
+  readonly key: KeyAttribute;
+  /** The table's name for messages. */
+  readonly place: string;
+  close(): Promise<void>;
+}
+
+const share = sharedStores<Table>();
+const ok: Outcome = { kind: 'ok' };
+
+export const dynamodbDriver = keyValueDriver({
+  name: 'dynamodb',
+  description: 'items in a DynamoDB table; needs the package @aws-sdk/client-dynamodb',
+  operations: ['get', 'put', 'delete', 'get_own_puts'],
+  logsIn: true,
+  async connect(workerId, options) {
+    const table = await share(options.endpoints.map(placeOf).join(), options, () =>
+      openTable(workerId, options),
+    );
+    const consistent = { ...table, settings: { ...table.settings, consistent: true } };
+    return {
+      ...operationsOn(options.authoritativeReads === true ? consistent : table, workerId - 1),
+      maintenance: { place: table.place, countKeys: () => countItems(table) },
+      close: table.close,
+    };
+  },
+});
+
+async function openTable(workerId: number, options: DriverOptions): Promise<Table> {
+  const settings = readSettings('dynamodb', settingsSchema, options);
+  const { table } = settings;
+  // Silence the SDK's warning that future SDK versions will drop this Node.js version. It would be printed
+  // above every error and report.
+  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true';
+  const sdk = await importPackage<Sdk>('dynamodb', '@aws-sdk/client-dynamodb@3');
+  const endpoints = options.endpoints.length === 0 ? [undefined] : options.endpoints;
+  const configs = await Promise.all(endpoints.map((endpoint) => configOf(endpoint, settings, options)));
+  const clients = configs.map((config) => new sdk.DynamoDBClient(config));
+  const failover = new Failover(clients.length, (index) =>
+    clients[index]!.send(new sdk.DescribeTableCommand({ TableName: table })).then(() => true, isServing),
+  );
+  const close = async (): Promise<void> => {
+    failover.close();
+    for (const client of clients) client.destroy();
+  };
+  try {
+    const region = await clients[0]!.config.region().catch(() => {
+      throw new Error(
+        'DynamoDB needs a region or an address; set AWS_REGION (for example eu-west-1), or pass --endpoint HOST:PORT',
+      );
+    });
+    const key = await failover.open(workerId - 1, (index) => {
+      const endpoint = endpoints[index];
+      const place = endpoint === undefined ? region : placeOf(endpoint);
+      return prepareTable({ sdk, client: clients[index]!, place, workerId, table }).catch((error) => {
+        throw openError(error, place, endpoint);
+      });
+    });
+    const place = `table ${table}${endpoints[0] === undefined ? ` in ${region}` : ''}`;
+    return { sdk, settings, clients, failover, key, place, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/**
+ * Returns undefined if the table has items that DynamoDB has not counted yet. DynamoDB updates the count
+ * about every six hours.
+ */
+async function countItems({ sdk, settings, clients, failover }: Table): Promise<number | undefined> {
+  const client = clients[failover.pick(0)]!;
+  const TableName = settings.table;
+  const { Table: description } = await client.send(new sdk.DescribeTableCommand({ TableName }));
+  if (description?.ItemCount !== 0) return description?.ItemCount;
+  const scan = await client
+    .send(new sdk.ScanCommand({ TableName, Limit: 1, Select: 'COUNT' }))
+    .catch(() => undefined);
+  return scan?.Count === 0 ? 0 : undefined;
+}
+
+async function configOf(
+  endpoint: Endpoint | undefined,
+  settings: Settings,
+  { timeoutMs, concurrentWorkers }: DriverOptions,
+): Promise<DynamoDBClientConfig> {
+  const { AWS_ACCESS_KEY_ID, AWS_PROFILE, AWS_REGION, AWS_DEFAULT_REGION } = process.env;
+  if (settings.user === undefined && (settings.password ?? settings.passwordFile) !== undefined)
+    throw new Error('DynamoDB needs an access key ID with the secret key; pass it with --user');
+  const login = settings.user && (await loginOf(settings, { password: 'AWS_SECRET_ACCESS_KEY' }));
+  const secure = await secureOptionsOf(settings.tls);
+  const { ca, cert, key } = secure ?? {};
+  const httpsAgent = new Agent({
+    keepAlive: true,
+    maxSockets: concurrentWorkers,
+    ...(secure && { ca, cert, key, ...serverNameOf(endpoint?.host ?? '', secure) }),
+  });
+  const common = {
+    maxAttempts: 1,
+    // Overrides AWS_RETRY_MODE=adaptive, whose client-side throttling would count as the store's latency.
+    retryMode: 'standard',
+    requestHandler: {
+      requestTimeout: timeoutMs,
+      // By default, the client only logs a warning on timeout and keeps waiting.
+      throwOnRequestTimeout: true,
+      connectionTimeout: timeoutMs,
+      httpAgent: routed(new HttpAgent({ keepAlive: true, maxSockets: concurrentWorkers }), endpoint),
+      httpsAgent: routed(httpsAgent, endpoint),
+    },
+    ...(login ? { credentials: { accessKeyId: login.user!, secretAccessKey: login.password } } : {}),
+    ...(settings.region === undefined ? {} : { region: settings.region }),
+  };
+  if (endpoint === undefined) return common;
+  const hasOwnKeys = Boolean(login || AWS_ACCESS_KEY_ID || AWS_PROFILE);
+  return {
+    region: AWS_REGION || AWS_DEFAULT_REGION || 'local',
+    // Local emulators accept any key. Without one, the client would look up the machine's instance credentials.
+    ...(hasOwnKeys ? {} : { credentials: { accessKeyId: 'rkv', secretAccessKey: 'rkv' } }),
+    ...common,
+    endpoint: `${secure === undefined ? 'http' : 'https'}://${placeOf(endpoint)}`,
+  };
+}
+
+/** Makes the agent connect through the fault proxy, if the run has one. Requests still name the endpoint. */
+function routed<T extends HttpAgent>(agent: T, endpoint: Endpoint | undefined): T {
+  if (endpoint === undefined) return agent;
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => connect({ ...options, ...routeTo(endpoint) }, callback);
+  return agent;
+}
+
+function isServing({ $metadata }: SdkError): boolean {
+  return ($metadata?.httpStatusCode ?? 500) < 500;
+}
+
+/** Returns an `UnreachableError` if another endpoint might work. */
+function openError(error: SdkError, place: string, endpoint: Endpoint | undefined): Error {
+  if (error instanceof RkvError) return error;
+  const { name, message, code, $metadata } = error;
+  if (/credentials/i.test(`${name} ${message}`))
+    return new Error(
+      `DynamoDB in ${place} requires credentials (${message}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE`,
+    );
+  const status = $metadata?.httpStatusCode;
+  if (status !== undefined && !isServing(error))
+    return new UnreachableError(`DynamoDB in ${place} is unavailable (status ${status}); try again later`);
+  // The SDK reports these generic error names for a reply that is not from DynamoDB, such as an HTML page or
+  // a redirect.
+  if (endpoint !== undefined && status !== undefined && /^(SyntaxError|Unknown(Error)?)$/.test(name))
+    return new Error(foreignMessage(endpoint, 'DynamoDB', `status ${status} with a body in another format`));
+  if (status !== undefined)
+    return new Error(
+      `DynamoDB in ${place} rejected the request (${name}: ${message}); check the credentials, region and table`,
+    );
+  const reason = message || code || name;
+  if (endpoint === undefined) return new Error(`cannot reach DynamoDB in ${place} (${reason})`);
+  if (/requestTimeout/.test(message))
+    return new UnreachableError(silenceMessage(endpoint, 'sends no reply', 'DynamoDB'));
+  const tlsProblem = tlsMessage(endpoint, reason, code);
+  return tlsProblem === undefined
+    ? new UnreachableError(unreachableMessage(endpoint, reason))
+    : new Error(tlsProblem);
+}
+
+interface TableOptions {
+  sdk: Sdk;
+  client: DynamoDBClient;
+  place: string;
+  workerId: number;
+  table: string;
+}
+
+/** Creates the table if it is missing, waits until it serves requests, and returns its key. */
+async function prepareTable({ sdk, client, place, workerId, table }: TableOptions): Promise<KeyAttribute> {
+  const describe = async () => {
+    const { Table } = await client.send(new sdk.DescribeTableCommand({ TableName: table }));
+    return Table;
+  };
+  const untilActive = () =>
+    sdk.waitUntilTableExists({ client, maxWaitTime: 60, minDelay: 1 }, { TableName: table });
+  const exists = async (): Promise<boolean> => {
+    try {
+      // Only CREATING requires a wait. A table serves requests in other states, such as UPDATING.
+      if ((await describe())?.TableStatus === 'CREATING') await untilActive();
+      return true;
+    } catch (error) {
+      if ((error as Error).name !== 'ResourceNotFoundException') throw error;
+      return false;
+    }
+  };
+  const create = async (): Promise<void> => {
+    console.error(`Creating the table ${table} in DynamoDB (${place}), billed by request ...`);
+    await client
+      .send(
+        new sdk.CreateTableCommand({
+          TableName: table,
+          AttributeDefinitions: [{ AttributeName: 'key', AttributeType: 'B' }],
+          KeySchema: [{ AttributeName: 'key', KeyType: 'HASH' }],
+          BillingMode: 'PAY_PER_REQUEST',
+        }),
+      )
+      .catch((error: Error) => {
+        // ResourceInUseException means that another load thread is already creating the table.
+        if (error.name !== 'ResourceInUseException') throw error;
+      });
+    await untilActive();
+  };
+  await createOnce(workerId, exists, create);
+  const { KeySchema = [], AttributeDefinitions = [] } = (await describe()) ?? {};
+  const [first, second] = KeySchema;
+  if (first === undefined || second !== undefined)
+    throw new RkvError(
+      `the table ${table} has a sort key, which this driver does not support; use another table`,
+    );
+  if (first.AttributeName === 'value')
+    throw new RkvError(
+      `the key of the table ${table} is named "value", the attribute that this driver stores values in; use another table`,
+    );
+  const definition = AttributeDefinitions.find(({ AttributeName }) => AttributeName === first.AttributeName);
+  return { name: first.AttributeName!, type: definition!.AttributeType as KeyAttribute['type'] };
+}
+
+/** DynamoDB compares numbers by value, so "007" and "7.0" would be the same item as "7". */
+const canonicalNumber = /^(?!-0$)-?(?:0|[1-9]\d*)(?:\.\d*[1-9])?$/;
+
+/** Returns undefined if converting the key to the attribute's type could make it equal to a different key. */
+function encodeKey(key: Buffer, type: KeyAttribute['type']): AttributeValue | undefined {
+  if (type === 'B') return { B: key };
+  const text = key.toString();
+  if (type === 'S') return isUtf8(key) ? { S: text } : undefined;
+  return canonicalNumber.test(text) ? { N: text } : undefined;
+}
+
+function operationsOn(
+  { sdk, clients, failover, settings, key: attribute }: Table,
+  worker: number,
+): Pick<KeyValueStore, 'operations' | 'cancel'> {
+  const { table: TableName, consistent: ConsistentRead } = settings;
+  const unusableKey = badKey(
+    `the table's key must be ${attribute.type === 'S' ? 'valid UTF-8' : 'a number without padding'}; use another key generator, or a table with a binary key`,
+  );
+  // The driver needs its own timeout, because the SDK's timeout ends when the response headers arrive and
+  // does not cover the body.
+  let timeout = new AbortController();
+  const attempt = async (
+    key: Buffer,
+    send: (
+      client: DynamoDBClient,
+      Key: Record<string, AttributeValue>,
+      options: { abortSignal: AbortSignal },
+    ) => Promise<Outcome>,
+  ): Promise<Outcome> => {
+    const encoded = encodeKey(key, attribute.type);
+    if (encoded === undefined) return unusableKey;
+    const endpoint = failover.pick(worker);
+    timeout = new AbortController();
+    try {
+      return await send(clients[endpoint]!, { [attribute.name]: encoded }, { abortSignal: timeout.signal });
+    } catch (error) {
+      if (!isServing(error as SdkError)) failover.markDown(endpoint);
+      if (isConnectError(error)) await sleep(reconnectPauseMs);
+      return failureOf(error as SdkError);
+    }
+  };
+  return {
+    cancel: () => timeout.abort(),
+    operations: {
+      get: (key) =>
+        attempt(key, async (client, Key, options) => {
+          const { Item } = await client.send(
+            new sdk.GetItemCommand({ TableName, Key, ConsistentRead }),
+            options,
+          );
+          if (Item === undefined) return { kind: 'missing' };
+          const value = Item.value?.B;
+          return value === undefined ? ok : { kind: 'ok', value: Buffer.from(value) };
+        }),
+      put: (key, drawValue) =>
+        attempt(key, async (client, Key, options) => {
+          await client.send(
+            new sdk.PutItemCommand({ TableName, Item: { ...Key, value: { B: drawValue() } } }),
+            options,
+          );
+          return ok;
+        }),
+      delete: (key) =>
+        attempt(key, async (client, Key, options) => {
+          await client.send(new sdk.DeleteItemCommand({ TableName, Key }), options);
+          return ok;
+        }),
+    },
+  };
+}
+
+/** Errors with which DynamoDB rejects a request without running it: throttling, validation and authentication. */
+const definiteErrors = new Set([
+  'ProvisionedThroughputExceededException',
+  'RequestLimitExceeded',
+  'ThrottlingException',
+  'ValidationException',
+  'ResourceNotFoundException',
+  'TransactionConflictException',
+  'AccessDeniedException',
+  'ExpiredTokenException',
+  'IncompleteSignatureException',
+  'InvalidSignatureException',
+  'MissingAuthenticationTokenException',
+  'UnrecognizedClientException',
+]);
+
+function failureOf(error: SdkError): Failed {
+  const { name, message, $metadata } = error;
+  const code = $metadata?.httpStatusCode === undefined ? (error.code ?? name) : name;
+  return {
+    kind: 'failed',
+    code,
+    definite: definiteErrors.has(name) || isConnectError(error),
+    message: message || code,
+  };
+}

@@ -1,0 +1,72 @@
+// The common part of drivers whose store runs inside the load generator and keeps its data on disk: lmdb, sqlite and leveldb.
+// Each load thread opens the store once for all of its workers. Whether several threads may do so depends on the store.
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import type { z } from 'zod';
+import type { Driver, DriverOptions } from '../../bench/config/driver.js';
+import { endpointOf, type Failed, type KeyValueStore, keyValueDriver, readSettings } from '../key-value.js';
+import { sharedStores } from './shared-store.js';
+
+interface EmbeddedDriver<Settings extends z.ZodObject> {
+  readonly name: string;
+  readonly description: string;
+  readonly settings: Settings;
+  /** Opens the store at the path, or creates it there. */
+  open(path: string, settings: z.output<Settings>, options: DriverOptions): Promise<KeyValueStore>;
+}
+
+export function embeddedDriver<Settings extends z.ZodObject>({
+  name,
+  description,
+  settings: schema,
+  open,
+}: EmbeddedDriver<Settings>): Driver {
+  const share = sharedStores();
+  return keyValueDriver({
+    name,
+    description,
+    operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
+    async connect(workerId, options) {
+      const path = pathOf(name, workerId, options);
+      return share(path, options, async () => open(path, readSettings(name, schema, options), options));
+    },
+  });
+}
+
+/** Returns the endpoint's path, or a temporary one that is removed when rkv exits. */
+function pathOf(driver: string, workerId: number, options: DriverOptions): string {
+  if (options.endpoints.length === 0) {
+    mkdirSync(temporaryFolder, { recursive: true });
+    return join(temporaryFolder, driver);
+  }
+  const { host, port } = endpointOf(workerId, options);
+  if (port === 0) return host;
+  const example = `--endpoint ${driver}:/var/tmp/benchmark`;
+  throw new Error(`the ${driver} driver needs a path, not the address ${host}:${port}; use ${example}`);
+}
+
+const folderKey = 'rkv: folder of embedded stores';
+/** The main thread chooses the folder and load threads inherit it, so that they all see the same data. */
+const temporaryFolder = (getEnvironmentData(folderKey) as string | undefined) ?? nameTemporaryFolder();
+
+function nameTemporaryFolder(): string {
+  const folder = join(tmpdir(), `rkv-stores-${randomUUID()}`);
+  setEnvironmentData(folderKey, folder);
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+export function openError(path: string, error: unknown): Error {
+  // Keep only the first line of the message. The other lines refer to the store's source code.
+  const [reason] = (error as Error).message.split('\n');
+  return new Error(`cannot open ${path} (${reason}); pass another path with --endpoint`);
+}
+
+/** Converts a thrown error to a failure. Pass `definite` only if the operation certainly had no effect. */
+export function failureOf(error: unknown, definite: boolean): Failed {
+  const { code = 'failed', message } = error as { code?: string | number; message: string };
+  return { kind: 'failed', code: String(code), definite, message };
+}

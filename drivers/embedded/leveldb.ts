@@ -1,0 +1,85 @@
+// The leveldb driver, through the optional package `classic-level`. See docs/reference/drivers/embedded.md.
+// Only one load thread can open a folder. The package can share a database between threads, but it frees the cache when the
+// first thread closes it, which crashes the process.
+import { readdir } from 'node:fs/promises';
+import type { ClassicLevel } from 'classic-level';
+import * as z from 'zod';
+import type { Outcome } from '../../bench/config/driver.js';
+import { endOfPrefix, foundKeysMax, importPackage, scanLength } from '../key-value.js';
+import { embeddedDriver, failureOf, openError } from './embedded.js';
+
+const settings = z.strictObject({ sync: z.boolean().default(false) });
+const ok: Outcome = { kind: 'ok' };
+
+export const leveldbDriver = embeddedDriver({
+  name: 'leveldb',
+  description: 'get, put and del on LevelDB, inside the load generator; needs the package classic-level',
+  settings,
+  async open(path, options) {
+    const level = await importPackage<{ ClassicLevel: typeof ClassicLevel }>('leveldb', 'classic-level@3');
+    await checkFolder(path);
+    const database = new level.ClassicLevel<Buffer, Buffer>(path, {
+      keyEncoding: 'buffer',
+      valueEncoding: 'buffer',
+    });
+    await database.open().catch(({ message, cause }: Error) => {
+      const { code, message: reason = message } = (cause ?? {}) as NodeJS.ErrnoException;
+      if (code !== 'LEVEL_LOCKED') throw openError(path, new Error(reason));
+      throw new Error(
+        `${path} is already open, and LevelDB allows only one user at a time; use --threads 1, and stop other processes that use it`,
+      );
+    });
+    const write = (started: Promise<void>): Promise<Outcome> =>
+      started.then(
+        () => ok,
+        (error) => failureOf(error, false),
+      );
+    return {
+      operations: {
+        get: (key) => {
+          const value = database.getSync(key);
+          return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
+        },
+        put: (key, drawValue) => write(database.put(key, drawValue(), options)),
+        delete: (key) => write(database.del(key, options)),
+        scan: async (key, drawValue) => {
+          const values = await database.values({ gte: key, limit: scanLength(drawValue()) }).all();
+          return values.length === 0 ? { kind: 'missing' } : ok;
+        },
+      },
+      maintenance: {
+        findKeys: (prefix) => database.keys({ ...rangeOf(prefix), limit: foundKeysMax }).all(),
+        deleteKeys: async (prefix) => {
+          let deleted = 0;
+          for await (const key of database.keys(rangeOf(prefix))) {
+            await database.del(key, options);
+            deleted++;
+          }
+          return deleted;
+        },
+      },
+      close: () => database.close(),
+    };
+  },
+});
+
+/**
+ * Rejects a folder in which creating a database would destroy files. LevelDB deletes every file whose name
+ * looks like a LevelDB file, such as `2024.log`.
+ */
+async function checkFolder(path: string): Promise<void> {
+  const names = await readdir(path).catch((): string[] => []);
+  const endangered = names.includes('CURRENT')
+    ? undefined
+    : names.find((name) => /^\d+\.(?:log|ldb|sst)$/.test(name));
+  if (endangered !== undefined)
+    throw openError(
+      path,
+      new Error(`it is not a LevelDB database, and creating one there would delete ${endangered}`),
+    );
+}
+
+function rangeOf(prefix: Buffer): { gte: Buffer; lt?: Buffer } {
+  const end = endOfPrefix(prefix);
+  return { gte: prefix, ...(end && { lt: end }) };
+}

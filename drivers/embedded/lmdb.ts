@@ -1,0 +1,113 @@
+// The lmdb driver, through the package `lmdb`. Every read sees the latest commit. A write succeeds when its transaction
+// commits, and the package puts all writes of one event loop turn into one transaction. See docs/reference/drivers/embedded.md.
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { endianness } from 'node:os';
+import { extname, join } from 'node:path';
+import * as z from 'zod';
+import type { Outcome } from '../../bench/config/driver.js';
+import { badKey, endOfPrefix, foundKeysMax, scanLength } from '../key-value.js';
+import { embeddedDriver, failureOf, openError } from './embedded.js';
+
+const settings = z
+  .strictObject({ sync: z.boolean().default(false), noSync: z.boolean().default(false) })
+  .refine(({ sync, noSync }) => !(sync && noSync), 'sync and noSync cannot both be true');
+const ok: Outcome = { kind: 'ok' };
+
+export const lmdbDriver = embeddedDriver({
+  name: 'lmdb',
+  description: 'get, put and remove on LMDB, inside the load generator',
+  settings,
+  async open(path, { sync, noSync }) {
+    const { open } = await import('lmdb');
+    let database: ReturnType<typeof open<Buffer, Buffer>>;
+    try {
+      const noSubdir = statSync(path, { throwIfNoEntry: false })?.isDirectory()
+        ? false
+        : extname(path) !== '';
+      checkDataFile(noSubdir ? path : join(path, 'data.mdb'));
+      database = open<Buffer, Buffer>({ path, noSubdir, encoding: 'binary', keyEncoding: 'binary', noSync });
+    } catch (error) {
+      throw openError(path, error);
+    }
+    const write = async (start: () => Promise<boolean>): Promise<Outcome> => {
+      let committed: Promise<boolean>;
+      try {
+        committed = start();
+      } catch (error) {
+        return badKey((error as Error).message);
+      }
+      try {
+        await committed;
+        if (sync) await database.flushed;
+        return ok;
+      } catch (error) {
+        // The package reports the cause through a second promise, `commitError`. Its rejection would crash
+        // the thread if it were not handled.
+        const { commitError } = error as { commitError?: Promise<never> };
+        commitError?.catch(() => {});
+        return failureOf(error, false);
+      }
+    };
+    const read = (run: () => Outcome): Outcome => {
+      // Start a new read snapshot. Otherwise the package would reuse the old one until a timer resets it, and
+      // reads would miss the commits of other threads and processes.
+      database.resetReadTxn();
+      try {
+        return run();
+      } catch (error) {
+        return failureOf(error, true);
+      }
+    };
+    const keysOf = (prefix: Buffer, limit?: number): Iterable<Buffer> => {
+      const end = endOfPrefix(prefix);
+      return database.getKeys({ start: prefix, ...(end && { end }), ...(limit && { limit }) });
+    };
+    return {
+      operations: {
+        get: (key) =>
+          read(() => {
+            const value = database.get(key);
+            return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
+          }),
+        put: (key, drawValue) => write(() => database.put(key, drawValue())),
+        delete: (key) => write(() => database.remove(key)),
+        scan: (key, drawValue) =>
+          read(() => {
+            let records = 0;
+            for (const { value } of database.getRange({ start: key, limit: scanLength(drawValue()) }))
+              records += value === undefined ? 0 : 1;
+            return records === 0 ? { kind: 'missing' } : ok;
+          }),
+      },
+      maintenance: {
+        countKeys: async () => (database.getStats() as { entryCount: number }).entryCount,
+        findKeys: async (prefix) => [...keysOf(prefix, foundKeysMax)],
+        deleteKeys: async (prefix) => {
+          const keys = [...keysOf(prefix)];
+          await Promise.all(keys.map((key) => database.remove(key)));
+          return keys.length;
+        },
+      },
+      close: () => database.close(),
+    };
+  },
+});
+
+const magic = 0xbeefc0de;
+
+/** Rejects a file that is not in this LMDB version's format, because the package crashes the process when it opens one. */
+function checkDataFile(file: string): void {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return;
+  const header = Buffer.alloc(32);
+  const descriptor = openSync(file, 'r');
+  try {
+    // LMDB initializes an empty file.
+    if (readSync(descriptor, header) === 0) return;
+  } finally {
+    closeSync(descriptor);
+  }
+  // The magic number follows the page header, whose size depends on the machine's word size.
+  const offset = ['arm', 'ia32'].includes(process.arch) ? 16 : 24;
+  if (header[`readUInt32${endianness()}`](offset) !== magic)
+    throw new Error('it is not an LMDB database, or it uses the file format of another LMDB version');
+}

@@ -1,0 +1,144 @@
+// The sqlite driver: a key-value table in a SQLite file, through the `better-sqlite3` package. Each operation is its own
+// transaction and blocks the load thread. docs/reference/drivers/sql.md describes the semantics.
+import * as z from 'zod';
+import type { Outcome } from '../../bench/config/driver.js';
+import { endOfPrefix, foundKeysMax, importPackage, type KeyValueStore, scanLength } from '../key-value.js';
+import { announce } from '../sql/announce.js';
+import { embeddedDriver, failureOf, openError } from './embedded.js';
+
+const settings = z.strictObject({
+  /**
+   * There is no default, because WAL mode is stored in the file and affects every program that opens the
+   * file.
+   */
+  journalMode: z.enum(['delete', 'truncate', 'persist', 'memory', 'wal', 'off']).optional(),
+  synchronous: z.enum(['off', 'normal', 'full', 'extra']).default('full'),
+  table: z
+    .string()
+    .regex(/^[A-Za-z_][A-Za-z0-9_]{0,62}$/)
+    .default('rkv_bench'),
+});
+const ok: Outcome = { kind: 'ok' };
+const othersWrite =
+  'another thread or process is writing, and SQLite allows one writer at a time; use --threads 1';
+/** SQLite takes the busy timeout as a 32-bit integer. */
+const busyTimeoutMsMax = 2 ** 31 - 1;
+
+/** The part of `better-sqlite3` that is used here. */
+interface Statement {
+  /** Makes the statement return only its first column. */
+  pluck(): Statement;
+  get(...values: unknown[]): Buffer | undefined;
+  all(...values: unknown[]): Buffer[];
+  run(...values: unknown[]): { changes: number };
+}
+interface Database {
+  pragma(text: string, options?: { simple: true }): unknown;
+  exec(text: string): void;
+  prepare(text: string): Statement;
+  close(): void;
+}
+type Client = new (path: string, options: { timeout: number }) => Database;
+
+export const sqliteDriver = embeddedDriver({
+  name: 'sqlite',
+  description: 'rows of a SQLite table, inside the load generator; needs the package better-sqlite3',
+  settings,
+  async open(path, { journalMode, synchronous, table }, { timeoutMs, endpoints }) {
+    const { default: Client } = await importPackage<{ default: Client }>('sqlite', 'better-sqlite3@12');
+    let database: Database | undefined;
+    try {
+      database = new Client(path, { timeout: Math.min(Math.ceil(timeoutMs), busyTimeoutMsMax) });
+      if (journalMode !== undefined) setJournalMode(database, journalMode);
+      database.pragma(`synchronous = ${synchronous}`);
+      // Without an endpoint, rkv uses a temporary file, so the new table is not worth announcing.
+      if (ensureTable(database, table) && endpoints.length > 0)
+        announce(`Created table ${table} in ${path}.`);
+      return storeOf(database, table);
+    } catch (error) {
+      database?.close();
+      throw openError(path, error);
+    }
+  },
+});
+
+/**
+ * Sets the journal mode, and throws if that fails. SQLite reports a mode that it cannot use only by returning
+ * the old mode.
+ */
+function setJournalMode(database: Database, wanted: string): void {
+  const mode = database.pragma(`journal_mode = ${wanted}`, { simple: true });
+  if (mode !== wanted) throw new Error(`it stays in journal mode ${mode} instead of ${wanted}`);
+}
+
+/** Returns true if the table had to be created. */
+function ensureTable(database: Database, table: string): boolean {
+  if (database.prepare('SELECT 1 FROM pragma_table_info(?)').get(table) !== undefined) return false;
+  database.exec(
+    `CREATE TABLE IF NOT EXISTS "${table}" (key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID`,
+  );
+  return true;
+}
+
+function storeOf(database: Database, name: string): KeyValueStore {
+  const table = `"${name}"`;
+  const insert = `INSERT INTO ${table} (key, value) VALUES (?, ?)`;
+  const put = database.prepare(`${insert} ON CONFLICT (key) DO UPDATE SET value = excluded.value`);
+  const get = database.prepare(`SELECT value FROM ${table} WHERE key = ?`).pluck();
+  const remove = database.prepare(`DELETE FROM ${table} WHERE key = ?`);
+  const scan = database.prepare(`SELECT value FROM ${table} WHERE key >= ? ORDER BY key LIMIT ?`).pluck();
+  return {
+    operations: {
+      get: (key) => attempt(() => found(get.get(key))),
+      put: (key, drawValue) => change(put, key, drawValue()),
+      delete: (key) => change(remove, key),
+      scan: (key, drawValue) => attempt(() => found(scan.all(key, scanLength(drawValue()))[0])),
+    },
+    maintenance: { place: `table ${name}`, ...maintenanceOf(database, table) },
+    close: async () => void database.close(),
+  };
+}
+
+function maintenanceOf(database: Database, table: string): KeyValueStore['maintenance'] {
+  const range = 'key >= ? AND (? IS NULL OR key < ?)';
+  const rangeOf = (prefix: Buffer) => {
+    const end = endOfPrefix(prefix) ?? null;
+    return [prefix, end, end];
+  };
+  return {
+    countKeys: async () => Number(database.prepare(`SELECT count(*) FROM ${table}`).pluck().get()),
+    findKeys: async (prefix) =>
+      database
+        .prepare(`SELECT key FROM ${table} WHERE ${range} LIMIT ${foundKeysMax}`)
+        .pluck()
+        .all(...rangeOf(prefix)),
+    deleteKeys: async (prefix) =>
+      database.prepare(`DELETE FROM ${table} WHERE ${range}`).run(...rangeOf(prefix)).changes,
+  };
+}
+
+function change(statement: Statement, ...values: readonly Buffer[]): Outcome {
+  return attempt(() => {
+    statement.run(...values);
+    return ok;
+  });
+}
+
+function found(value: Buffer | undefined): Outcome {
+  return value === undefined ? { kind: 'missing' } : { kind: 'ok', value };
+}
+
+/**
+ * With these errors, SQLite has either not started the write or undone it. Other errors, such as disk errors,
+ * may follow a commit.
+ */
+const noEffect = /^SQLITE_(BUSY|LOCKED|READONLY|CONSTRAINT_(?!TRIGGER)|TOOBIG|MISMATCH)/;
+
+function attempt(run: () => Outcome): Outcome {
+  try {
+    return run();
+  } catch (error) {
+    const failure = failureOf(error, noEffect.test((error as { code?: string }).code ?? ''));
+    return failure.code === 'SQLITE_BUSY' ? { ...failure, message: othersWrite } : failure;
+  }
+}

@@ -1,0 +1,51 @@
+// The http driver: GET, PUT and DELETE of a path that contains the key, and custom requests.
+// See docs/reference/drivers/http.md.
+import * as z from 'zod';
+import { defineDriver } from '../../bench/config/driver.js';
+import { readSettings } from '../key-value.js';
+import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
+import { httpOperations } from './operations.js';
+import { checkHeader, type Headers } from './request.js';
+import { openHttpSession } from './session.js';
+
+const settingsSchema = loginSettings.extend({
+  path: z.string().startsWith('/').includes('{key}').default('/{key}'),
+  headers: z.record(z.string(), z.string()).default({}),
+});
+
+/** The index of the key in `TicketedContext.slots`. */
+const keySlot = 0;
+
+export const httpDriver = defineDriver({
+  name: 'http',
+  description: 'GET, PUT and DELETE requests to an HTTP server',
+  operations: httpOperations,
+  defaultEndpoint: '127.0.0.1:8098',
+  logsIn: true,
+  takesCommands: true,
+  async openTicketed(context) {
+    const settings = readSettings('http', settingsSchema, context.options);
+    const texts = settings.path.split('{key}');
+    return openHttpSession({
+      context,
+      secure: await secureOptionsOf(settings.tls),
+      path: texts.flatMap((text, at) => (at === 0 ? [text] : [keySlot, text])),
+      headers: await headersOf(settings),
+    });
+  },
+});
+
+async function headersOf(settings: z.output<typeof settingsSchema>): Promise<Headers> {
+  const headers = new Map<string, readonly string[]>();
+  // RKV_PASSWORD alone does not turn authentication on, because it may be meant for another server.
+  if ((settings.user ?? settings.password ?? settings.passwordFile) !== undefined) {
+    const login = await loginOf(settings, { password: 'RKV_PASSWORD' });
+    const credentials = Buffer.from(`${settings.user ?? ''}:${login?.password ?? ''}`).toString('base64');
+    headers.set('authorization', [`Basic ${credentials}`]);
+  }
+  for (const [name, value] of Object.entries(settings.headers)) {
+    checkHeader(name, value);
+    headers.set(name.toLowerCase(), [value]);
+  }
+  return headers;
+}

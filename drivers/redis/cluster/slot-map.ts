@@ -1,0 +1,74 @@
+// Parses the reply to CLUSTER SLOTS. Each entry is [first slot, last slot, master, replica, ...], and each
+// node is [address, port, id, ...].
+
+import { placeOf } from '../../wire/connect-errors.js';
+import { type AddressMap, mappedAddress } from '../resp/address-map.js';
+import type { ReplyValue } from '../resp/reply-value.js';
+import { slotCount } from './key-slot.js';
+
+export interface NodeEndpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A master with its replicas and slots. */
+export interface Shard {
+  readonly master: NodeEndpoint;
+  readonly replicas: readonly NodeEndpoint[];
+  /** Each range is a first and a last slot, inclusive. */
+  readonly ranges: readonly (readonly [number, number])[];
+}
+
+/**
+ * Returns the shards, which are empty if no slots are assigned, or undefined if the reply is not a slot map.
+ * A node that announces no address is assumed to be on the host that was `asked`.
+ */
+export function shardsOf(
+  reply: ReplyValue,
+  asked: NodeEndpoint,
+  addressMap?: AddressMap,
+): readonly Shard[] | undefined {
+  if (!isList(reply)) return undefined;
+  const shards = new Map<string, Shard & { ranges: [number, number][] }>();
+  for (const entry of reply) {
+    if (!isList(entry)) return undefined;
+    const [first, last, ...nodes] = entry;
+    const endpoints = nodes
+      .map((node) => endpointOf(node, asked))
+      .map((one) => one && mappedAddress(one, addressMap));
+    const [master, ...replicas] = endpoints;
+    if (!isSlot(first) || !isSlot(last) || master === undefined || endpoints.includes(undefined))
+      return undefined;
+    const name = placeOf(master);
+    const shard = shards.get(name) ?? {
+      master,
+      replicas: replicas.filter((one) => one !== undefined),
+      ranges: [],
+    };
+    shard.ranges.push([first, last]);
+    shards.set(name, shard);
+  }
+  return [...shards.values()];
+}
+
+/** Returns the address that a node announces. If it is missing or unknown, uses the host that was `asked`. */
+export function announcedEndpoint(host: string | null, port: number, asked: NodeEndpoint): NodeEndpoint {
+  if (host !== null && host !== '' && host !== '?') return { host, port };
+  // A Unix socket has no host, but its server must be on this machine.
+  return { host: asked.host.startsWith('/') ? '127.0.0.1' : asked.host, port };
+}
+
+function endpointOf(node: ReplyValue, asked: NodeEndpoint): NodeEndpoint | undefined {
+  if (!isList(node)) return undefined;
+  const [host, port] = node;
+  if (typeof port !== 'number' || !(host === null || typeof host === 'string')) return undefined;
+  return announcedEndpoint(host, port, asked);
+}
+
+function isList(value: ReplyValue): value is readonly ReplyValue[] {
+  return Array.isArray(value);
+}
+
+function isSlot(value: ReplyValue | undefined): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < slotCount;
+}

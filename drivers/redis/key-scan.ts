@@ -1,0 +1,234 @@
+// Finds and deletes the keys under a prefix with SCAN, before and after the load. The scan uses a regular
+// session of the driver, so credentials, TLS and routing are the same as for the load.
+//
+// The whole keyspace is scanned, because the keys of random generators and custom commands cannot be
+// enumerated, and because only a full scan proves that nobody else uses the prefix. This is safe on a large
+// shared store: each SCAN call takes the server less than a millisecond, and only one call is in flight at a
+// time.
+import {
+  type ByteSlots,
+  type Driver,
+  type DriverOptions,
+  type StoreMaintenance,
+  type TicketedContext,
+  type TicketedSession,
+  ticketFailed,
+  ticketMissing,
+} from '../../bench/config/driver.js';
+import { foundKeysMax } from '../key-value.js';
+import { askServer, NoAnswerError, type ServerAccess } from './resp/ask-server.js';
+import { ErrorReply } from './resp/reply-value.js';
+
+/** The COUNT argument of SCAN. */
+const pageKeys = 1000;
+/** Maximum number of deletes per batch. */
+const deletesAtOnce = 128;
+/**
+ * Writes from a lost connection may still arrive, so the scan repeats until it finds nothing, up to this many
+ * times.
+ */
+const passesMax = 10;
+
+const rightsHint = '--clean-up needs permission to run SCAN and UNLINK';
+
+const scan = 0;
+const unlink = 1;
+const keyspace = 2;
+/** The numbers are indexes into `slots`: 0 is the key, 1 the cursor and 2 the pattern. */
+const commands = [
+  [['SCAN'], [1], ['MATCH'], [2], ['COUNT'], [String(pageKeys)]],
+  // Unlike DEL, UNLINK frees large values in the background.
+  [['UNLINK'], [0]],
+  [['INFO'], ['keyspace']],
+];
+
+interface ScanOptions {
+  openTicketed: NonNullable<Driver['openTicketed']>;
+  options: DriverOptions;
+  /** The database number, or undefined for a server without databases. */
+  database?: number | undefined;
+}
+
+/**
+ * Opens a scan of one server, or of a cluster in which any node can scan all keys. `countKeys` is available
+ * only if `database` is given.
+ */
+export async function openKeyScan({
+  openTicketed,
+  options,
+  database,
+}: ScanOptions): Promise<StoreMaintenance> {
+  const sender = new CommandSender(options);
+  const session = await openTicketed(sender);
+  sender.begin(session);
+  return {
+    ...(database === undefined ? {} : countedIn(database, sender)),
+    async findKeys(prefix) {
+      for await (const page of pagesOf(sender, prefix))
+        if (page.length > 0) return page.slice(0, foundKeysMax);
+      return [];
+    },
+    async deleteKeys(prefix) {
+      let deleted = 0;
+      for (let pass = 0; pass < passesMax; pass++) {
+        const before = deleted;
+        for await (const page of pagesOf(sender, prefix)) deleted += await sender.deleteAll(page);
+        if (deleted === before) break;
+      }
+      return deleted;
+    },
+    close: () => session.close(),
+  };
+}
+
+/** Whether the first endpoint implements SCAN. Proxies reply with an error or close the connection. */
+export async function supportsScan(
+  { endpoints, timeoutMs }: DriverOptions,
+  access: ServerAccess,
+): Promise<boolean> {
+  try {
+    const questions = [['SCAN', '0', 'COUNT', '1']];
+    const [reply] = await askServer({ ...endpoints[0]!, ...access, timeoutMs, questions });
+    return !(reply instanceof ErrorReply && /unknown|unsupported|not (supported|allowed)/i.test(reply.text));
+  } catch (error) {
+    if (error instanceof NoAnswerError) return false;
+    throw error;
+  }
+}
+
+function countedIn(database: number, sender: CommandSender): Pick<StoreMaintenance, 'place' | 'countKeys'> {
+  const line = new RegExp(`^db${database}:keys=(\\d+)`, 'm');
+  return {
+    place: `db ${database}`,
+    countKeys: async () => Number(line.exec(String((await sender.send(keyspace, []))[0]))?.[1] ?? 0),
+  };
+}
+
+/** Combines the shards of a cluster into one store. */
+export function together(servers: readonly StoreMaintenance[]): StoreMaintenance {
+  const sum = async (each: (server: StoreMaintenance) => Promise<number | undefined>): Promise<number> =>
+    (await Promise.all(servers.map(each))).reduce<number>((total, count = 0) => total + count, 0);
+  return {
+    ...(servers[0]?.place === undefined ? {} : { place: servers[0].place }),
+    countKeys: () => sum(async (server) => server.countKeys?.()),
+    findKeys: async (prefix) =>
+      (await Promise.all(servers.map(async (server) => (await server.findKeys?.(prefix)) ?? []))).flat(),
+    deleteKeys: (prefix) => sum(async (server) => server.deleteKeys?.(prefix)),
+    close: async () => {
+      await Promise.all(servers.map((server) => server.close()));
+    },
+  };
+}
+
+async function* pagesOf(sender: CommandSender, prefix: Buffer): AsyncGenerator<readonly Buffer[]> {
+  const pattern = patternOf(prefix);
+  let cursor: Buffer = Buffer.from('0');
+  do {
+    const [next, ...keys] = await sender.send(scan, [undefined, cursor, pattern]);
+    if (next === undefined) throw new Error('the reply to SCAN has no cursor');
+    yield keys;
+    cursor = next;
+  } while (String(cursor) !== '0');
+}
+
+/** Returns a glob pattern that matches every key with this prefix. */
+function patternOf(prefix: Buffer): Buffer {
+  return Buffer.from(`${prefix.toString('latin1').replace(/[*?[\]\\]/g, '\\$&')}*`, 'latin1');
+}
+
+/** A session context that sends individual commands, and collects the strings in their replies. */
+class CommandSender implements TicketedContext {
+  readonly options: DriverOptions;
+  readonly workers = deletesAtOnce;
+  readonly operations = commands.map((words) => ({
+    name: String(words[0]),
+    kind: 'get' as const,
+    commands: [words],
+    outcomes: { zero: 'missing' as const },
+  }));
+  readonly slots = [emptySlots(), emptySlots(), emptySlots()] as const;
+  readonly keys = this.slots[0];
+  readonly values = this.slots[1];
+  readonly keyIntegers = new Float64Array(deletesAtOnce).fill(-1);
+  readonly #replies: Buffer[][] = [];
+  readonly #endOf: ((failure: string | undefined) => void)[] = [];
+  readonly #failures: string[] = [];
+  #missing = 0;
+  #session: TicketedSession | undefined;
+
+  constructor(options: DriverOptions) {
+    this.options = options;
+  }
+
+  begin(session: TicketedSession): void {
+    this.#session = session;
+  }
+
+  /**
+   * Sends one command, with `given` as the values of its placeholders. Rejects on an error reply or a
+   * timeout.
+   */
+  async send(command: number, given: readonly (Buffer | undefined)[]): Promise<readonly Buffer[]> {
+    const reply = this.#submit(0, command, given);
+    this.#session!.flush();
+    return reply;
+  }
+
+  /**
+   * Deletes the keys and returns how many existed. That may be fewer than `keys.length`, because SCAN may
+   * return a key twice, and a key may have expired since the scan.
+   */
+  async deleteAll(keys: readonly Buffer[]): Promise<number> {
+    this.#missing = 0;
+    for (let from = 0; from < keys.length; from += deletesAtOnce) {
+      const replies = keys
+        .slice(from, from + deletesAtOnce)
+        .map((key, ticket) => this.#submit(ticket, unlink, [key]));
+      this.#session!.flush();
+      await Promise.all(replies);
+    }
+    return keys.length - this.#missing;
+  }
+
+  #submit(ticket: number, command: number, given: readonly (Buffer | undefined)[]): Promise<Buffer[]> {
+    for (const [index, bytes] of given.entries()) {
+      this.slots[index]!.buffers[ticket] = bytes ?? Buffer.alloc(0);
+      this.slots[index]!.end[ticket] = bytes?.length ?? 0;
+    }
+    this.#replies[ticket] = [];
+    const late = setTimeout(() => this.#session!.expire(ticket), this.options.timeoutMs);
+    return new Promise((resolve, reject) => {
+      this.#endOf[ticket] = (failure) => {
+        clearTimeout(late);
+        if (failure === undefined) resolve(this.#replies[ticket]!);
+        else reject(new Error(failure.startsWith('NOPERM') ? `${failure}; ${rightsHint}` : failure));
+      };
+      this.#session!.submit(ticket, command);
+    });
+  }
+
+  observe = (ticket: number, source: Buffer, start: number, end: number): void => {
+    this.#replies[ticket]!.push(Buffer.from(source.subarray(start, end)));
+  };
+
+  failure(_code: string, _definite: boolean, example: string): number {
+    return ticketFailed + this.#failures.push(example) - 1;
+  }
+
+  complete(ticket: number, result: number): void {
+    if (result === ticketMissing) this.#missing++;
+    this.#endOf[ticket]!(result < ticketFailed ? undefined : this.#failures[result - ticketFailed]);
+  }
+
+  arrived(): void {}
+
+  settled(): void {}
+}
+
+function emptySlots(): ByteSlots {
+  return {
+    buffers: Array.from({ length: deletesAtOnce }, () => Buffer.alloc(0)),
+    start: new Int32Array(deletesAtOnce),
+    end: new Int32Array(deletesAtOnce),
+  };
+}

@@ -1,0 +1,155 @@
+// The redis driver: GET, SET, DEL, cas, incr and custom commands on any RESP server. It detects a Redis Cluster
+// automatically, and follows Sentinels if it is given the name of their master. A null reply to GET counts as
+// `missing`. An error reply is a failure whose code is its first word; error-effects.ts decides whether it is
+// definite.
+import * as z from 'zod';
+import {
+  type Driver,
+  type DriverOptions,
+  defineDriver,
+  type StoreMaintenance,
+} from '../../bench/config/driver.js';
+import { readSettings } from '../key-value.js';
+import { placeOf } from '../wire/connect-errors.js';
+import { loginOf, loginSettings, secureOptionsOf } from '../wire/login.js';
+import { connectionCount } from '../wire/session.js';
+import { findCluster } from './cluster/find-cluster.js';
+import { UnreachableMasterError } from './cluster/nodes.js';
+import { openClusterSession } from './cluster/session.js';
+import { openKeyScan, supportsScan, together } from './key-scan.js';
+import { addressMapSetting, type GroupAccess } from './resp/address-map.js';
+import { isDefiniteRedisError } from './resp/error-effects.js';
+import { openRespSession, respOperations } from './resp/session.js';
+import type { SentinelSettings } from './sentinel/sentinels.js';
+import { openSentinelSession } from './sentinel/session.js';
+
+const redisSettings = loginSettings.extend({
+  database: z.number().int().nonnegative().optional(),
+  /** Which nodes serve reads, in a cluster or under Sentinel. Replicas may lag behind their masters. */
+  readFrom: z.enum(['masters', 'replicas']).optional(),
+  /** If set, the endpoints are Sentinels. The credentials in it are for the Sentinels, not for the master. */
+  sentinel: loginSettings
+    .omit({ tls: true })
+    .extend({ master: z.string().min(1) })
+    .optional(),
+  addressMap: addressMapSetting.optional(),
+});
+
+export const redisDriver = defineDriver({
+  name: 'redis',
+  description: 'GET, SET and DEL on Redis, Redis Cluster or any RESP server',
+  operations: respOperations,
+  atomicOperations: ['cas', 'incr'],
+  defaultEndpoint: '127.0.0.1:6379',
+  logsIn: true,
+  takesCommands: true,
+  takesConnectionCount: true,
+  ttlLimits: { stepMs: 1 },
+  async openTicketed(context) {
+    const { endpoints } = context.options;
+    const { database, readFrom, sentinel, ...access } = await settingsOf(context.options);
+    const readsFromReplicas = readFrom === 'replicas' && context.options.authoritativeReads !== true;
+    const common = { driver: 'redis', context, ...access, database, isDefinite: isDefiniteRedisError };
+    if (sentinel !== undefined) return openSentinelSession({ ...common, sentinel, readsFromReplicas });
+    const cluster = await findCluster(endpoints, access);
+    if (cluster !== undefined) {
+      const session = await openClusterSession({ ...common, ...cluster, readsFromReplicas }).catch(
+        (error) => {
+          // A single-master cluster behind a tunnel announces an unreachable address, but can still be used
+          // as a standalone server.
+          const isOne = cluster.shards.length === 1 && error instanceof UnreachableMasterError;
+          if (!isOne || readsFromReplicas) throw error;
+        },
+      );
+      if (session !== undefined) return session;
+    }
+    if (readsFromReplicas)
+      throw new Error(
+        `readFrom: replicas needs a Redis Cluster or Sentinel, and ${placeOf(endpoints[0]!)} is not a cluster node; pass the replica's address with --endpoint`,
+      );
+    const count = connectionCount(context);
+    return openRespSession({
+      ...common,
+      // Workers are assigned to endpoints round-robin, as in basho_bench.
+      endpoints: Array.from({ length: count }, (_, i) => endpoints[i % endpoints.length]!),
+      route: (ticket) => ticket % count,
+    });
+  },
+  async openMaintenance(options) {
+    const { database = 0, sentinel, readFrom, ...access } = await settingsOf(options);
+    const { masters, isStandalone } = await findMasters(options, database);
+    // Without SCAN, as behind twemproxy, --clean-up deletes the keys one by one.
+    if (isStandalone && !(await supportsScan(options, access))) return { close: () => {} };
+    return together(
+      await allOrNone(masters.map((openTicketed) => openKeyScan({ openTicketed, options, database }))),
+    );
+  },
+});
+
+interface Masters {
+  /** Each function opens a session with one master. */
+  readonly masters: readonly NonNullable<Driver['openTicketed']>[];
+  /** The endpoints are neither cluster nodes nor Sentinels. */
+  readonly isStandalone: boolean;
+}
+
+/** Finds the servers that hold the data: the masters of a cluster, the Sentinels' master, or the endpoints. */
+export async function findMasters(options: DriverOptions, database = 0): Promise<Masters> {
+  const { sentinel, login, secure, addressMap } = await settingsOf(options);
+  const common = { driver: 'redis', login, secure, addressMap, database, isDefinite: isDefiniteRedisError };
+  if (sentinel !== undefined)
+    return {
+      masters: [(context) => openSentinelSession({ ...common, context, sentinel, readsFromReplicas: false })],
+      isStandalone: false,
+    };
+  const cluster = await findCluster(options.endpoints, { login, secure, addressMap });
+  const servers = cluster?.shards.map(({ master }) => master) ?? options.endpoints;
+  return {
+    masters: servers.map(
+      (server) => (context) => openRespSession({ ...common, context, endpoints: [server], route: () => 0 }),
+    ),
+    isStandalone: cluster === undefined,
+  };
+}
+
+/** Whether the endpoints are nodes of a Redis Cluster. */
+export async function isRedisCluster(options: DriverOptions): Promise<boolean> {
+  const { login, secure, sentinel } = await settingsOf(options);
+  return sentinel === undefined && (await findCluster(options.endpoints, { login, secure })) !== undefined;
+}
+
+interface RedisSettings extends GroupAccess {
+  readonly database: number | undefined;
+  readonly readFrom: 'masters' | 'replicas' | undefined;
+  readonly sentinel: SentinelSettings | undefined;
+}
+
+async function settingsOf(options: DriverOptions): Promise<RedisSettings> {
+  const { database, readFrom, addressMap, sentinel, ...settings } = readSettings(
+    'redis',
+    redisSettings,
+    options,
+  );
+  return {
+    database,
+    readFrom,
+    addressMap,
+    login: await loginOf(settings, { password: 'REDISCLI_AUTH' }),
+    secure: await secureOptionsOf(settings.tls),
+    sentinel: sentinel && {
+      master: sentinel.master,
+      login: await loginOf(sentinel, { password: 'RKV_SENTINEL_PASSWORD' }, 'set sentinel.passwordFile'),
+    },
+  };
+}
+
+/** Opens all stores. If one fails, closes the others and rejects with the first error. */
+async function allOrNone(opening: readonly Promise<StoreMaintenance>[]): Promise<StoreMaintenance[]> {
+  try {
+    return await Promise.all(opening);
+  } catch (error) {
+    for (const one of await Promise.allSettled(opening))
+      if (one.status === 'fulfilled') await one.value.close();
+    throw error;
+  }
+}

@@ -1,0 +1,145 @@
+// Runs a few commands on a RESP server over a temporary connection. The commands are pipelined after the
+// handshake.
+import type { TicketedContext } from '../../../bench/config/driver.js';
+import { ByteWriter } from '../../wire/byte-writer.js';
+import { noTicket, WireConnection, type WireProtocol } from '../../wire/connection.js';
+import type { Login, SecureOptions } from '../../wire/login.js';
+import { commandOf, handshakeOf, isRefusal, loginHint } from './handshake.js';
+import { ErrorReply, type ReplyValue, ReplyValueReader } from './reply-value.js';
+
+/** The credentials and TLS settings for a server. */
+export interface ServerAccess {
+  /** Undefined if the connection does not authenticate. */
+  readonly login: Login | undefined;
+  /** Undefined for a plaintext connection. */
+  readonly secure: SecureOptions | undefined;
+}
+
+interface AskOptions extends ServerAccess {
+  host: string;
+  port: number;
+  /** The timeout for the replies. Connecting has a separate timeout. */
+  timeoutMs: number;
+  questions: readonly (readonly string[])[];
+  /** Closes the connection and rejects. */
+  signal?: AbortSignal | undefined;
+}
+
+/** The handshake succeeded, but the server then closed the connection or did not reply. */
+export class NoAnswerError extends Error {
+  override readonly name = 'NoAnswerError';
+}
+
+/**
+ * Returns the replies in order, with an `ErrorReply` for each error. Rejects with `NoAnswerError` if the
+ * server does not reply, and with a message for the user if it is unreachable or rejects the credentials.
+ */
+export async function askServer(options: AskOptions): Promise<readonly ReplyValue[]> {
+  const { host, port, secure, questions, timeoutMs, signal } = options;
+  signal?.throwIfAborted();
+  const handshake = handshakeOf(options.login);
+  let settle: { resolve(values: ReplyValue[]): void; reject(error: Error): void };
+  const replied = new Promise<readonly ReplyValue[]>((resolve, reject) => {
+    settle = { resolve, reject };
+  });
+  replied.catch(() => {}); // Avoids an unhandled rejection before the promise is awaited.
+  const connection = new WireConnection({
+    host,
+    port,
+    secure,
+    writer: new ByteWriter(),
+    context: lossOnly(timeoutMs, (reason) => settle.reject(new NoAnswerError(reason))),
+    protocol: (target) =>
+      new QuestionProtocol(target, {
+        handshake,
+        count: questions.length,
+        done: (all) => settle.resolve(all),
+      }),
+    inFlightMax: handshake.length + questions.length,
+  });
+  let timer: NodeJS.Timeout | undefined;
+  const cancel = (): void => connection.abandon('it did not reply in time');
+  signal?.addEventListener('abort', cancel);
+  try {
+    await connection.open();
+    timer = setTimeout(cancel, timeoutMs);
+    for (const question of questions) {
+      connection.writer.raw(commandOf(...question));
+      connection.expect(questionTicket);
+    }
+    connection.flush();
+    return await replied;
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', cancel);
+    await connection.close();
+  }
+}
+
+/**
+ * `WireConnection` reports a lost connection only for requests that have a worker index (`ticket`), so these
+ * commands use an arbitrary index.
+ */
+const questionTicket = 0;
+
+/** Returns a minimal context that only reports the loss of the connection. */
+function lossOnly(timeoutMs: number, onLoss: (reason: string) => void): TicketedContext {
+  const slots = { buffers: [], start: new Int32Array(0), end: new Int32Array(0) };
+  let reason = '';
+  return {
+    options: { endpoints: [], connections: 'shared', timeoutMs, concurrentWorkers: 1, settings: {} },
+    workers: 1,
+    operations: [],
+    keys: slots,
+    values: slots,
+    keyIntegers: new Float64Array(0),
+    arrived: () => {},
+    settled: () => {},
+    failure: (_code, _definite, example) => {
+      reason = example;
+      return 0;
+    },
+    complete: () => onLoss(reason),
+  };
+}
+
+interface Awaited {
+  handshake: readonly Buffer[];
+  /** The number of replies to wait for. */
+  count: number;
+  done(values: ReplyValue[]): void;
+}
+
+class QuestionProtocol implements WireProtocol {
+  readonly server = 'a Redis server';
+  readonly hintFor = loginHint;
+  readonly #connection: WireConnection;
+  readonly #awaited: Awaited;
+  readonly #reader = new ReplyValueReader();
+  readonly #answers: ReplyValue[] = [];
+  #handshakeLeft = 0;
+
+  constructor(connection: WireConnection, awaited: Awaited) {
+    this.#connection = connection;
+    this.#awaited = awaited;
+  }
+
+  begin(): void {
+    const { handshake } = this.#awaited;
+    this.#handshakeLeft = handshake.length;
+    for (const command of handshake) {
+      this.#connection.writer.raw(command);
+      this.#connection.expect(noTicket);
+    }
+  }
+
+  read(bytes: Buffer, length: number): void {
+    for (const value of this.#reader.push(bytes.subarray(0, length))) {
+      this.#connection.takeTicket();
+      if (this.#handshakeLeft === 0) this.#answers.push(value);
+      else if (value instanceof ErrorReply && isRefusal(value.text)) this.#connection.refuse(value.text);
+      else if (--this.#handshakeLeft === 0) this.#connection.opened();
+    }
+    if (this.#answers.length === this.#awaited.count) this.#awaited.done(this.#answers);
+  }
+}

@@ -1,0 +1,161 @@
+// A RESP connection. It performs the handshake, and passes each reply to the handlers together with `ticket`,
+// the index of the worker that sent the request.
+import { WireConnection, type WireOptions, type WireProtocol } from '../../wire/connection.js';
+import type { Login } from '../../wire/login.js';
+import { CommandWriter } from './command-writer.js';
+import { commandOf, handshakeOf, isRefusal, loginHint } from './handshake.js';
+import { ReplyReader, replyError } from './reply-reader.js';
+import { ErrorReply, ReplyValueReader } from './reply-value.js';
+
+export type RespConnection = WireConnection<CommandWriter>;
+
+/** Marks a handshake command in the queue of expected replies. */
+const handshakeCommand = -1;
+/** Marks a command whose reply is ignored. */
+const silentCommand = -2;
+/**
+ * The queue of expected replies holds worker indexes (`ticket`). A pipelined command that is not the last of
+ * its request is encoded there as `firstPart - ticket`.
+ */
+const firstPart = -3;
+
+interface RespOptions
+  extends Pick<WireOptions<CommandWriter>, 'host' | 'port' | 'secure' | 'context' | 'locate'> {
+  /** Undefined if the connection does not authenticate. */
+  login: Login | undefined;
+  /** The database number. Defaults to 0. */
+  database?: number | undefined;
+  /** Encoded commands to append to the handshake. */
+  greeting?: readonly Buffer[];
+  /** If set, the handshake ends with ROLE. Returns the reason why a server in that role is unusable, if it is. */
+  checkRole?: (role: string) => string | undefined;
+  /** The maximum number of commands in one request. Defaults to 1. */
+  commandsMax?: number;
+  replies: ReplyHandlers;
+}
+
+export interface ReplyHandlers {
+  /**
+   * Called with the last reply to the request of worker `ticket`: replyValue, replyNull, replyEmpty or
+   * replyZero.
+   */
+  onReply(ticket: number, reply: number): void;
+  /**
+   * Called for each bulk string of a reply, before `onReply`. `left` is described at `OnValue` in
+   * reply-reader.ts.
+   */
+  onValue?: ((ticket: number, source: Buffer, start: number, end: number, left: number) => void) | undefined;
+  /**
+   * Called with an error reply for worker `ticket`: replyError or replyNestedError. The text starts with the
+   * error code.
+   */
+  onErrorReply(ticket: number, reply: number, text: string): void;
+  /** A reply to a pipelined command that is not the last one of its request. */
+  onPart(ticket: number, reply: number, error: string | undefined): void;
+}
+
+export function respConnection(options: RespOptions): RespConnection {
+  const { host, port, secure, context, locate, commandsMax = 1, greeting = [] } = options;
+  const handshake = [...handshakeOf(options.login, options.database), ...greeting];
+  if (options.checkRole !== undefined) handshake.push(commandOf('ROLE'));
+  return new WireConnection({
+    host,
+    port,
+    secure,
+    context,
+    locate,
+    writer: new CommandWriter(),
+    protocol: (connection) => new RespProtocol(connection, handshake, options),
+    // Each worker may also await the reply to a DISCARD or UNWATCH.
+    inFlightMax: context.workers * (commandsMax + 1) + handshake.length,
+  });
+}
+
+/**
+ * Records that worker `ticket` awaits the reply to the command just written, and that more commands of the
+ * same request follow.
+ */
+export function expectPart(connection: RespConnection, ticket: number): void {
+  connection.expect(firstPart - ticket);
+}
+
+/** Records that the reply to the command just written is to be ignored. */
+export function expectNothing(connection: RespConnection): void {
+  connection.expect(silentCommand);
+}
+
+class RespProtocol implements WireProtocol {
+  readonly server = 'a Redis server';
+  readonly hintFor = loginHint;
+  readonly #connection: RespConnection;
+  readonly #handshake: readonly Buffer[];
+  readonly #replies: ReplyHandlers;
+  readonly #reader: ReplyReader;
+  /** The number of handshake replies still expected. */
+  #handshakeLeft = 0;
+  readonly #checkRole: RespOptions['checkRole'];
+  /** Parses a handshake that ends with ROLE, because `#reader` does not build values. */
+  #handshakeReader: ReplyValueReader | undefined;
+
+  constructor(connection: RespConnection, handshake: readonly Buffer[], { replies, checkRole }: RespOptions) {
+    this.#checkRole = checkRole;
+    this.#connection = connection;
+    this.#handshake = handshake;
+    this.#replies = replies;
+    const { onValue } = replies;
+    this.#reader = new ReplyReader(
+      (reply) => this.#onReply(reply),
+      onValue &&
+        ((source, start, end, left) => {
+          const ticket = connection.nextTicket;
+          if (ticket >= 0) onValue(ticket, source, start, end, left);
+        }),
+    );
+  }
+
+  begin(): void {
+    this.#reader.reset();
+    this.#handshakeReader = this.#checkRole && new ReplyValueReader();
+    for (const command of this.#handshake) {
+      this.#connection.writer.raw(command);
+      this.#connection.expect(handshakeCommand);
+    }
+    this.#handshakeLeft = this.#handshake.length;
+  }
+
+  read(bytes: Buffer, length: number): void {
+    if (this.#handshakeReader === undefined) this.#reader.push(bytes, length);
+    else this.#readHandshake(this.#handshakeReader, bytes.subarray(0, length));
+  }
+
+  #readHandshake(reader: ReplyValueReader, bytes: Buffer): void {
+    const connection = this.#connection;
+    for (const reply of reader.push(bytes)) {
+      connection.takeTicket();
+      const error = reply instanceof ErrorReply && isRefusal(reply.text) ? reply.text : undefined;
+      // These errors pass during a failover, so they must not count as a rejection of the client.
+      if (error !== undefined && /^(?:LOADING|MASTERDOWN) /.test(error)) connection.drop(error);
+      else if (error !== undefined) connection.refuse(error);
+      else if (--this.#handshakeLeft === 0) {
+        this.#handshakeReader = undefined;
+        const problem = this.#checkRole!(String(Array.isArray(reply) ? reply[0] : 'unknown'));
+        if (problem === undefined) connection.opened();
+        else connection.drop(problem);
+      }
+    }
+  }
+
+  #onReply(reply: number): void {
+    const ticket = this.#connection.takeTicket();
+    if (ticket >= 0) {
+      if (reply >= replyError) this.#replies.onErrorReply(ticket, reply, this.#reader.errorText);
+      else this.#replies.onReply(ticket, reply);
+    } else if (ticket <= firstPart) {
+      const error = reply >= replyError ? this.#reader.errorText : undefined;
+      this.#replies.onPart(firstPart - ticket, reply, error);
+    } else if (ticket === silentCommand) return;
+    else if (reply === replyError && isRefusal(this.#reader.errorText))
+      this.#connection.refuse(this.#reader.errorText);
+    else if (--this.#handshakeLeft === 0) this.#connection.opened();
+  }
+}

@@ -1,0 +1,93 @@
+// The mysql driver: a key-value table in MySQL or MariaDB, plus custom SQL statements. The `mysql2` package
+// authenticates, and then the driver speaks the protocol itself. docs/reference/drivers/sql.md describes the
+// semantics.
+import { keySlot, valueSlot } from '../../bench/workload/custom-commands/command-template.js';
+import { foundKeysMax, readSettings } from '../key-value.js';
+import { endpointFromEnvironment } from './login-socket.js';
+import { mysqlConnector, mysqlSettings } from './mysql-client.js';
+import { MysqlProtocol } from './mysql-protocol.js';
+import type { AtomicStatements, SqlTemplate } from './statement.js';
+import { tableDriver } from './table-driver.js';
+import type { TableQueries } from './table-maintenance.js';
+
+/** The database for the table if the user does not specify one. */
+const ownDatabase = 'rkv_bench';
+
+export const mysqlDriver = tableDriver({
+  name: 'mysql',
+  description: 'rows of a MySQL or MariaDB table, or any SQL statement; needs the package mysql2',
+  defaultEndpoint: endpointFromEnvironment(process.env.MYSQL_HOST, process.env.MYSQL_TCP_PORT, 3306),
+  dialect: 'mysql',
+  async store(options) {
+    const settings = readSettings('mysql', mysqlSettings, options);
+    const table = { database: settings.database ?? ownDatabase, name: settings.table };
+    return {
+      connect: await mysqlConnector(settings, options.timeoutMs),
+      statements: (lengthSlot) => ownStatements(qualifiedName(table), lengthSlot),
+      atomicStatements: (expectedSlot) => atomicStatements(qualifiedName(table), expectedSlot),
+      isReplica: 'SELECT @@read_only = 1 AS found',
+      queries: maintenanceQueries(table),
+      protocol: (connection, statements, replies) => new MysqlProtocol(connection, statements, replies),
+    };
+  },
+});
+
+interface Table {
+  readonly database: string;
+  readonly name: string;
+}
+
+function qualifiedName({ database, name }: Table): string {
+  return [database, name].map((part) => `\`${part.replaceAll('`', '``')}\``).join('.');
+}
+
+function ownStatements(table: string, lengthSlot: number): Readonly<Record<string, SqlTemplate>> {
+  const get = [`SELECT value FROM ${table} WHERE \`key\` = `, keySlot];
+  const conflict = ') ON DUPLICATE KEY UPDATE value = VALUES(value)';
+  return {
+    get,
+    get_own_puts: get,
+    put: [`INSERT INTO ${table} (\`key\`, value) VALUES (`, keySlot, ', ', valueSlot, conflict],
+    delete: [`DELETE FROM ${table} WHERE \`key\` = `, keySlot],
+    scan: [
+      `SELECT \`key\`, value FROM ${table} WHERE \`key\` >= `,
+      keySlot,
+      ' ORDER BY `key` LIMIT ',
+      lengthSlot,
+    ],
+  };
+}
+
+/** The client asks for the number of rows found, so an UPDATE reports a row even if the new value equals the old one. */
+function atomicStatements(table: string, expectedSlot: number): AtomicStatements {
+  const into = [`INTO ${table} (\`key\`, value) VALUES (`, keySlot, ', '];
+  const plusOne = 'CAST(CAST(value AS SIGNED) + 1 AS CHAR)';
+  return {
+    'cas-replace': [
+      [`UPDATE ${table} SET value = `, valueSlot, ' WHERE `key` = ', keySlot, ' AND value = ', expectedSlot],
+    ],
+    'cas-create': [['INSERT IGNORE ', ...into, valueSlot, ')']],
+    incr: [['INSERT ', ...into, `'1') ON DUPLICATE KEY UPDATE value = ${plusOne}`]],
+  };
+}
+
+function maintenanceQueries(table: Table): TableQueries {
+  const name = qualifiedName(table);
+  const literal = (value: string): string => `'${value.replace(/['\\]/g, (one) => one + one)}'`;
+  const listed = `FROM information_schema.tables WHERE table_schema = ${literal(table.database)} AND table_name = ${literal(table.name)}`;
+  return {
+    place: `table ${table.database}.${table.name}`,
+    // With autocommit off, the deletes of a clean-up would be rolled back when the connection closes.
+    prelude: 'SET SESSION autocommit = 1',
+    exists: `SELECT table_name AS found ${listed}`,
+    create: [
+      ...(table.database === ownDatabase ? [`CREATE DATABASE IF NOT EXISTS ${ownDatabase}`] : []),
+      `CREATE TABLE IF NOT EXISTS ${name} (\`key\` VARBINARY(767) PRIMARY KEY, value LONGBLOB NOT NULL)`,
+    ],
+    count: `SELECT table_rows AS found ${listed}`,
+    find: (range) => `SELECT \`key\` AS found FROM ${name} WHERE ${range} LIMIT ${foundKeysMax}`,
+    deleteSome: (range, rows) => `DELETE FROM ${name} WHERE ${range} LIMIT ${rows}`,
+    key: '`key`',
+    parameter: () => '?',
+  };
+}

@@ -1,0 +1,111 @@
+// The postgres driver: a key-value table in PostgreSQL, plus custom SQL statements. The `pg` package
+// authenticates, and then the driver speaks the protocol itself. docs/reference/drivers/sql.md describes the
+// semantics.
+
+import type { DriverOptions } from '../../bench/config/driver.js';
+import { keySlot, valueSlot } from '../../bench/workload/custom-commands/command-template.js';
+import { foundKeysMax, readSettings } from '../key-value.js';
+import { endpointFromEnvironment } from './login-socket.js';
+import { postgresConnector, postgresSettings } from './postgres-client.js';
+import { PostgresProtocol } from './postgres-protocol.js';
+import type { AtomicStatements, SqlTemplate } from './statement.js';
+import { tableDriver } from './table-driver.js';
+import { type TableQueries, withQueryDeadline } from './table-maintenance.js';
+
+export const postgresDriver = tableDriver({
+  name: 'postgres',
+  description: 'rows of a PostgreSQL table, or any SQL statement; needs the package pg',
+  defaultEndpoint: endpointFromEnvironment(process.env.PGHOST, process.env.PGPORT, 5432),
+  dialect: 'sql',
+  async store(options) {
+    const settings = readSettings('postgres', postgresSettings, options);
+    // The search for the primary tries every host itself, whatever kind of server the load asked for.
+    const anyServer = { ...settings, targetSessionAttrs: undefined, fallbackHosts: undefined };
+    return {
+      connect: await postgresConnector(
+        options.authoritativeReads === true ? anyServer : settings,
+        options.timeoutMs,
+      ),
+      isReplica: 'SELECT pg_is_in_recovery() AS found',
+      otherHosts: settings.fallbackHosts,
+      atomicStatements: (expectedSlot) =>
+        atomicStatements(`"${settings.table}"`, expectedSlot, settings.incrTransaction),
+      statements: (lengthSlot) => ownStatements(`"${settings.table}"`, lengthSlot),
+      queries: maintenanceQueries(settings.table),
+      protocol: (connection, statements, replies) => new PostgresProtocol(connection, statements, replies),
+    };
+  },
+});
+
+/** Runs a query on the first endpoint, and returns the column `found` of its first row. */
+export async function askPostgres(options: DriverOptions, query: string): Promise<unknown> {
+  const { endpoints, timeoutMs } = options;
+  const connect = await postgresConnector(readSettings('postgres', postgresSettings, options), timeoutMs);
+  const client = withQueryDeadline(await connect(endpoints[0]!), timeoutMs);
+  try {
+    return (await client.query(query)).rows[0]?.found;
+  } finally {
+    await client.close();
+  }
+}
+
+function ownStatements(table: string, lengthSlot: number): Readonly<Record<string, SqlTemplate>> {
+  const get = [`SELECT value FROM ${table} WHERE key = `, keySlot];
+  const conflict = ') ON CONFLICT (key) DO UPDATE SET value = EXCLUDED.value';
+  return {
+    get,
+    get_own_puts: get,
+    put: [`INSERT INTO ${table} (key, value) VALUES (`, keySlot, ', ', valueSlot, conflict],
+    delete: [`DELETE FROM ${table} WHERE key = `, keySlot],
+    scan: [`SELECT key, value FROM ${table} WHERE key >= `, keySlot, ' ORDER BY key LIMIT ', lengthSlot],
+  };
+}
+
+function atomicStatements(
+  table: string,
+  expectedSlot: number,
+  isolation: string | undefined,
+): AtomicStatements {
+  const insert = [`INSERT INTO ${table} AS stored (key, value) VALUES (`, keySlot, ', '];
+  const update = 'ON CONFLICT (key) DO UPDATE SET value =';
+  const plusOne = (text: string): string => `convert_to((${text}::bigint + 1)::text, 'UTF8')`;
+  const count = `SELECT convert_from(value, 'UTF8') FROM ${table} WHERE key = `;
+  const isUnchanged = [' WHERE key = ', keySlot, ' AND value = ', expectedSlot];
+  return {
+    'cas-replace': [[`UPDATE ${table} SET value = `, valueSlot, ...isUnchanged, ' RETURNING 1']],
+    'cas-create': [[...insert, valueSlot, ') ON CONFLICT (key) DO NOTHING RETURNING 1']],
+    incr:
+      isolation === undefined
+        ? [[...insert, `'1') ${update} ${plusOne("convert_from(stored.value, 'UTF8')")}`]]
+        : [
+            [`BEGIN ISOLATION LEVEL ${isolation.replace('-', ' ').toUpperCase()}`],
+            // A setting that is local to the transaction holds the count between the read and the write.
+            [`SELECT set_config('rkv.count', coalesce((${count}`, keySlot, "), '0'), true)"],
+            [...insert, `${plusOne("current_setting('rkv.count')")}) ${update} EXCLUDED.value`],
+            ['COMMIT'],
+          ],
+  };
+}
+
+/**
+ * The ID of an advisory lock that serializes CREATE TABLE IF NOT EXISTS statements, which can fail if they
+ * run concurrently. The lock is transaction-scoped, because a session-scoped lock would remain held on a
+ * pooler's server connection.
+ */
+const createLock = 7_265_222;
+
+function maintenanceQueries(name: string): TableQueries {
+  const table = `"${name}"`;
+  const columns = '(key bytea PRIMARY KEY, value bytea NOT NULL)';
+  return {
+    place: `table ${name}`,
+    exists: `SELECT to_regclass('${table}') AS found`,
+    create: [`SELECT pg_advisory_xact_lock(${createLock}); CREATE TABLE IF NOT EXISTS ${table} ${columns}`],
+    count: `SELECT reltuples::bigint AS found FROM pg_class WHERE oid = to_regclass('${table}')`,
+    find: (range) => `SELECT key AS found FROM ${table} WHERE ${range} LIMIT ${foundKeysMax}`,
+    deleteSome: (range, rows) =>
+      `DELETE FROM ${table} WHERE key IN (SELECT key FROM ${table} WHERE ${range} LIMIT ${rows})`,
+    key: 'key',
+    parameter: (index) => `$${index + 1}`,
+  };
+}

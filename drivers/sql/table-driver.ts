@@ -1,0 +1,75 @@
+// Builds a driver for a SQL server: built-in operations on a key-value table, plus custom SQL statements. A
+// `SqlStore` supplies the parts that differ between servers.
+
+import { type Driver, type DriverOptions, defineDriver } from '../../bench/config/driver.js';
+import type { SqlDialect } from '../../bench/workload/custom-commands/sql-text.js';
+import { scanLength } from '../key-value.js';
+import type { SqlEndpoint } from './client.js';
+import { connectToPrimary } from './connect-to-primary.js';
+import { scanLengths } from './scan-lengths.js';
+import { openSqlSession } from './session.js';
+import { type AtomicStatements, type SqlTemplate, statementsOf } from './statement.js';
+import { ensureTable, type TableQueries, tableMaintenance } from './table-maintenance.js';
+import type { SqlWorkerOptions } from './worker.js';
+
+/** One kind of server, configured for a run. */
+interface SqlStore extends Pick<SqlWorkerOptions, 'connect' | 'protocol'> {
+  /**
+   * Returns the statements of the built-in operations. `lengthSlot` is the placeholder index of the row limit
+   * of `scan`.
+   */
+  statements(lengthSlot: number): Readonly<Record<string, SqlTemplate>>;
+  atomicStatements(expectedSlot: number): AtomicStatements;
+  readonly queries: TableQueries;
+  /** A query whose column `found` is true or 1 on a replica. */
+  readonly isReplica: string;
+  /** Hosts other than the endpoints that may be the primary. */
+  readonly otherHosts?: readonly SqlEndpoint[] | undefined;
+}
+
+interface TableDriver extends Pick<Driver, 'name' | 'description' | 'defaultEndpoint'> {
+  readonly dialect: SqlDialect;
+  store(options: DriverOptions): Promise<SqlStore>;
+}
+
+export function tableDriver({ store: open, dialect, ...driver }: TableDriver): Driver {
+  return defineDriver({
+    ...driver,
+    operations: ['get', 'put', 'delete', 'get_own_puts', 'scan'],
+    atomicOperations: ['cas', 'incr'],
+    logsIn: true,
+    takesCommands: dialect,
+    async openMaintenance(options) {
+      const { connect, queries } = await open(options);
+      return tableMaintenance(connect, queries, options);
+    },
+    async openTicketed(context) {
+      const { endpoints, timeoutMs, authoritativeReads } = context.options;
+      const store = await open(context.options);
+      const { protocol, queries, isReplica, otherHosts = [] } = store;
+      const search = { others: [...endpoints, ...otherHosts], isReplica, timeoutMs };
+      const connect = authoritativeReads === true ? connectToPrimary(store.connect, search) : store.connect;
+      const lengths = scanLengths(context, scanLength);
+      const slots = [...(context.slots ?? [context.keys, context.values]), lengths.slots];
+      const own = store.statements(slots.length - 1);
+      const expectedSlot = slots.length;
+      if (context.expected !== undefined) slots.push(context.expected);
+      const atomic = store.atomicStatements(expectedSlot);
+      const statements = statementsOf(context, {
+        dialect,
+        own,
+        atomic,
+        expectedSlot,
+        slots,
+        marker: queries.parameter,
+      });
+      // Only the built-in operations need the table.
+      const needsTable = statements.operations.some(
+        (operation, index) => operation !== undefined && context.operations[index]!.commands === undefined,
+      );
+      if (needsTable) await ensureTable(connect, queries, context.options);
+      const fillSlots = lengths.fill;
+      return openSqlSession({ driver: driver.name, context, statements, connect, protocol, fillSlots });
+    },
+  });
+}

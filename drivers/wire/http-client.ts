@@ -1,0 +1,79 @@
+// A promise-based HTTP client with one connection per endpoint. It sends each request once and buffers whole bodies.
+import { buildConnector, Client } from 'undici';
+import type { DriverOptions } from '../../bench/config/driver.js';
+import { withMachineLimit } from '../../platform/machine-limits.js';
+import { isConnectError } from '../definite-failures.js';
+import type { Failed } from '../key-value.js';
+import { placeOf } from './connect-errors.js';
+import { type SecureOptions, serverNameOf } from './login.js';
+import { routeTo } from './routes.js';
+
+interface HttpPost {
+  path: string;
+  headers: Record<string, string>;
+  body: string;
+}
+
+export interface HttpResponse {
+  status: number;
+  body: Buffer;
+}
+
+export class HttpClient {
+  readonly #options: DriverOptions;
+  readonly #secure: SecureOptions | undefined;
+  /** Connections by endpoint index, opened on first use. */
+  readonly #clients = new Map<number, Client>();
+
+  /** Connections use TLS if `secure` is given. */
+  constructor(options: DriverOptions, secure: SecureOptions | undefined) {
+    this.#options = options;
+    this.#secure = secure;
+  }
+
+  /** Resolves with the response, whatever its status, or with a failure if there was no response. */
+  async post(endpoint: number, { path, headers, body }: HttpPost): Promise<HttpResponse | Failed> {
+    try {
+      const response = await this.#client(endpoint).request({ method: 'POST', path, headers, body });
+      return { status: response.statusCode, body: Buffer.from(await response.body.arrayBuffer()) };
+    } catch (error) {
+      const { code = 'http', message } = error as NodeJS.ErrnoException;
+      return {
+        kind: 'failed',
+        code,
+        definite: isConnectError(error),
+        message: withMachineLimit(message || code),
+      };
+    }
+  }
+
+  /** Closes all connections, which fails any request in flight. The next request reconnects. */
+  async disconnect(): Promise<void> {
+    const clients = [...this.#clients.values()];
+    this.#clients.clear();
+    await Promise.all(clients.map((client) => client.destroy()));
+  }
+
+  #client(endpoint: number): Client {
+    const known = this.#clients.get(endpoint);
+    if (known !== undefined) return known;
+    const { endpoints, timeoutMs } = this.#options;
+    const address = endpoints[endpoint]!;
+    const secure = this.#secure;
+    const tls = secure && {
+      ca: secure.ca,
+      cert: secure.cert,
+      key: secure.key,
+      ...serverNameOf(address.host, secure),
+    };
+    const connect = buildConnector({ timeout: timeoutMs, ...tls });
+    const { host: hostname, port } = routeTo(address);
+    const client = new Client(`${secure === undefined ? 'http' : 'https'}://${placeOf(address)}`, {
+      connect: (options, callback) => connect({ ...options, hostname, port: `${port}` }, callback),
+      headersTimeout: timeoutMs,
+      bodyTimeout: timeoutMs,
+    });
+    this.#clients.set(endpoint, client);
+    return client;
+  }
+}

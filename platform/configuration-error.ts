@@ -1,0 +1,27 @@
+// The error for an invalid configuration. It lists all problems, and is thrown before anything starts.
+import { RkvError } from './rkv-error.js';
+
+export interface ConfigurationProblem {
+  /** The key or flag, such as `duration` or `operations.get`. Empty if the problem is not specific to one. */
+  path: string;
+  message: string;
+  /** The given value, a description of valid values, and the closest known name, when available. */
+  found?: string;
+  expected?: string;
+  nearest?: string;
+}
+
+export class ConfigurationError extends RkvError {
+  override readonly name = 'ConfigurationError';
+  readonly problems: readonly ConfigurationProblem[];
+
+  constructor(problems: readonly ConfigurationProblem[] | string) {
+    const list = typeof problems === 'string' ? [{ path: '', message: problems }] : problems;
+    super(list.map(describe).join('\n'));
+    this.problems = list;
+  }
+}
+
+function describe(problem: ConfigurationProblem): string {
+  return problem.path === '' ? problem.message : `${problem.path}: ${problem.message}`;
+}
