@@ -71,7 +71,10 @@ export interface PlacedBox {
 
 export function boxLayer(...boxes: readonly PlacedBox[]): ChartLayer {
   const values = boxes.map(({ xPx, yPx, widthPx, heightPx, color, radiusPx = 0 }) => ({
-    ...{ xPx, yPx, color, radiusPx },
+    xPx,
+    yPx,
+    color,
+    radiusPx,
     rightPx: xPx + widthPx,
     bottomPx: yPx + heightPx,
   }));

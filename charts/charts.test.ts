@@ -167,10 +167,16 @@ describe('the offered rate', () => {
 
 describe('violations', () => {
   const verification = {
-    ...{ keys: 9, reads: 9, writes: 9, unseenReads: 0, sampledOneIn: 1, undecidedKeys: 0 },
+    keys: 9,
+    reads: 9,
+    writes: 9,
+    unseenReads: 0,
+    sampledOneIn: 1,
+    undecidedKeys: 0,
     audit: { keys: 9, unread: 0, skipped: null },
     violations: { 'lost-write': 40, corrupt: 0 },
-    ...{ expected: [], broken: [] },
+    expected: [],
+    broken: [],
     staleness: { staleReads: 0, share: 0, ageMs: null, versionsBehind: null },
   };
   const results = { ...sampleResults(), verification };

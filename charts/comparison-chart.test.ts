@@ -5,7 +5,11 @@ import { sampleComparison } from './testing/samples.js';
 
 function chartOf(effects: readonly number[], high: number | null = null): Promise<string> {
   const metrics = effects.map((effect, i) => ({
-    ...{ metric: `m${i}`, a: 1, b: 1 + effect, effect, finding: 'unknown' as const },
+    metric: `m${i}`,
+    a: 1,
+    b: 1 + effect,
+    effect,
+    finding: 'unknown' as const,
     interval: { low: effect, high },
   }));
   return toSvg(

@@ -66,7 +66,10 @@ const charts: Record<string, TopLevelSpec> = {
     { label: 'after', run: { ...sampleRun(), operations: [operationTable('get', 1.5, 15)] } },
   ]),
   history: historyChart({
-    ...{ name: 'nightly', metric: 'p99', unit: 'ms', confidence: 0.95 },
+    name: 'nightly',
+    metric: 'p99',
+    unit: 'ms',
+    confidence: 0.95,
     runs: Array.from({ length: 24 }, (_, i) => ({
       startedAt: `2026-05-${String(i + 1).padStart(2, '0')}T02:00:00.000Z`,
       value: (i < 14 ? 4 : 5.2) + ((i * 7) % 5) / 10 + (i === 8 ? 6 : 0),

@@ -82,7 +82,9 @@ function plot({ runs, changes, unit }: ChartedHistory, area: FrameArea): FramedP
         data: { values: points },
         mark: { type: 'point', size: runs.length > 100 ? 14 : 42, opacity: 1, strokeWidth: 1.5 },
         encoding: {
-          ...{ x, y, color },
+          x,
+          y,
+          color,
           fill: { condition: { test: 'datum.isValid', value: color.value }, value: inkColors.paper },
         },
       },

@@ -35,8 +35,14 @@ interface Line {
 }
 
 const size = {
-  ...{ leftPx: 74, rightPx: 200, bottomPx: 18, panelHeightPx: 210 },
-  ...{ timeWidthPx: 560, gapPx: 84, spectrumWidthPx: 440, panelGapPx: 34 },
+  leftPx: 74,
+  rightPx: 200,
+  bottomPx: 18,
+  panelHeightPx: 210,
+  timeWidthPx: 560,
+  gapPx: 84,
+  spectrumWidthPx: 440,
+  panelGapPx: 34,
 } as const;
 const plotWidthPx = size.timeWidthPx + size.gapPx + size.spectrumWidthPx;
 const widthPx = size.leftPx + plotWidthPx + size.rightPx;
@@ -74,7 +80,10 @@ export function runsChart(runs: readonly LabelledRun[], drawn?: readonly string[
     ),
   }));
   const paper = boxLayer({
-    ...{ xPx: -size.leftPx, yPx: -topPx, widthPx, color: 'transparent' },
+    xPx: -size.leftPx,
+    yPx: -topPx,
+    widthPx,
+    color: 'transparent',
     heightPx: topPx + size.panelHeightPx,
   });
   return {
@@ -161,7 +170,11 @@ function operationPanel(
           ...(spectrum.isEmpty ? endLabelLayers(endsOf(lines, place), time.widthPx, size.panelHeightPx) : []),
           textLayer({
             text: fitText(operation, plotWidthPx, { sizePx: 14, face: 'bold' }),
-            ...{ xPx: 18 - size.leftPx, yPx: -34, sizePx: 14, color: inkColors.text, bold: true },
+            xPx: 18 - size.leftPx,
+            yPx: -34,
+            sizePx: 14,
+            color: inkColors.text,
+            bold: true,
           }),
           ...(isEmpty ? [noSamples(time.widthPx, size.panelHeightPx)] : []),
         ],

@@ -78,7 +78,8 @@ function heatOf(
   for (const [index, { label }] of operations.entries())
     for (const { fromSeconds, toSeconds, counts } of histograms.get(label) ?? []) {
       const column = columns.get(fromSeconds) ?? {
-        ...{ from: fromSeconds, to: toSeconds },
+        from: fromSeconds,
+        to: toSeconds,
         counts: operations.map(() => []),
       };
       columns.set(fromSeconds, column);

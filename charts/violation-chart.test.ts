@@ -52,7 +52,13 @@ test('shows the sentence, a lane per client, short operations, and only the faul
     expect.arrayContaining([
       'Violation: lost-write on key &lt;b&gt;',
       'The final read returned nothing at 9.00 s, 7.0 s after v1.1 was acknowledged.',
-      ...['client 1', 'client 2', 'final read', 'v1.1', 'write (no reply)', 'nothing', 'kill node2'],
+      'client 1',
+      'client 2',
+      'final read',
+      'v1.1',
+      'write (no reply)',
+      'nothing',
+      'kill node2',
     ]),
   );
   expect(texts).not.toContain('pause node1');

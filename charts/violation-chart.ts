@@ -30,8 +30,12 @@ const valueLegends: readonly [RegExp, string][] = [
 const framePx = 78 + chartSize.bottomPx;
 const faultFill = '#fae9de';
 const barColors = {
-  ...{ read: inkColors.quiet, 'failed cas': inkColors.quiet, delete: inkColors.title },
-  ...{ write: latencySeries.median.color, cas: latencySeries.median.color, incr: latencySeries.median.color },
+  read: inkColors.quiet,
+  'failed cas': inkColors.quiet,
+  delete: inkColors.title,
+  write: latencySeries.median.color,
+  cas: latencySeries.median.color,
+  incr: latencySeries.median.color,
 };
 /** What an operation without a value acts on. */
 const objects: Readonly<Record<string, string>> = { delete: 'the key', incr: 'by 1' };
@@ -105,7 +109,9 @@ function eventsAround(
     .map((one) => ({ ...one, color: annotationColors.fault.text }));
   const changes = (topology?.roleChanges ?? []).map(({ atSeconds, node, role }) => ({
     label: `${node} ${role === 'leader' ? 'became leader' : 'stepped down'}`,
-    ...{ fromSeconds: atSeconds, toSeconds: atSeconds, color: annotationColors.starting.text },
+    fromSeconds: atSeconds,
+    toSeconds: atSeconds,
+    color: annotationColors.starting.text,
   }));
   const between = (events: readonly ShownEvent[]): ShownEvent[] =>
     events.filter(({ fromSeconds, toSeconds }) => fromSeconds <= to && toSeconds >= from);
@@ -211,7 +217,8 @@ function barLayers(
       const lines = [returnSeconds === null ? `${f} (no reply)` : f, ...values];
       return lines.map(
         (text, row): PlacedText => ({
-          ...{ yPx: yPx + barPx / 2 + (row - (lines.length - 1) / 2) * 13, sizePx: 11 },
+          yPx: yPx + barPx / 2 + (row - (lines.length - 1) / 2) * 13,
+          sizePx: 11,
           ...(widthPx < 20
             ? { text, xPx: atPx + 6, color }
             : {

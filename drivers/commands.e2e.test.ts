@@ -31,9 +31,14 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
     await withFolder(async (folder) => {
       const { operations, total } = await run(
         folder,
-        ...['--command', 'visit=HSET "user {worker}" "seen {int:7:7}" {value}'],
-        ...['--command', 'score=INCR total ; ZADD board {now} {worker}'],
-        ...['--operations', 'visit=2,score=1', '--order', 'even'],
+        '--command',
+        'visit=HSET "user {worker}" "seen {int:7:7}" {value}',
+        '--command',
+        'score=INCR total ; ZADD board {now} {worker}',
+        '--operations',
+        'visit=2,score=1',
+        '--order',
+        'even',
       );
       expect(total).toMatchObject({ ok: 900, failed: 0 });
       expect(operations.score!.ok).toBe(300);
@@ -48,8 +53,12 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
       redis('set', 'text', 'x');
       const { errors, operations } = await run(
         folder,
-        ...['--command', 'first=LPUSH text x ; PING', '--command', 'inside=MULTI ; LPUSH text x ; EXEC'],
-        ...['--command', 'none=GET nothing'],
+        '--command',
+        'first=LPUSH text x ; PING',
+        '--command',
+        'inside=MULTI ; LPUSH text x ; EXEC',
+        '--command',
+        'none=GET nothing',
       );
       expect(errors.map(({ operation, code, definite }) => [operation, code, definite]).sort()).toEqual([
         ['first', 'WRONGTYPE', true],
@@ -72,7 +81,12 @@ describe.skipIf(missing !== undefined)('custom commands', () => {
       const { operations, total, config } = await run(
         folder,
         ...commands.flatMap((command) => ['--command', command]),
-        ...['--outcome', 'WRONGTYPE=ok', '--outcome', 'zero=missing', '--order', 'even'],
+        '--outcome',
+        'WRONGTYPE=ok',
+        '--outcome',
+        'zero=missing',
+        '--order',
+        'even',
       );
       expect(total).toMatchObject({ ok: 900, failed: 0 });
       const missingShares = Object.values(operations).map(({ missing, ok }) => missing / ok);

@@ -10,10 +10,24 @@ describe.skipIf(redisMissing !== undefined)('the configured number of connection
     const note = "visit=EVAL 'return 1' 1 {key} ; CLIENT SETNAME load";
     return withFolder(async (folder) => {
       const { code, stderr } = await runRkv([
-        ...['bench', 'run', '--endpoint', `redis://127.0.0.1:${ports[0]}`, '--command', note],
-        ...['--workers', '12', '--connections', '4', '--max-operations', '3000'],
-        ...['--setup', 'CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 10000'],
-        ...['--results', folder, '--no-charts', '--quiet'],
+        'bench',
+        'run',
+        '--endpoint',
+        `redis://127.0.0.1:${ports[0]}`,
+        '--command',
+        note,
+        '--workers',
+        '12',
+        '--connections',
+        '4',
+        '--max-operations',
+        '3000',
+        '--setup',
+        'CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 10000',
+        '--results',
+        folder,
+        '--no-charts',
+        '--quiet',
       ]);
       expect(code, stderr).toBe(0);
       return Promise.all(

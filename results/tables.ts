@@ -168,8 +168,23 @@ export const violationColumns = columnsOf(violationTable);
 
 /** faults.csv has one row per fault. A field is empty if its value was not observed. */
 export const faultColumns = [
-  ...['fault', 'kind', 'target', 'state', 'from', 'to', 'before', 'lowest', 'depth', 'errors'],
-  ...['first_error', 'worst_latency', 'back', 'recovery', 'outage', 'full_outage', 'outage_evidence'],
+  'fault',
+  'kind',
+  'target',
+  'state',
+  'from',
+  'to',
+  'before',
+  'lowest',
+  'depth',
+  'errors',
+  'first_error',
+  'worst_latency',
+  'back',
+  'recovery',
+  'outage',
+  'full_outage',
+  'outage_evidence',
 ] as const;
 
 /** Each row of measurements.csv holds one value from the generator, the machine or a server. */

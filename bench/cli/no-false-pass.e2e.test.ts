@@ -122,9 +122,15 @@ const rows: Row[] = [
 async function runRow(row: Partial<Row>) {
   return withFolder(async (folder) => {
     const config = {
-      ...{ driver: join(folder, 'store.mjs'), concurrentWorkers: 8, keyGenerator: 'uniform_int:10' },
-      ...{ operations: { get: 1, put: 1 }, mode: { rate: 100 }, duration: '6s', timeout: '5s' },
-      ...{ thresholds: Object.values(thresholds), verify: { expect: guarantees } },
+      driver: join(folder, 'store.mjs'),
+      concurrentWorkers: 8,
+      keyGenerator: 'uniform_int:10',
+      operations: { get: 1, put: 1 },
+      mode: { rate: 100 },
+      duration: '6s',
+      timeout: '5s',
+      thresholds: Object.values(thresholds),
+      verify: { expect: guarantees },
       faults: [{ at: '2500ms', command: ['true'] }],
       ...row.config,
     };

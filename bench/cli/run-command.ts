@@ -105,7 +105,12 @@ async function runAndReport(
 ): Promise<RunOutcome | undefined> {
   let reported: Results['unwritten'];
   const outcome = await runBench({
-    ...{ ...prepared, signal, note, watch: page, charts: given.charts, strict: given.strict },
+    ...prepared,
+    signal,
+    note,
+    watch: page,
+    charts: given.charts,
+    strict: given.strict,
     history: given.history,
     onMeasured: ({ results, folder }) => {
       reported = results.unwritten ?? [];

@@ -6,8 +6,14 @@ import { expect, test } from 'vitest';
 import { runRkv, withFolder } from '../testing/run-rkv.js';
 
 const load = [
-  ...['--key-generator', 'uniform_int:20', '--workers', '4', '--max-operations', '500'],
-  ...['--no-charts', '--quiet'],
+  '--key-generator',
+  'uniform_int:20',
+  '--workers',
+  '4',
+  '--max-operations',
+  '500',
+  '--no-charts',
+  '--quiet',
 ];
 
 /** A store whose keys have a value before the run. `answer` is the value that a read returns. */

@@ -20,7 +20,8 @@ describe('the records to load', () => {
       every,
     );
     expect(planOf(readFlags({ preload: 'sequential_int:5' }).config).preload?.keyGenerator).toEqual([
-      ...['sequential_int', 5],
+      'sequential_int',
+      5,
     ]);
     expect(planOf({ preload: false }).preload).toBeUndefined();
   });

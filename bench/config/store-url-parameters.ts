@@ -66,8 +66,14 @@ export const loginParameters: ParameterTable = {
 
 /** rkv verifies the certificate in every mode that requires TLS. */
 const tlsModes = {
-  ...{ disable: false, disabled: false, require: true, required: true },
-  ...{ 'verify-ca': true, verify_ca: true, 'verify-full': true, verify_identity: true },
+  disable: false,
+  disabled: false,
+  require: true,
+  required: true,
+  'verify-ca': true,
+  verify_ca: true,
+  'verify-full': true,
+  verify_identity: true,
 };
 const sqlTlsModes = { ...tlsModes, allow: 'allow', prefer: 'prefer', preferred: 'prefer' };
 
@@ -123,7 +129,12 @@ export const postgresParameters: ParameterTable = {
   ...aliases(['prepareThreshold', 'statement_cache_size'], anyPrepared),
   target_session_attrs: oneOf(
     'targetSessionAttrs',
-    ...['any', 'read-write', 'read-only', 'primary', 'standby', 'prefer-standby'],
+    'any',
+    'read-write',
+    'read-only',
+    'primary',
+    'standby',
+    'prefer-standby',
   ),
   targetServerType: choice('targetSessionAttrs', {
     any: 'any',

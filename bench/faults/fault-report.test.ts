@@ -36,8 +36,14 @@ test('a fault explains the silences from its start until the load has recovered'
 
 test('a killed server that is restarted is shown as down, then as starting', () => {
   const killed: FaultReport = {
-    ...{ ...pause, label: 'kill node2 2s', kind: 'kill', target: ['node2'] },
-    ...{ fromSeconds: 5, undoneFromSeconds: 7, toSeconds: 10.9, effect: { ...effect, backSeconds: 6.5 } },
+    ...pause,
+    label: 'kill node2 2s',
+    kind: 'kill',
+    target: ['node2'],
+    fromSeconds: 5,
+    undoneFromSeconds: 7,
+    toSeconds: 10.9,
+    effect: { ...effect, backSeconds: 6.5 },
   };
   expect(faultAnnotations([killed], 60)).toEqual([
     { kind: 'fault', label: 'kill node2 2s', fromSeconds: 5, toSeconds: 7 },
@@ -49,8 +55,12 @@ test('a killed server that is restarted is shown as down, then as starting', () 
 
 test('faults added during the run are reported in chronological order', () => {
   const outcome = (label: string, fromMs: number, state: 'done' | 'not-begun') => ({
-    ...{ fault: { atMs: fromMs, label, nodes: [0], durationMs: null, kind: 'kill' as const }, state },
-    ...{ message: null, fromMs, undoneFromMs: null, toMs: fromMs },
+    fault: { atMs: fromMs, label, nodes: [0], durationMs: null, kind: 'kill' as const },
+    state,
+    message: null,
+    fromMs,
+    undoneFromMs: null,
+    toMs: fromMs,
   });
   const run = {
     timeline: new SliceTimeline(),

@@ -161,7 +161,10 @@ function outagesOf(
     return toMs - fromMs < stallMs + roundTripsMax * Math.max(...addedMs);
   };
   const outages = new Outages({
-    ...{ timeline, endMs, isConstant, isDelayed },
+    timeline,
+    endMs,
+    isConstant,
+    isDelayed,
     baseline: { fromMs: Math.min(warmUpMs, firstMs), toMs: firstMs },
     operations: operations.map(({ name }) => name),
   });

@@ -53,7 +53,11 @@ function simulate(
   const timeline = new SliceTimeline();
   timeline.add(counts.take());
   return faultReports(faults, {
-    ...{ timeline, warmUpMs: 0, durationMs: runSeconds * 1000, coolDownMs: 0, endMs: runSeconds * 1000 },
+    timeline,
+    warmUpMs: 0,
+    durationMs: runSeconds * 1000,
+    coolDownMs: 0,
+    endMs: runSeconds * 1000,
     topology,
     mode: { kind: 'max', thinkTime: null },
     operations: [{ name: 'get' }, { name: 'put' }],
@@ -254,7 +258,8 @@ describe('a leader that is cut off from 5 s to 10 s and replaced at 7 s', () => 
         address: '',
         role,
       })),
-      ...{ failureTimeoutMs: 1000, failureSettings: [] },
+      failureTimeoutMs: 1000,
+      failureSettings: [],
       roleChanges: [
         { atSeconds: 7, node: 'node2', role: 'leader' },
         ...(stepDownSeconds

@@ -47,7 +47,9 @@ export function randomFaults({ fromMs, toMs, kinds, store, seed, countMax }: Ran
     const duration = Math.min(between(random, faultMs), toMs - at);
     const latency = 10 * random.uniform(20);
     faults.push({
-      ...{ at, kind, target },
+      at,
+      kind,
+      target,
       ...(kind !== 'restart' && { duration }),
       ...(kind === 'delay' && { latency, jitter: latency / 2 }),
     });

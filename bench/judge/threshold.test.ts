@@ -22,7 +22,12 @@ function resultsOf({ timeouts = 0, errors = [0, 0], dropped = 0, unstarted = 0 }
     return count === 0 ? null : histogram.encode();
   };
   const window = {
-    ...{ ok: 1000, missing: 0, failed: timeouts + errors[0], units: 1000, retried: 0, dropped },
+    ok: 1000,
+    missing: 0,
+    failed: timeouts + errors[0],
+    units: 1000,
+    retried: 0,
+    dropped,
     latencies: times(1000, (i) => i + 1),
     service: null,
     failures: [times(timeouts, () => 2e6), times(errors[0], () => errors[1] * 1000), null],

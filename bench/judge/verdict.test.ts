@@ -261,7 +261,9 @@ describe('the verdict', () => {
     [
       'it was both too short and too small',
       {
-        ...{ ok: 300, plannedSeconds: null, measuredSeconds: 0.3 },
+        ok: 300,
+        plannedSeconds: null,
+        measuredSeconds: 0.3,
         steadyState: { ...good.steadyState, windows: 0, notTested: 'x' },
       },
       /^0 windows are too few .*, and 300 operations are too few for a 99th.*\. Run 20,000 operations or more$/,
@@ -361,7 +363,11 @@ describe('the verdict', () => {
   test('names a stretch that shifts the result, and says how to exclude it', () => {
     const stretch = {
       of: 'throughput' as const,
-      ...{ fromSeconds: 0, toSeconds: 5, relativeChange: -0.6, relativeEffect: -0.15, machineChange: 0.01 },
+      fromSeconds: 0,
+      toSeconds: 5,
+      relativeChange: -0.6,
+      relativeEffect: -0.15,
+      machineChange: 0.01,
     };
     const reasonWith = (change: Partial<typeof stretch>, warmUpSeconds = 0) => {
       const steadyState = { ...good.steadyState, stretch: { ...stretch, ...change } };

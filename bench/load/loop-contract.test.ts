@@ -80,7 +80,10 @@ const modes: Record<string, LoadPlan['mode']> = {
     kind: 'rate',
     schedule: {
       profile: { lead: [], spans: [{ kind: 'hold', seconds: 1, rate: 5000 }], repeats: true },
-      ...{ arrival: 'constant', per: 'run', atLimit: 'queue', lateAfterMs: 100 },
+      arrival: 'constant',
+      per: 'run',
+      atLimit: 'queue',
+      lateAfterMs: 100,
     },
   },
 };
@@ -119,8 +122,12 @@ describe.each(variants)('the %s loop in %s', (_loop, _mode, runLoop, mode) => {
     const { end, reason, windows } = await runLoop({ ...plan, ...changes }, store);
     const errors = windows.flatMap(({ measured }) => measured.errors);
     return {
-      ...{ end, reason, codes: errorCodes(windows) },
-      ...{ ok: sum(windows, 'ok'), failed: sum(windows, 'failed'), retried: sum(windows, 'retried') },
+      end,
+      reason,
+      codes: errorCodes(windows),
+      ok: sum(windows, 'ok'),
+      failed: sum(windows, 'failed'),
+      retried: sum(windows, 'retried'),
       missing: sum(windows, 'missing'),
       definite: [...new Set(errors.map(({ definite }) => definite))],
     };

@@ -68,7 +68,10 @@ const countedStatistics = {
 
 const statisticNames: readonly string[] = [
   ...Object.keys(countedStatistics),
-  ...['min', 'mean', ...Object.keys(latencyQuantiles), 'max'],
+  'min',
+  'mean',
+  ...Object.keys(latencyQuantiles),
+  'max',
 ];
 
 /** `[operation.][response.|service.]statistic`; p999 may also be written p99.9. */

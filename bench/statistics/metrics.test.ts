@@ -127,8 +127,11 @@ describe('cache and store metrics', () => {
     },
     total: counts(1000, 175),
     operations: {
-      ...{ lookup: counts(300, 30), field: counts(100, 70), pop: counts(100, 25) },
-      ...{ put: counts(400, 0), delete: counts(100, 50) },
+      lookup: counts(300, 30),
+      field: counts(100, 70),
+      pop: counts(100, 25),
+      put: counts(400, 0),
+      delete: counts(100, 50),
     },
     store: { totals: { ...totals, ...sizes } },
   } as unknown as Results;

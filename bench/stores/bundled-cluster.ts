@@ -27,7 +27,14 @@ export async function startBundledCluster(
     dataDir === undefined ? undefined : { directory: dataDir, durability: durabilityOf(durability) };
   const cluster: LocalCluster = await startSomewhere(mayGetFaults || faults.length > 0, (basePort) =>
     startLocalCluster({
-      ...{ nodes, ringSize, n, r, w, consistency, basePort, data },
+      nodes,
+      ringSize,
+      n,
+      r,
+      w,
+      consistency,
+      basePort,
+      data,
       ownHosts: needOwnNetwork(faults),
       onExit: (index) => {
         if (killed.has(index)) return;

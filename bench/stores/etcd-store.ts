@@ -23,9 +23,20 @@ export const etcd: StoreDefinition = {
     const heartbeatMs = Math.floor(failureTimeoutMs / 10);
     const timing = ['--election-timeout', `${failureTimeoutMs}`, '--heartbeat-interval', `${heartbeatMs}`];
     return [
-      ...['--name', nodeText(index), '--data-dir', join(folder, 'data'), '--initial-cluster', members.join()],
-      ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
-      ...['--listen-peer-urls', peers[index]!, '--initial-advertise-peer-urls', peers[index]!],
+      '--name',
+      nodeText(index),
+      '--data-dir',
+      join(folder, 'data'),
+      '--initial-cluster',
+      members.join(),
+      '--listen-client-urls',
+      clients,
+      '--advertise-client-urls',
+      clients,
+      '--listen-peer-urls',
+      peers[index]!,
+      '--initial-advertise-peer-urls',
+      peers[index]!,
       ...(nodes.length > 1 ? timing : []),
       ...args,
     ];

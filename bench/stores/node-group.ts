@@ -115,7 +115,14 @@ export class NodeGroup {
       for (const [index, address] of nodes.entries())
         list.push(
           new StoreNode({
-            ...{ ...address, program, args, connections, signal, nodes, index, failureTimeoutMs },
+            ...address,
+            program,
+            args,
+            connections,
+            signal,
+            nodes,
+            index,
+            failureTimeoutMs,
             // In a network namespace, the prefix changes the user instead.
             definition: network === undefined ? own : { ...own, refusesRoot: false },
             listensOn: address[listens],

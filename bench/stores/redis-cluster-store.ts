@@ -20,7 +20,10 @@ export function asCluster(server: StoreDefinition): StoreDefinition {
     ...server,
     args: (node) => [
       ...serverArgs(node, memberDefaults),
-      ...['--cluster-enabled', 'yes', '--cluster-node-timeout', `${node.failureTimeoutMs}`],
+      '--cluster-enabled',
+      'yes',
+      '--cluster-node-timeout',
+      `${node.failureTimeoutMs}`,
     ],
     cluster: {
       nodes: 2 * mastersMin,

@@ -41,9 +41,17 @@ export function serverArgs(node: StoreNodeOptions, defaults: readonly string[] =
     // A configuration file must be the first argument.
     ...(file === undefined ? [...defaults, ...args] : [file, ...defaults, ...args.slice(1)]),
     ...noSnapshots,
-    ...['--bind', host, '--port', `${port}`, '--dir', folder],
+    '--bind',
+    host,
+    '--port',
+    `${port}`,
+    '--dir',
+    folder,
     // These override a configuration file.
-    ...['--daemonize', 'no', '--pidfile', join(folder, 'pid')],
+    '--daemonize',
+    'no',
+    '--pidfile',
+    join(folder, 'pid'),
   ];
 }
 
@@ -60,8 +68,15 @@ export const memberDefaults: readonly string[] = [
 
 /** These would keep rkv or the nodes from reaching each other. */
 export const memberReservedFlags: readonly string[] = [
-  ...['--requirepass', '--user', '--aclfile', '--tls-port'],
-  ...['--replicaof', '--slaveof', '--sentinel', '--cluster-enabled', '--cluster-port'],
+  '--requirepass',
+  '--user',
+  '--aclfile',
+  '--tls-port',
+  '--replicaof',
+  '--slaveof',
+  '--sentinel',
+  '--cluster-enabled',
+  '--cluster-port',
 ];
 
 /** Runs one command. Rejects if the reply is an error. */

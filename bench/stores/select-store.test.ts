@@ -8,8 +8,11 @@ const merged = async (...layers: BenchConfigInput[]): Promise<BenchConfigInput> 
 test('the highest layer with a store or an endpoint wins', async () => {
   const file = { driver: 'redis', endpoint: 'db:6379', user: 'app', workers: 7 };
   expect(await merged(file, { store: 'rkv --nodes=1 --w 1' })).toEqual({
-    ...{ driver: 'rkv', endpoints: [], workers: 7 },
-    ...{ nodes: 1, w: 1 },
+    driver: 'rkv',
+    endpoints: [],
+    workers: 7,
+    nodes: 1,
+    w: 1,
   });
   expect((await selectStore([{ store: 'rkv' }, { endpoint: 'db:6379' }])).store).toBeUndefined();
   expect(await selectStore([{ store: 'prod=redis://db' }])).toMatchObject({ store: { label: 'prod' } });

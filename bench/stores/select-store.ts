@@ -43,8 +43,17 @@ export async function selectStore(given: readonly Layer[]): Promise<Selection> {
 }
 
 const addressKeys = [
-  ...['endpoint', 'endpoints', 'driverOptions', 'login', 'user', 'passwordFile'],
-  ...['tls', 'tlsCa', 'tlsCert', 'tlsKey', 'tlsServerName'],
+  'endpoint',
+  'endpoints',
+  'driverOptions',
+  'login',
+  'user',
+  'passwordFile',
+  'tls',
+  'tlsCa',
+  'tlsCert',
+  'tlsKey',
+  'tlsServerName',
 ];
 
 function namesOtherStore(lower: Layer, { driver }: BenchConfigInput): boolean {

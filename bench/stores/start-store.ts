@@ -58,7 +58,11 @@ async function launchStore(
       network = await NodeNetwork.create(cluster.nodes);
     const shared = plan.threads * (plan.connectionsPerServer ?? 1);
     group = await NodeGroup.start({
-      ...{ definition, program, args, signal, network },
+      definition,
+      program,
+      args,
+      signal,
+      network,
       nodes: cluster?.nodes,
       failureTimeoutMs: cluster?.failureTimeoutMs ?? undefined,
       // The count is doubled, because the preload's connections may still be closing when the load connects.
@@ -70,7 +74,9 @@ async function launchStore(
       },
     });
     return {
-      ...{ pinning, lost, stop },
+      pinning,
+      lost,
+      stop,
       ...accessTo(group, network),
       description: `${label} (${cluster === undefined ? '' : `${cluster.nodes} nodes, `}started by rkv)`,
       product: definition.name,

@@ -38,7 +38,15 @@ export class StoreNode {
     this.#request = request;
     this.#folder = new GuardedFolder(request.definition);
     this.options = {
-      ...{ program, host, port, peerPort, nodes, index, failureTimeoutMs, args, connections },
+      program,
+      host,
+      port,
+      peerPort,
+      nodes,
+      index,
+      failureTimeoutMs,
+      args,
+      connections,
       folder: this.#folder.path,
     };
   }

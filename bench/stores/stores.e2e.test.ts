@@ -20,7 +20,9 @@ describe.skipIf(missing !== undefined || !existsSync('/proc/self'))(`--store ${m
     const store = 'mine=redis --maxmemory 64mb --masterauth s3cret';
     const started = await withRun(['--store', store, ...load], (run) => resultsOf(run));
     expect(started.store).toMatchObject({
-      ...{ label: 'mine', product: 'Redis', started: true },
+      label: 'mine',
+      product: 'Redis',
+      started: true,
       settings: { persistence: 'none', memoryLimit: '64 MiB' },
       // Each reply is `$100`, the value, and two line ends.
       totals: { keys: 30_000, evictions: 0, sentBytes: 2000 * 108 },

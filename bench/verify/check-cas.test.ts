@@ -136,7 +136,10 @@ describe('lost writes', () => {
   test('are counted as writes, by the time of their acknowledgement', () => {
     const lost = [put(2, 2), put(3, 2.01, 3.05), put(4, 7), put(5, 8, unknown)];
     expect(check(put(1, 0), ...lost, final(1)).lostWrites).toEqual({
-      ...{ count: 3, keys: 1, overwritten: 0, bucketMs: 100 },
+      count: 3,
+      keys: 1,
+      overwritten: 0,
+      bucketMs: 100,
       acknowledged: [
         [3000, 2],
         [8000, 1],

@@ -55,8 +55,11 @@ export function unpackRun({ run, from, to, offered, operations, heat }: PackedRu
   const windows = to.map((end, at): PageWindow => {
     const shown = operations.map(
       ({ ok, failed, p50, p99, max }): PageOperation => ({
-        ...{ ok: ok[at] ?? 0, failed: failed[at] ?? 0 },
-        ...{ p50: p50[at] ?? null, p99: p99[at] ?? null, max: max[at] ?? null },
+        ok: ok[at] ?? 0,
+        failed: failed[at] ?? 0,
+        p50: p50[at] ?? null,
+        p99: p99[at] ?? null,
+        max: max[at] ?? null,
       }),
     );
     return { from: from[at]!, to: end, offered: offered[at] ?? null, operations: shown };

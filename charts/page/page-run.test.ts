@@ -9,10 +9,22 @@ import {
 } from './page-run.js';
 
 const run: PageRun = {
-  ...{ id: 'a', title: 'a', load: '', store: '', startedAt: '', operations: ['get'] },
+  id: 'a',
+  title: 'a',
+  load: '',
+  store: '',
+  startedAt: '',
+  operations: ['get'],
   phases: { warmUpSeconds: 0, measuredSeconds: null, coolDownSeconds: 0 },
-  ...{ activity: 'running', windows: [], heat: [], annotations: [], violations: [], log: [] },
-  ...{ verdict: null, cluster: null, files: [] },
+  activity: 'running',
+  windows: [],
+  heat: [],
+  annotations: [],
+  violations: [],
+  log: [],
+  verdict: null,
+  cluster: null,
+  files: [],
 };
 const column = (at: number): HeatColumn => ({ from: at, to: at + 1, counts: [[at % 3, 1, 7, 2]] });
 const window = (at: number): PageWindow => ({ from: at, to: at + 1, offered: null, operations: [] });

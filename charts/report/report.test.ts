@@ -55,24 +55,45 @@ function fullResults(): Results {
     errors: [{ operation: 'get', code: 'timeout', definite: false, count: 3, example: nasty }],
     thresholds: [{ threshold: 'p99 < 1ms', passed: false, value: 0.9, measured: '0.9 ms' }],
     schedule: {
-      ...{ offered: 9, dropped: 1, backlog: 2, offeredPerSecond: 5000, achievedPerSecond: 4321 },
+      offered: 9,
+      dropped: 1,
+      backlog: 2,
+      offeredPerSecond: 5000,
+      achievedPerSecond: 4321,
       limitedShare: 0.25,
     },
     faults: [
       {
-        ...{ label: 'kill node2', kind: 'kill', target: ['node2'], fromSeconds: 5, toSeconds: null },
-        ...{ state: 'done', message: null, output: null },
+        label: 'kill node2',
+        kind: 'kill',
+        target: ['node2'],
+        fromSeconds: 5,
+        toSeconds: null,
+        state: 'done',
+        message: null,
+        output: null,
         effect: {
-          ...{ beforePerSecond: 5000, lowestPerSecond: 1234, depth: 0.25, errors: 77 },
-          ...{ firstErrorSeconds: 0.1, worstLatencyMs: 812, backSeconds: 3.2 },
+          beforePerSecond: 5000,
+          lowestPerSecond: 1234,
+          depth: 0.25,
+          errors: 77,
+          firstErrorSeconds: 0.1,
+          worstLatencyMs: 812,
+          backSeconds: 3.2,
         },
       },
     ],
     verification: {
-      ...{ keys: 9, reads: 9, writes: 9, unseenReads: 0, sampledOneIn: 1, undecidedKeys: 0 },
+      keys: 9,
+      reads: 9,
+      writes: 9,
+      unseenReads: 0,
+      sampledOneIn: 1,
+      undecidedKeys: 0,
       audit: { keys: 9, unread: 0, skipped: null },
       violations: { 'lost-write': 40 },
-      ...{ expected: ['no-lost-writes'], broken: ['no-lost-writes'] },
+      expected: ['no-lost-writes'],
+      broken: ['no-lost-writes'],
       staleness: { staleReads: 0, share: 0, ageMs: null, versionsBehind: null },
     },
   });
@@ -91,7 +112,12 @@ describe('report.html', () => {
     const run = { ...sampleRun(), results: fullResults(), violations: [...sampleViolations] };
     const page = await pageOf(run);
     for (const part of [
-      ...['UNSTABLE', 'throughput fell by a third', 'Service times', '4,321 ops/s', '>failed<', 'p99.99'],
+      'UNSTABLE',
+      'throughput fell by a third',
+      'Service times',
+      '4,321 ops/s',
+      '>failed<',
+      'p99.99',
       ...[
         'Broken: no-lost-writes',
         '1,234',
@@ -101,7 +127,9 @@ describe('report.html', () => {
         'Machine and generator',
         'read-your-writes',
       ],
-      ...['may have had an effect', 'Configuration', 'uniform_int'],
+      'may have had an effect',
+      'Configuration',
+      'uniform_int',
     ])
       expect(page).toContain(part);
     expect(page.match(/<svg /g)).toHaveLength(4);
@@ -132,7 +160,11 @@ describe('report.html', () => {
 
   it('shows what the store is and what it spent, and nothing that was not measured', () => {
     const store = {
-      ...{ label: 'cache', product: nasty, version: '9.1.0', started: true, pinning: null },
+      label: 'cache',
+      product: nasty,
+      version: '9.1.0',
+      started: true,
+      pinning: null,
       settings: { memoryLimit: '64 MiB' },
       totals: { seconds: 10, cpuUs: 2_500_000, evictions: 0, rssBytes: 3 * 2 ** 20 },
     };

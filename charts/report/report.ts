@@ -59,9 +59,16 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
     results === null ? nothing : write(results);
   const sections = [
     section('Over time', html`<div id="panels">${figures.run.map(figure)}</div>`),
-    ...[of(verdictSection), of(checksSection), of(operationsSection), of(storeSection)],
-    ...[of(scheduleSection), of(errorsSection), annotationsSection(run)],
-    ...[of(faultsSection), of(clusterSection), of(verificationSection)],
+    of(verdictSection),
+    of(checksSection),
+    of(operationsSection),
+    of(storeSection),
+    of(scheduleSection),
+    of(errorsSection),
+    annotationsSection(run),
+    of(faultsSection),
+    of(clusterSection),
+    of(verificationSection),
     figures.proofs?.length ? section('First violations', html`${figures.proofs.map(figure)}`) : nothing,
     violationsSection(run),
     ...figures.operations.map((one) =>
@@ -71,7 +78,9 @@ export function reportHtml({ run, histograms, curves, figures, assets }: ReportC
       ? html`<p>Charts of the busiest ${figures.operations.length} of ${run.operations.length} operations. <code>rkv charts --all</code> draws the others too.</p>`
       : nothing,
     machineCurvesSection(curves, endSeconds),
-    ...[of(configurationSection), of(machineSection), filesSection(run)],
+    of(configurationSection),
+    of(machineSection),
+    filesSection(run),
   ];
   const { data, script } = scripts(run, histograms, assets);
   const hash = createHash('sha256').update(script).digest('base64');

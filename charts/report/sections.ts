@@ -191,8 +191,18 @@ export function faultsSection({ faults = [] }: Results): Html {
     ];
   });
   const headings = [
-    ...['fault', 'target', 'state', 'from', 'to', 'outage', 'ops/s before', 'worst second', 'errors'],
-    ...['first error after', 'worst latency', 'recovery'],
+    'fault',
+    'target',
+    'state',
+    'from',
+    'to',
+    'outage',
+    'ops/s before',
+    'worst second',
+    'errors',
+    'first error after',
+    'worst latency',
+    'recovery',
   ];
   // These columns are left out if they would only repeat the label or say that every fault ran as planned.
   const isRedundant: Readonly<Record<string, boolean>> = {

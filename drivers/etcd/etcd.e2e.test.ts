@@ -85,7 +85,9 @@ describe.skipIf(missing !== undefined)(`etcd${why}`, () => {
     await ask('enable', {});
     const guest = await etcdDriver.openMaintenance!({
       endpoints: [{ host: '127.0.0.1', port: store.port }],
-      ...{ connections: 'shared', timeoutMs: 30_000, concurrentWorkers: 1 },
+      connections: 'shared',
+      timeoutMs: 30_000,
+      concurrentWorkers: 1,
       settings: { user: 'guest', password: 'x' },
     });
     onTestFinished(() => guest.close());

@@ -116,8 +116,11 @@ describe('ReplyReader', () => {
         Buffer.from(`HTTP/1.${version} 200 OK\n${name}:\nContent-Length: ${body.length}\n\n${body}`);
       const replies = [replyOf('x'), replyOf('x'), replyOf('xy'), replyOf('xy', 0), replyOf('xy', 0)];
       expect(replies.flatMap((one) => read(one))).toEqual([
-        ...['200 |x', '200 |x', '200 |xy'],
-        ...['200 last |xy', '200 last |xy'],
+        '200 |x',
+        '200 |x',
+        '200 |xy',
+        '200 last |xy',
+        '200 last |xy',
       ]);
     }
   });

@@ -192,7 +192,12 @@ class HttpSession implements TicketedSession, ReplyHandlers {
     const { options, workers, operations, keys, values, keyIntegers } = context;
     const losses = new Map<number, { code: string; example: string }>();
     return {
-      ...{ options, workers, operations, keys, values, keyIntegers },
+      options,
+      workers,
+      operations,
+      keys,
+      values,
+      keyIntegers,
       arrived: () => context.arrived(),
       settled: () => context.settled(),
       failure: (code, definite, example) => {

@@ -288,7 +288,12 @@ describe.skipIf(missing !== undefined)('a server', () => {
           '--command',
           'both=set {worker} 0 60 "a {worker}" ; get {worker} counter',
         ],
-        ...['--command', 'meta=mg nothing v', '--operations', 'count=1,both=1,meta=1', '--order', 'even'],
+        '--command',
+        'meta=mg nothing v',
+        '--operations',
+        'count=1,both=1,meta=1',
+        '--order',
+        'even',
       );
       expect(total).toMatchObject({ ok: 900, failed: 0 });
       // The number of rounds per worker depends on timing.
@@ -307,7 +312,12 @@ describe.skipIf(missing !== undefined)('a server', () => {
       const { errors } = await run(
         folder,
         3,
-        ...['--command', 'count=incr text 1', '--command', 'wild=get {fixed_bin:40}', '--order', 'even'],
+        '--command',
+        'count=incr text 1',
+        '--command',
+        'wild=get {fixed_bin:40}',
+        '--order',
+        'even',
       );
       expect(errors.map(({ operation, code, definite }) => [operation, code, definite])).toContainEqual([
         'count',

@@ -151,7 +151,14 @@ class PoolSession implements TicketedSession {
     const context = this.#context;
     const { options, workers, operations, keys, values, slots, keyIntegers, observe } = context;
     return {
-      ...{ options, workers, operations, keys, values, slots, keyIntegers, observe },
+      options,
+      workers,
+      operations,
+      keys,
+      values,
+      slots,
+      keyIntegers,
+      observe,
       arrived: () => context.arrived(),
       settled: () => context.settled(),
       complete: (ticket, result) => this.#complete(server, ticket, result),

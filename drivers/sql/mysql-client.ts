@@ -155,7 +155,11 @@ async function loginFunction(settings: Settings): Promise<LogIn> {
       host: secure?.serverName ?? endpoint.host,
       // MySQL accepts a cleartext password over a Unix socket, as it does over TLS.
       socketPath: endpoint.host.startsWith('/') ? endpoint.host : undefined,
-      ...{ user, password, database, connectTimeout, flags },
+      user,
+      password,
+      database,
+      connectTimeout,
+      flags,
       stream: () => openSocket(socket.socket, endpoint),
       ...(ssl && { ssl: { ...ssl, minVersion: 'TLSv1.2' } }),
     });

@@ -218,7 +218,11 @@ async function loginFunction(
     const socket = new LoginSocket();
     const client = new pg.Client({
       ...socketDirectoryOf(endpoint),
-      ...{ user, database, password, ssl, options: settings.options },
+      user,
+      database,
+      password,
+      ssl,
+      options: settings.options,
       application_name: settings.applicationName,
       enableChannelBinding: channelBinding === 'prefer' || channelBinding === 'require',
       connectionTimeoutMillis: connectTimeoutMs,

@@ -3,7 +3,11 @@ import type { SqlClient } from './client.js';
 import { ensureTable, type TableQueries, tableMaintenance } from './table-maintenance.js';
 
 const queries: TableQueries = {
-  ...{ place: 'table t', exists: 'exists', count: 'count', key: 'key', create: ['create'] },
+  place: 'table t',
+  exists: 'exists',
+  count: 'count',
+  key: 'key',
+  create: ['create'],
   find: () => 'find',
   deleteSome: () => 'delete',
   parameter: () => '?',

@@ -30,7 +30,9 @@ async function openTo(greeted: readonly number[], closed?: () => boolean) {
     complete: (ticket: number) => void ended.push(ticket),
   } as unknown as TicketedContext;
   const connection = new WireConnection({
-    ...{ host: '127.0.0.1', port: (server.address() as AddressInfo).port, secure: undefined },
+    host: '127.0.0.1',
+    port: (server.address() as AddressInfo).port,
+    secure: undefined,
     context,
     writer: new ByteWriter(),
     protocol: (own) => ({

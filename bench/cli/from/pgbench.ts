@@ -40,8 +40,15 @@ const flags = {
   },
   output: {
     names: [
-      ...['-l', '--log', '-r', '--report-per-command', '--report-latencies', '--debug'],
-      ...['--failures-detailed', '--verbose-errors', '--progress-timestamp'],
+      '-l',
+      '--log',
+      '-r',
+      '--report-per-command',
+      '--report-latencies',
+      '--debug',
+      '--failures-detailed',
+      '--verbose-errors',
+      '--progress-timestamp',
     ],
     ignored: 'the report and the results folder contain this.',
   },

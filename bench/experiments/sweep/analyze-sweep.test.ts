@@ -83,7 +83,9 @@ test('one pair gets the interval of the two-sample t-test', () => {
 /** b is 50% faster than a from 16 workers on. `change` alters the runs at 64 workers. */
 function example(change: (store: string, repeat: number) => Partial<SweepRun> = () => ({}), repeats = 3) {
   return syntheticSweep({
-    ...{ stores: ['a', 'b'], vary: { workers }, repeats },
+    stores: ['a', 'b'],
+    vary: { workers },
+    repeats,
     run: ({ store, point, repeat }) => ({
       values: {
         ops_per_second: (store === 'b' && Number(point[0]) >= 16 ? 1500 : 1000) * (1 + repeat / 100),

@@ -102,7 +102,10 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   const { drivers, notes, ...checked } = await checkCells(grid, labels, prepare);
   const label = drivers.length === 1 ? drivers[0]! : 'store';
   return {
-    ...{ ...grid, ...checked, repeats, prepare },
+    ...grid,
+    ...checked,
+    repeats,
+    prepare,
     notes: [...file.notes, ...notes],
     stores:
       specs.length === 0

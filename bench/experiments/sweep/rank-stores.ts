@@ -66,7 +66,10 @@ export function estimateCells(sweep: MeasuredSweep): SweepCell[] {
       return [[metric, { ...estimate(values, metric, sweep.confidence), ...doubt }] as const];
     });
     return {
-      ...{ point, store, runs: runs.length, verdict },
+      point,
+      store,
+      runs: runs.length,
+      verdict,
       ...(reason !== undefined && { reason }),
       errors: runs.reduce((sum, { errors }) => sum + (errors ?? 0), 0),
       estimates: Object.fromEntries(estimates),

@@ -41,7 +41,11 @@ export function measuredRow(results: Results, folder: string): RunResult {
   const { verdict, reason } = judge(results, checks, values.miss_ratio);
   const faults = runFaults(results);
   return {
-    ...{ folder, verdict, values, unreliable, errors: results.total.failed },
+    folder,
+    verdict,
+    values,
+    unreliable,
+    errors: results.total.failed,
     ...(reason !== undefined && { reason: oneLine(reason, reasonLengthMax) }),
     checks: checks.filter(({ kind, required }) => required && !verdictKinds.includes(kind)),
     ...(faults && { faults }),

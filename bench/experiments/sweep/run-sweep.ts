@@ -56,8 +56,17 @@ export function newSweep(plan: SweepPlan, folder: string, command: string): Meas
       startedAt: new Date().toISOString(),
       command,
     },
-    ...{ planHash, stores, parameters, points, repeats, confidence, load },
-    ...{ mainMetric: mainMetricOf(plan, []), environment: {}, retriedRuns: 0, runs: [] },
+    planHash,
+    stores,
+    parameters,
+    points,
+    repeats,
+    confidence,
+    load,
+    mainMetric: mainMetricOf(plan, []),
+    environment: {},
+    retriedRuns: 0,
+    runs: [],
   };
 }
 

@@ -17,8 +17,16 @@ test.runIf(hasRedis)(
     withFolder(async (folder) => {
       const { code, stdout, stderr } = await runRkv(
         [
-          ...['bench', 'sweep', '--store', 'redis --maxmemory {mem} --maxmemory-policy allkeys-random'],
-          ...['--vary', 'mem=2mb,nonsense,100mb', '--repeats', '1', '--operations', 'get_or_put=1'],
+          'bench',
+          'sweep',
+          '--store',
+          'redis --maxmemory {mem} --maxmemory-policy allkeys-random',
+          '--vary',
+          'mem=2mb,nonsense,100mb',
+          '--repeats',
+          '1',
+          '--operations',
+          'get_or_put=1',
           ...[
             '--key-generator',
             'uniform_int:4000',

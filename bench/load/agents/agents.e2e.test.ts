@@ -41,8 +41,19 @@ describe.skipIf(missing !== undefined)('load from several machines', () => {
   };
   const url = (): string => `nats://127.0.0.1:${nats.port}`;
   const runArgs = (folder: string, ...more: string[]): string[] => [
-    ...['bench', 'run', '--nats', url(), '--driver', 'redis', '--endpoint', `127.0.0.1:${redis.port}`],
-    ...['--results', folder, '--no-charts', '--json', ...more],
+    'bench',
+    'run',
+    '--nats',
+    url(),
+    '--driver',
+    'redis',
+    '--endpoint',
+    `127.0.0.1:${redis.port}`,
+    '--results',
+    folder,
+    '--no-charts',
+    '--json',
+    ...more,
   ];
   /** A light load that runs until it is stopped. */
   const endless = ['--workers', '3', '--think-time', '5ms', '--duration', '10m'];

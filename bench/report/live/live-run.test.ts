@@ -5,10 +5,22 @@ import { LatencyHistogram } from '../../statistics/index.js';
 import { LiveRun } from './live-run.js';
 
 const run: PageRun = {
-  ...{ id: 'a', title: 'a', load: '', store: '', startedAt: '', operations: ['get'] },
+  id: 'a',
+  title: 'a',
+  load: '',
+  store: '',
+  startedAt: '',
+  operations: ['get'],
   phases: { warmUpSeconds: 0, measuredSeconds: null, coolDownSeconds: 0 },
-  ...{ activity: 'running', windows: [], heat: [], annotations: [], violations: [], log: [] },
-  ...{ verdict: null, cluster: null, files: [] },
+  activity: 'running',
+  windows: [],
+  heat: [],
+  annotations: [],
+  violations: [],
+  log: [],
+  verdict: null,
+  cluster: null,
+  files: [],
 };
 
 test('a page that is opened late gets the full state, then each window', () => {
@@ -26,7 +38,9 @@ test('a page that is opened late gets the full state, then each window', () => {
   expect(updates.map(({ kind }) => kind)).toEqual(['run', 'window']);
   const [first] = live.run!.windows;
   expect(first).toEqual({
-    ...{ from: 0, to: 2, offered: 10 },
+    from: 0,
+    to: 2,
+    offered: 10,
     operations: [{ ok: 3, failed: 1, p50: 200, p99: 4000, max: 4000 }],
   });
 });
@@ -36,7 +50,12 @@ test('a fault is shaded while it lasts, and a restart is shaded separately', () 
   live.begin(run);
   const fault = { atMs: 0, label: 'kill node2 2s', nodes: [1], durationMs: 2000, kind: 'kill' } as const;
   const outcome: FaultOutcome = {
-    ...{ fault, state: 'cut-short', message: null, fromMs: 1000, undoneFromMs: null, toMs: null },
+    fault,
+    state: 'cut-short',
+    message: null,
+    fromMs: 1000,
+    undoneFromMs: null,
+    toMs: null,
   };
   live.faults([outcome]);
   expect(live.run!.annotations).toMatchObject([{ kind: 'fault', fromSeconds: 1, toSeconds: untilNow }]);

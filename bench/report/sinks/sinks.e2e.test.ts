@@ -25,8 +25,19 @@ interface Received {
 }
 
 const load = [
-  ...['--driver', 'null', '--operations', 'get=1', '--rate', '500', '--duration', '2s'],
-  ...['--report-interval', '100ms', '--no-charts', '--quiet', '--json'],
+  '--driver',
+  'null',
+  '--operations',
+  'get=1',
+  '--rate',
+  '500',
+  '--duration',
+  '2s',
+  '--report-interval',
+  '100ms',
+  '--no-charts',
+  '--quiet',
+  '--json',
 ];
 
 test('a scraper, a collector and a file receive metrics during the run', async () => {

@@ -41,7 +41,10 @@ const deleting = {
   shutdownOnError: undeletedMax,
 };
 const deletingOne = {
-  ...{ operations: [{ name: 'delete', weight: 1 }], operationsMax: 1, concurrentWorkers: 1, threads: 1 },
+  operations: [{ name: 'delete', weight: 1 }],
+  operationsMax: 1,
+  concurrentWorkers: 1,
+  threads: 1,
   retries: { max: 0, on: 'any' as const },
 };
 

@@ -33,7 +33,8 @@ function reportOf(records: readonly Record[], unseenReads = 0) {
   expect(numbers).toHaveLength(records.length * operationNumbers);
   return {
     ...({ kind: 'operations', records: Float64Array.from(numbers) } as const),
-    ...{ keys: new Uint8Array(Buffer.concat(keys)), unseenReads },
+    keys: new Uint8Array(Buffer.concat(keys)),
+    unseenReads,
   };
 }
 

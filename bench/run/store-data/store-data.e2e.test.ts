@@ -13,7 +13,13 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
   const cli = (...words: string[]): string =>
     spawnSync('redis-cli', ['-p', String(redis.port), ...words], { encoding: 'utf8' }).stdout.trim();
   const flags = (folder: string, ...more: string[]): string[] => [
-    ...['bench', 'run', '--driver', 'redis', '--endpoint', `127.0.0.1:${redis.port}`, '--no-charts'],
+    'bench',
+    'run',
+    '--driver',
+    'redis',
+    '--endpoint',
+    `127.0.0.1:${redis.port}`,
+    '--no-charts',
     ...[
       '--results',
       join(folder, 'results'),
@@ -133,7 +139,10 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
       const { code, stderr } = await runRkv(flags(folder, '--config', file));
       expect(stderr).toContain('This run writes keys user:1 to user:100 of');
       expect([code, cli('DBSIZE'), cli('GET', 'setup'), cli('GET', 'ended')]).toEqual([
-        ...[0, '102', 'two words', '1'],
+        0,
+        '102',
+        'two words',
+        '1',
       ]);
       const { operations } = await resultsIn(folder);
       expect(operations.read).toMatchObject({ missing: 0, failed: 0 });
@@ -165,8 +174,13 @@ describe.skipIf(redisMissing !== undefined)('on a shared Redis server', () => {
     await withFolder(async (folder) => {
       const clean = ['--key-prefix', 'b:', '--clean-up'];
       const unreachable = await runRkv([
-        ...['bench', 'run', '--endpoint', `redis://127.0.0.1:${await freePort()}`, ...clean],
-        ...['--results', folder],
+        'bench',
+        'run',
+        '--endpoint',
+        `redis://127.0.0.1:${await freePort()}`,
+        ...clean,
+        '--results',
+        folder,
       ]);
       expect(unreachable.stderr).toMatch(/^rkv: cannot connect to .*; start the store.*\n$/);
       const other = await runRkv([

@@ -210,7 +210,10 @@ export class StoreData {
     // Remove duplicate endpoints so that their keys are counted once.
     const endpoints = [...new Map(plan.endpoints.map((one) => [formatEndpoint(one), one])).values()];
     const maintenance = await found.driver.openMaintenance?.({
-      ...{ endpoints, timeoutMs, concurrentWorkers, settings },
+      endpoints,
+      timeoutMs,
+      concurrentWorkers,
+      settings,
       connections: 'shared',
     });
     if (maintenance === undefined) return use({ close: () => {} });

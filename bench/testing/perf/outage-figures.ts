@@ -31,7 +31,16 @@ export const hintsDrained: Figure = {
     once: async () => {
       const folder = await mkdtemp(join(tmpdir(), 'rkv-perf-outage-'));
       const servers = await startMembers(3, (i) => [
-        ...['--data-dir', join(folder, `${i}`), '--durability', 'os', '--n', '3', '--r', '2', '--w', '2'],
+        '--data-dir',
+        join(folder, `${i}`),
+        '--durability',
+        'os',
+        '--n',
+        '3',
+        '--r',
+        '2',
+        '--w',
+        '2',
       ]);
       try {
         const [first, second, away] = servers as [

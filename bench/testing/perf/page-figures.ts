@@ -66,7 +66,8 @@ async function startHour() {
   const { total, ...results } = sampleResults({ annotations: [] });
   const names = ['get_own_puts', 'put', 'get'];
   const hour = {
-    ...{ ...results, total },
+    ...results,
+    total,
     run: { ...results.run, id: 'hour', plannedSeconds: hourSeconds, measuredSeconds: hourSeconds },
     config: { ...results.config, operations: names.map((name) => ({ name, weight: 1 })) },
     operations: Object.fromEntries(names.map((name) => [name, total])),

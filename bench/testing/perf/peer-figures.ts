@@ -34,8 +34,13 @@ function peerFigure(figure: Pick<Figure, 'id' | 'title' | 'target'>, load: Load)
       '--connections',
       pipeline === 1 ? 'per-worker' : `${connections}`,
     ],
-    ...['--operations', 'get=1,put=1', '--key-generator', `uniform_int:${keys}`],
-    ...['--value-generator', `fixed_bin:${valueBytes}`, '--preload'],
+    '--operations',
+    'get=1,put=1',
+    '--key-generator',
+    `uniform_int:${keys}`,
+    '--value-generator',
+    `fixed_bin:${valueBytes}`,
+    '--preload',
   ];
   return {
     ...figure,
@@ -56,7 +61,10 @@ function peerFigure(figure: Pick<Figure, 'id' | 'title' | 'target'>, load: Load)
           peers.push({ name, cpuUs: cpuUsPerOp });
         }
         const { generator, total } = await rkvBench([
-          ...['--endpoint', `redis://127.0.0.1:${port}`, '--duration', durationOf(options, 10)],
+          '--endpoint',
+          `redis://127.0.0.1:${port}`,
+          '--duration',
+          durationOf(options, 10),
           ...ourFlags,
         ]);
         if (total.failed > 0) throw new CannotMeasureError(`${total.failed} operations failed`);

@@ -28,7 +28,14 @@ export const sqlFigures: readonly Figure[] = [
     read: (port, count) => [
       'pgbench',
       ...pgPlace(port),
-      ...['-S', '-M', 'prepared', '-c', `${connections}`, '-t', `${count / connections}`, 'postgres'],
+      '-S',
+      '-M',
+      'prepared',
+      '-c',
+      `${connections}`,
+      '-t',
+      `${count / connections}`,
+      'postgres',
     ],
     endpoint: (port) => `postgres://postgres@127.0.0.1:${port}/postgres`,
     statement: `SELECT abalance FROM pgbench_accounts WHERE aid = {int:1:${rows}}`,
@@ -39,8 +46,13 @@ export const sqlFigures: readonly Figure[] = [
     fill: (port) => run('sysbench', ['oltp_point_select', ...sysbenchPlace(port), 'prepare']),
     read: (port, count) => [
       'sysbench',
-      ...['oltp_point_select', ...sysbenchPlace(port), `--threads=${connections}`],
-      ...[`--events=${count}`, '--time=0', '--skip-trx', 'run'],
+      'oltp_point_select',
+      ...sysbenchPlace(port),
+      `--threads=${connections}`,
+      `--events=${count}`,
+      '--time=0',
+      '--skip-trx',
+      'run',
     ],
     endpoint: (port) => `mysql://root@127.0.0.1:${port}/test`,
     statement: `SELECT c FROM sbtest1 WHERE id = {int:1:${rows}}`,
@@ -82,7 +94,10 @@ async function compare(options: FigureOptions, peer: SqlPeer) {
       // The run is long enough that JIT compilation barely affects the result.
       const load = ['--workers', `${connections}`, '--duration', durationOf(options, 15)];
       const { generator, total } = await rkvBench([
-        ...['--endpoint', peer.endpoint(port), '--command', `read=${peer.statement}`],
+        '--endpoint',
+        peer.endpoint(port),
+        '--command',
+        `read=${peer.statement}`,
         ...load,
       ]);
       const detail = `${generator.cpuUsPerOp.toFixed(2)} to ${peerUs.toFixed(2)} µs; ${rate(total.opsPerSecond)}`;

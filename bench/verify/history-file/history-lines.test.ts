@@ -100,7 +100,9 @@ function historyOf({ operations }: Pick<Proof, 'operations'>): History {
   operations.forEach(({ f, value, callSeconds, returnSeconds }, worker) => {
     const id = value?.startsWith('old') ? earlierValueId(0, 1) : names.indexOf(value);
     history.add({
-      ...{ kind: { read: kindRead, write: kindPut, delete: kindDelete }[f as 'read'], worker, key: 1 },
+      kind: { read: kindRead, write: kindPut, delete: kindDelete }[f as 'read'],
+      worker,
+      key: 1,
       value: value === null ? sawNothing : id,
       callUs: callSeconds * 1e6,
       returnUs: (returnSeconds ?? Infinity) * 1e6,

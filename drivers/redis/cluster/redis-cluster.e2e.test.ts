@@ -80,9 +80,23 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
       const script = 'return 1';
       const hash = createHash('sha1').update(script).digest('hex');
       const run = startRkv([
-        ...['bench', 'run', '--endpoint', `redis://127.0.0.1:${port}?readFrom=replicas`, '--results', folder],
-        ...[...common, '--max-operations', '200', '--setup', 'FLUSHDB', '--setup', `SCRIPT LOAD "${script}"`],
-        ...['--command', `write=EVALSHA ${hash} 1 {key}`, '--command', `read=EVALSHA_RO ${hash} 1 {key}`],
+        'bench',
+        'run',
+        '--endpoint',
+        `redis://127.0.0.1:${port}?readFrom=replicas`,
+        '--results',
+        folder,
+        ...common,
+        '--max-operations',
+        '200',
+        '--setup',
+        'FLUSHDB',
+        '--setup',
+        `SCRIPT LOAD "${script}"`,
+        '--command',
+        `write=EVALSHA ${hash} 1 {key}`,
+        '--command',
+        `read=EVALSHA_RO ${hash} 1 {key}`,
       ]);
       expect((await resultsOf(folder, run)).errors).toEqual([]);
       for (const master of cluster.masters) expect(Number(await redisCli(master.port, 'DBSIZE'))).toBe(0);
@@ -99,7 +113,8 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
             folder,
             ...verified,
             // This run uses pooled connections, and the other run uses shared ones.
-            ...['--connections', 'per-worker'],
+            '--connections',
+            'per-worker',
             '--verify',
             'linearizable',
             '--rate',
@@ -109,10 +124,18 @@ function testsOn({ program, noDatabase }: (typeof servers)[number]): void {
           ),
           start(
             other,
-            ...['--command', 'pair=INCR {{{key}}:a ; INCR {{{key}}:b', '--key-generator', 'uniform_int:2000'],
-            ...['--command', 'block=MULTI ; INCR {{{key}}:a ; INCR {{{key}}:b ; EXEC'],
-            ...['--command', 'several=MSET {{{key}}:c {value} {{{key}}:d {value}'],
-            ...['--rate', '400', '--max-operations', '4000'],
+            '--command',
+            'pair=INCR {{{key}}:a ; INCR {{{key}}:b',
+            '--key-generator',
+            'uniform_int:2000',
+            '--command',
+            'block=MULTI ; INCR {{{key}}:a ; INCR {{{key}}:b ; EXEC',
+            '--command',
+            'several=MSET {{{key}}:c {value} {{{key}}:d {value}',
+            '--rate',
+            '400',
+            '--max-operations',
+            '4000',
           ),
         ] as const;
         await Promise.all([untilLoaded(folder, runs[0]), untilLoaded(other, runs[1])]);

@@ -164,7 +164,13 @@ class ClusterSession implements TicketedSession {
       hasReplicas: readsFromReplicas,
       connectionTo: ({ host, port }) =>
         respConnection({
-          ...{ host, port, login, secure, database, context, replies },
+          host,
+          port,
+          login,
+          secure,
+          database,
+          context,
+          replies,
           greeting: readsFromReplicas ? [commandOf('READONLY')] : [],
           // Each command may be preceded by ASKING.
           commandsMax: 2 * replies.commandsMax,

@@ -256,8 +256,14 @@ describe.skipIf(redisMissing ?? opensslMissing)('with TLS and ACL users', () => 
     const tls = { ca: authority.ca };
     const secure = await secureOptionsOf(tls);
     const common = (port: number) => [
-      ...['port 0', `tls-port ${port}`, `tls-cert-file ${cert}`, `tls-key-file ${key}`],
-      ...[`tls-ca-cert-file ${tls.ca}`, 'tls-auth-clients no', 'tls-replication yes', 'requirepass same'],
+      'port 0',
+      `tls-port ${port}`,
+      `tls-cert-file ${cert}`,
+      `tls-key-file ${key}`,
+      `tls-ca-cert-file ${tls.ca}`,
+      'tls-auth-clients no',
+      'tls-replication yes',
+      'requirepass same',
     ];
     const access = { login: { password: 'same' }, secure };
     const group = await startSentinelGroup({

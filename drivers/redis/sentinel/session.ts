@@ -216,7 +216,13 @@ class SentinelSession implements TicketedSession {
     return respConnection({
       // The first lookup replaces this address.
       ...context.options.endpoints[0]!,
-      ...{ context, login, secure, database, replies, locate, checkRole },
+      context,
+      login,
+      secure,
+      database,
+      replies,
+      locate,
+      checkRole,
       commandsMax: replies.commandsMax,
     });
   }

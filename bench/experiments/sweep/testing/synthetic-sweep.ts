@@ -17,8 +17,16 @@ interface SweepShape {
 export function syntheticSweep({ stores, vary = {}, repeats = 3, run }: SweepShape): MeasuredSweep {
   const parameters = Object.entries(vary).map(([name, values]) => ({ name, values: values.map(String) }));
   const empty: MeasuredSweep = {
-    ...{ schemaVersion: 1, id: 'sweep-1', startedAt: '2026-01-02T03:04:05.000Z', planHash: '' },
-    ...{ parameters, repeats, confidence: 0.95, mainMetric: 'ops_per_second', retriedRuns: 0, runs: [] },
+    schemaVersion: 1,
+    id: 'sweep-1',
+    startedAt: '2026-01-02T03:04:05.000Z',
+    planHash: '',
+    parameters,
+    repeats,
+    confidence: 0.95,
+    mainMetric: 'ops_per_second',
+    retriedRuns: 0,
+    runs: [],
     command: 'rkv bench sweep',
     load: 'get 9 / put 1, max rate, 10s per run',
     environment: {},
