@@ -1,7 +1,7 @@
 // Describes a run for a chart's header: a one-line summary, and a warning if the results are not reliable.
 import type { Conclusion } from '../results/checks.js';
 import type { Results } from '../results/schema.js';
-import { describeFailover } from './describe-failover.js';
+import { describeFailover } from '../results/text/describe-failover.js';
 import type { PageFact } from './page/page-run.js';
 
 export interface RunDescription {

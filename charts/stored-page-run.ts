@@ -2,7 +2,7 @@
 import type { HistogramWindow } from '../results/histogram-windows.js';
 import type { RunTables } from '../results/read-run.js';
 import type { LatencyRow } from '../results/tables.js';
-import { describeFailover } from './describe-failover.js';
+import { describeFailover } from '../results/text/describe-failover.js';
 import { eventRows } from './event-rows.js';
 import { type HeatColumn, mergedHeat, type PageRun, type PageWindow } from './page/page-run.js';
 

@@ -4,10 +4,6 @@
 import type { Outage } from '../../results/schema.js';
 import { type SliceTimeline, sliceMs } from './slice-timeline.js';
 
-/** The definition of recovery, as the report prints it. */
-export const recoveryRule =
-  'throughput within 10% and error rate no higher than in the 3 s before, until 2 s after the fault ends';
-
 const spanSlices = 10;
 /**
  * The load must stay healthy for this many slices, counted from the end of the fault at the earliest. A

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { FaultReport } from '../../results/schema.js';
-import { explainsSilence, faultAnnotations, faultLines } from './fault-report.js';
+import { faultLines } from '../../results/text/fault-text.js';
+import { explainsSilence, faultAnnotations } from './fault-report.js';
 import { faultReports } from './measure-faults.js';
 import { SliceTimeline } from './slice-timeline.js';
 

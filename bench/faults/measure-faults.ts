@@ -1,15 +1,17 @@
 // Turns the faults of a run into the reports in results.json. If a fault starts before the load has recovered
 // from the previous fault, the two are measured as a group. A group shares one baseline and one recovery,
 // because the effects of its faults cannot be separated.
+
+import { extraLeaders, leaderSpans, usualLeaders } from '../../results/leader-spans.js';
+import { intoNextFault, stallMs } from '../../results/outage.js';
 import type { FaultReport, Outage, Topology } from '../../results/schema.js';
 import { isConstant, type LoadMode } from '../workload/schedule/index.js';
 import { type FaultEffect, faultEffect, isJudgeable, type LoadShape, observedMsMin } from './fault-effect.js';
+import { nodeFaultOf } from './fault-report.js';
 import type { FaultOutcome } from './fault-runner.js';
-import { extraLeaders, leaderSpans, nodeFaultOf, usualLeaders } from './leader-spans.js';
 import { Outages, type Span } from './outage.js';
-import { intoNextFault } from './outage-text.js';
 import { faultOutputFile, nodeText } from './planned-fault.js';
-import { type SliceTimeline, stallMs } from './slice-timeline.js';
+import type { SliceTimeline } from './slice-timeline.js';
 
 interface FaultedRun {
   timeline: SliceTimeline;

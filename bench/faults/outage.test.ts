@@ -1,10 +1,11 @@
 // Simulates clients of a store whose outages are known, and checks what the report says about them.
 import { describe, expect, test } from 'vitest';
+import { combinedOutage } from '../../results/outage.js';
+import { recoveryOf } from '../../results/recovery-checks.js';
 import type { FaultReport, Topology } from '../../results/schema.js';
+import { outagePhrase } from '../../results/text/outage-text.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { faultReports } from './measure-faults.js';
-import { combinedOutage, outagePhrase } from './outage-text.js';
-import { recoveryOf } from './recovery-checks.js';
 import { SliceCounts, SliceTimeline } from './slice-timeline.js';
 
 interface Request {

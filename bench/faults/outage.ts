@@ -1,9 +1,10 @@
 // Finds the outages of a run. An outage lasts as long as some operation is in flight that fails or stalls. It is
 // full while no operation succeeds, and partial otherwise. The definition looks at operations instead of at
 // throughput, because a few stuck clients hardly change the throughput, and a slow network changes it a lot.
+
+import { intoNextFault, outageSeconds, stallMs } from '../../results/outage.js';
 import type { Outage, OutagePeriod } from '../../results/schema.js';
-import { intoNextFault, outageSeconds } from './outage-text.js';
-import { type SliceTimeline, sliceMs, stallMs, type Unserved } from './slice-timeline.js';
+import { type SliceTimeline, sliceMs, type Unserved } from './slice-timeline.js';
 
 const secondSlices = 1000 / sliceMs;
 const sliceUs = sliceMs * 1000;

@@ -1,10 +1,11 @@
 // Simulates loads whose outages are known, and checks what is reported about their faults.
 import { describe, expect, test } from 'vitest';
 import { conclude } from '../../results/checks.js';
-import { explainsSilence, faultLines } from './fault-report.js';
+import { recoveryChecks } from '../../results/recovery-checks.js';
+import { faultLines } from '../../results/text/fault-text.js';
+import { explainsSilence } from './fault-report.js';
 import type { FaultOutcome } from './fault-runner.js';
 import { faultReports } from './measure-faults.js';
-import { recoveryChecks } from './recovery-checks.js';
 import { SliceCounts, SliceTimeline } from './slice-timeline.js';
 
 type Fate = 'ok' | 'error' | 'timeout' | 'not sent';

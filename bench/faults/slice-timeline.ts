@@ -2,6 +2,7 @@
 // fault. Failures and long response times are also recorded in the slice in which the operation began,
 // because an operation is attributed to a fault by its start time. Each load thread has a `SliceCounts`, and
 // the main thread adds them up in a `SliceTimeline`. Ranges of slices include `from` and exclude `to`.
+import { stallMs } from '../../results/outage.js';
 
 export const sliceMs = 100;
 const sliceUs = sliceMs * 1000;
@@ -15,8 +16,6 @@ const sliceNumbers = 6;
 /** A row that starts with this number instead of a slice index holds the five fields of an `Unserved`. */
 const unservedRow = -1;
 
-/** An operation that gets no reply for this long counts as stalled, even if it succeeds in the end. */
-export const stallMs = 500;
 const stallUs = stallMs * 1000;
 
 /** Failed or stalled operations of one kind that began in the same slice and ended in the same slice. */

@@ -4,8 +4,8 @@
 import { ExitCode } from '../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../results/checks.js';
 import { counted, oneLine } from '../../results/format.js';
+import { recoveryChecks } from '../../results/recovery-checks.js';
 import type { Results, RunEnd } from '../../results/schema.js';
-import { recoveryChecks } from '../faults/recovery-checks.js';
 import { guaranteeChecks } from '../verify/index.js';
 
 /**

@@ -2,15 +2,15 @@
 // operations, and how to reproduce the run. Text from users and stores is escaped, so it cannot inject
 // markup.
 
-import { describeFailover, describeUpdates } from '../../charts/describe-failover.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { OperationStatistics, Results } from '../../results/schema.js';
+import { describeFailover, describeUpdates } from '../../results/text/describe-failover.js';
+import { faultRules, faultTable, faultTableNotes } from '../../results/text/fault-text.js';
 import { formatCount, formatLatencyMs, formatPercentileMs } from '../../results/text/formats.js';
 import { codeSpan, markdownTable, markdownText } from '../../results/text/markdown.js';
 import { unansweredNotes } from '../../results/unanswered.js';
 import { describeMode } from '../config/describe-load.js';
-import { faultRules, faultTable, faultTableNotes } from '../faults/fault-report.js';
 import { conclusionOf } from '../judge/conclude-run.js';
 import { describeSpec, type GeneratorSpec } from '../workload/generators/index.js';
 import { startText } from './terminal/text-table.js';

@@ -1,8 +1,9 @@
 // Turns the findings of a verified run into one check per guarantee. A guarantee fails on any known violation. It passes
 // only if the run contained operations that could have violated it and none of them went unchecked.
 import type { Check } from '../../results/checks.js';
-import { counted, oneLine } from '../../results/format.js';
+import { counted } from '../../results/format.js';
 import type { Verification } from '../../results/schema.js';
+import { gapsIn } from '../../results/verification-gaps.js';
 import { describeViolations } from './describe-violations.js';
 import { type Guarantee, guarantees } from './verification.js';
 
@@ -89,38 +90,4 @@ function evidenceFor(guarantee: Guarantee, verification: Verification): Evidence
             : 'no read returned a value that the run wrote; use reads and writes on the same keys',
       };
   }
-}
-
-/** Lists the parts of the run that were not checked. Any of them could hide a violation. */
-export function gapsIn(guarantee: Guarantee, verification: Verification): string[] {
-  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters } = verification;
-  const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
-  const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
-  const unattributed = (violations.corrupt ?? 0) + (violations.phantom ?? 0);
-  const gaps: [applies: boolean, reason: string][] = [
-    [
-      audit.unread > 0 && !isSessionGuarantee,
-      `${audit.unread.toLocaleString('en-US')} of ${counted(audit.keys, 'key')} went unchecked: ${oneLine(audit.problem ?? audit.skipped ?? 'their final reads failed')}`,
-    ],
-    [
-      counters?.checked === 0 && audit.skipped !== null && audit.unread === 0 && !isSessionGuarantee,
-      `${counted(counters?.keys ?? 0, 'counter')} went unchecked: ${audit.skipped}`,
-    ],
-    [
-      sampledOneIn > 1,
-      `the history was full, so only 1 in ${sampledOneIn} keys was checked; lower --rate or --duration, or raise verify.operationsMax`,
-    ],
-    [unseenReads > 0, `the driver did not report the values of ${counted(unseenReads, 'read')}`],
-    [collidingKeys > 0, `${counted(collidingKeys, 'key')} went unchecked because of a hash collision`],
-    [unattributed > 0, `${counted(unattributed, 'read')} returned a value that matches no write`],
-    [
-      unexplainedKeys > 0 && guarantee === 'integrity',
-      `after an acknowledged write, ${counted(unexplainedKeys, 'key')} held a value that is either corrupt or from before the run; use an unused --key-prefix to find out`,
-    ],
-    [
-      undecidedKeys > 0 && guarantee === 'linearizable',
-      `${counted(undecidedKeys, 'key')} undecided, because the search reached its limit; use more keys, fewer workers or no deletes`,
-    ],
-  ];
-  return gaps.filter(([applies]) => applies).map(([, reason]) => reason);
 }

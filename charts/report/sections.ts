@@ -1,20 +1,15 @@
 // The report's tables and lists, built from results.json. Sections that do not apply to a run are omitted.
 
-import {
-  detailedFaultsMax,
-  faultRules,
-  faultTable,
-  faultTableNotes,
-} from '../../bench/faults/fault-report.js';
-import { outageValue } from '../../bench/faults/outage-text.js';
-import { recoveryOf } from '../../bench/faults/recovery-checks.js';
 import { notableChecks, outcomeLabel } from '../../results/checks.js';
 import { counted, formatRate, isSupported, type Percentile } from '../../results/format.js';
 import type { RunTables } from '../../results/read-run.js';
+import { recoveryOf } from '../../results/recovery-checks.js';
 import type { FaultReport, LatencyStatistics, OperationStatistics, Results } from '../../results/schema.js';
+import { describeFailover, describeUpdates } from '../../results/text/describe-failover.js';
+import { detailedFaultsMax, faultRules, faultTable, faultTableNotes } from '../../results/text/fault-text.js';
+import { outageValue } from '../../results/text/outage-text.js';
 import { isLowerBound, unansweredNotes } from '../../results/unanswered.js';
 import { formatLatency } from '../axes.js';
-import { describeFailover, describeUpdates } from '../describe-failover.js';
 import { toneOf } from '../page/page-run.js';
 import { facts, type Html, html, nothing, section, table } from './html.js';
 

@@ -1,14 +1,15 @@
 // Pure functions that reduce the faults and the verification of each run to a few numbers, summarize them over
 // the repeats, and say which stores lost data. A run that broke a guarantee is invalid and has no throughput in
 // a sweep, but it counts here, because the loss is the result.
-import { isLossLowerBound, lostWritesOf } from '../../../charts/describe-failover.js';
+
 import { counted } from '../../../results/format.js';
+import { combinedOutage } from '../../../results/outage.js';
+import { recoveryOf } from '../../../results/recovery-checks.js';
 import type { FaultReport, Results } from '../../../results/schema.js';
 import type { MeasuredSweep, Sweep, SweepCell, SweepRun } from '../../../results/sweep.js';
 import { type FaultSpread, type FaultValue, faultMetricNames } from '../../../results/sweep-faults.js';
 import { hasFaults, listed } from '../../../results/sweep-text.js';
-import { combinedOutage } from '../../faults/outage-text.js';
-import { recoveryOf } from '../../faults/recovery-checks.js';
+import { isLossLowerBound, lostWritesOf } from '../../../results/text/lost-writes.js';
 
 type RunFaults = NonNullable<SweepRun['faults']>;
 

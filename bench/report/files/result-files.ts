@@ -5,6 +5,7 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'csv-stringify/sync';
+import { recoveryOf } from '../../../results/recovery-checks.js';
 import { type ErrorCount, type FaultReport, type Results, resultsSchema } from '../../../results/schema.js';
 import type { Measurement } from '../../../results/tables.js';
 import {
@@ -22,7 +23,6 @@ import {
   violationColumns,
 } from '../../../results/tables.js';
 import { writeWholeFile } from '../../../results/write-whole-file.js';
-import { recoveryOf } from '../../faults/recovery-checks.js';
 import type { LatencyHistogram } from '../../statistics/index.js';
 import { type RecordedChunk, type RecordedOperation, recordingHead } from '../../workload/trace/index.js';
 import { AppendedFile, CsvFile, keptBytes, quotedRows, textCell } from './appended-file.js';

@@ -1,7 +1,6 @@
 // Holds the state of a live run and broadcasts updates to every open page. Metrics are updated once per
 // reporting window, never per operation.
 
-import { describeLeaders } from '../../../charts/describe-failover.js';
 import { nodeRows } from '../../../charts/event-rows.js';
 import {
   applyUpdate,
@@ -11,9 +10,11 @@ import {
   type PageUpdate,
   untilNow,
 } from '../../../charts/page/page-run.js';
+import type { NodeFault } from '../../../results/leader-spans.js';
 import type { Annotation, Topology } from '../../../results/schema.js';
+import { describeLeaders } from '../../../results/text/describe-failover.js';
+import { nodeFaultOf } from '../../faults/fault-report.js';
 import type { FaultOutcome } from '../../faults/fault-runner.js';
-import { type NodeFault, nodeFaultOf } from '../../faults/leader-spans.js';
 import type { WatchedWindow } from './run-watch.js';
 
 export class LiveRun {

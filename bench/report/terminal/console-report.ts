@@ -1,6 +1,5 @@
 // Renders the report that a run prints when it ends.
 
-import { describeFailover, describeUpdates } from '../../../charts/describe-failover.js';
 import { type Conclusion, notableChecks } from '../../../results/checks.js';
 import {
   counted,
@@ -17,6 +16,14 @@ import type {
   Results,
   Verdict,
 } from '../../../results/schema.js';
+import { describeFailover, describeUpdates } from '../../../results/text/describe-failover.js';
+import {
+  detailedFaultsMax,
+  faultLines,
+  faultRules,
+  faultTable,
+  faultTableNotes,
+} from '../../../results/text/fault-text.js';
 import {
   coloursFor,
   formatBytes,
@@ -25,13 +32,6 @@ import {
   formatPercentileMs,
 } from '../../../results/text/formats.js';
 import { isLowerBound, unansweredNotes } from '../../../results/unanswered.js';
-import {
-  detailedFaultsMax,
-  faultLines,
-  faultRules,
-  faultTable,
-  faultTableNotes,
-} from '../../faults/fault-report.js';
 import { missAdvice } from '../../judge/judge-store.js';
 import { formatMetric, metricValue, parseMetric } from '../../statistics/index.js';
 import { checkLines, headlineLine } from './check-lines.js';

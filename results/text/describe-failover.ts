@@ -1,24 +1,19 @@
 // Describes what the faults of a run did to the store: the outage, the lost writes and the leader changes. The
 // terminal, Markdown, charts and pages all show these facts.
 
-import {
-  extraLeaders,
-  hasHappened,
-  leaderSpans,
-  type NodeFault,
-  usualLeaders,
-} from '../bench/faults/leader-spans.js';
-import { combinedOutage, outageValue, secondsText } from '../bench/faults/outage-text.js';
-import { gapsIn } from '../bench/verify/guarantee-checks.js';
-import { counted } from '../results/format.js';
-import type { Results, Topology, Verification } from '../results/schema.js';
-import type { PageFact } from './page/page-run.js';
+import { counted } from '../format.js';
+import { extraLeaders, hasHappened, leaderSpans, type NodeFault, usualLeaders } from '../leader-spans.js';
+import { combinedOutage } from '../outage.js';
+import type { Results, Topology, Verification } from '../schema.js';
+import { lostWritesText } from './lost-writes.js';
+import { outageValue, secondsText } from './outage-text.js';
+import type { Fact } from './report-model.js';
 
 /** Longer lists end with a count of the rest. */
 const listedMax = 4;
 
 /** Returns nothing for a run without faults, lost writes and a cluster. */
-export function describeFailover(results: Results): PageFact[] {
+export function describeFailover(results: Results): Fact[] {
   const { faults = [], topology, verification } = results;
   const outage = combinedOutage(faults);
   const hasLoss = (verification?.lostWrites?.count ?? 0) > 0;
@@ -38,49 +33,8 @@ export function loadEndSeconds({ run, annotations }: Pick<Results, 'run' | 'anno
   return outside.reduce((sum, one) => sum + one.toSeconds - one.fromSeconds, run.measuredSeconds);
 }
 
-/** Returns the number of lost writes. Zero needs evidence: every written key must have been read back. */
-export function lostWritesOf(
-  verification: Verification | undefined,
-): number | 'not checked' | 'inconclusive' {
-  if (verification === undefined) return 'not checked';
-  const count = verification.lostWrites?.count ?? 0;
-  return count > 0 ? count : lossDoubt(verification) === undefined ? 0 : 'inconclusive';
-}
-
-/** Whether more writes may have been lost than were counted. An increment of unknown outcome can hide a lost one. */
-export function isLossLowerBound(verification: Verification): boolean {
-  const { lostWrites, counters } = verification;
-  return (
-    (lostWrites?.overwritten ?? 0) + (counters?.unknown ?? 0) > 0 || lossDoubt(verification) !== undefined
-  );
-}
-
-function lossDoubt(verification: Verification): string | undefined {
-  const { lostWrites, audit, violations } = verification;
-  // Older versions counted only the reads that revealed a loss.
-  if ((violations['lost-write'] ?? 0) > 0 && !lostWrites?.count) return 'writes were lost, but not counted';
-  const [gap] = gapsIn('no-lost-writes', verification);
-  return gap ?? (audit.keys > audit.unread ? undefined : (audit.skipped ?? 'no write was acknowledged'));
-}
-
-function lostWritesText({ verification, errors }: Results): string {
-  if (verification === undefined) {
-    const misses = errors.reduce((sum, { code, count }) => sum + (code === 'own_put_missing' ? count : 0), 0);
-    const hint =
-      misses === 0 ? '' : `, but ${counted(misses, 'read')} did not find a key that the worker had put`;
-    return `not checked (add --verify)${hint}`;
-  }
-  const { count = 0, keys = 0, overwritten = 0 } = verification.lostWrites ?? {};
-  const doubt = lossDoubt(verification);
-  if (count === 0 && doubt !== undefined) return `inconclusive (${doubt})`;
-  const hidden = `a loss would not show for ${counted(overwritten, 'overwritten write')}`;
-  const caveat = overwritten > 0 ? ` (${hidden})` : '';
-  if (count === 0) return `none found on ${counted(verification.audit.keys, 'key')}${caveat}`;
-  return `${isLossLowerBound(verification) ? 'at least ' : ''}${counted(count, 'acknowledged write')} on ${counted(keys, 'key')}${caveat}`;
-}
-
 /** Describes the verified `cas` and `incr` operations, if there were any. */
-export function describeUpdates(verification: Verification | undefined): PageFact[] {
+export function describeUpdates(verification: Verification | undefined): Fact[] {
   const { mismatches, counters } = verification ?? {};
   const facts = mismatches ? [{ name: 'cas', text: `${counted(mismatches, 'comparison')} failed` }] : [];
   if (counters === undefined) return facts;
@@ -103,7 +57,7 @@ export function describeLeaders(
   topology: Topology,
   faults: readonly NodeFault[],
   endSeconds: number,
-): PageFact[] {
+): Fact[] {
   const { nodes, roleChanges, failureTimeoutMs, failureSettings } = topology;
   const first = nodes.filter(({ role }) => role === 'leader').map(({ name }) => name);
   const usual = usualLeaders(topology);

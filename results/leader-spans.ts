@@ -1,8 +1,6 @@
 // Turns a cluster's role changes into the periods in which each node led. A node that is killed or paused keeps
 // its last known role in the results, but it leads nobody, so that time is left out.
-import type { FaultReport, Topology } from '../../results/schema.js';
-import type { FaultOutcome } from './fault-runner.js';
-import { nodeText } from './planned-fault.js';
+import type { FaultReport, Topology } from './schema.js';
 
 interface TimeSpan {
   readonly fromSeconds: number;
@@ -24,17 +22,6 @@ interface ExtraLeaders extends TimeSpan {
 const stoppingKinds = ['kill', 'pause', 'restart'];
 /** Roles are polled one node at a time, so a shorter overlap may only be the delay between two polls. */
 const overlapSecondsMin = 0.5;
-
-export function nodeFaultOf({ fault, state, fromMs, toMs }: FaultOutcome): NodeFault {
-  const toSeconds = toMs === null ? null : toMs / 1000;
-  return {
-    kind: fault.kind,
-    target: fault.nodes.map(nodeText),
-    state,
-    fromSeconds: fromMs / 1000,
-    toSeconds,
-  };
-}
 
 export function leaderSpans(
   { nodes, roleChanges }: Topology,

@@ -1,0 +1,79 @@
+// Describes each fault of a run and its effect on the load.
+import { percent } from '../format.js';
+import { stallMs } from '../outage.js';
+import { recoveryOf } from '../recovery-checks.js';
+import type { FaultReport } from '../schema.js';
+import { formatCount, formatLatencyMs } from './formats.js';
+import { outageCell, outagePhrase, secondsText } from './outage-text.js';
+
+/** The definitions that a report prints with its faults. */
+export const faultRules = `In an outage, operations fail or get no reply for ${stallMs / 1000} s; in a full one, none succeeds. Recovered means throughput within 10% and error rate no higher than in the 3 s before, until 2 s after the fault ends.`;
+
+export function faultLines(faults: readonly FaultReport[] = []): string[] {
+  return faults.length === 0 ? [] : ['Faults:', ...faults.map(lineOf)];
+}
+
+/** More faults than this are easier to read as `faultTable` than in full detail. */
+export const detailedFaultsMax = 4;
+
+/** Returns a header and one short row per fault. */
+export function faultTable(faults: readonly FaultReport[]): string[][] {
+  const rows = faults.map((fault) => {
+    const { label, state, fromSeconds, effect, measuredWith } = fault;
+    const { outcome, reason } = recoveryOf(fault);
+    const start = [`${fromSeconds.toFixed(1)} s`, label];
+    if (effect === null || state === 'failed') return [...start, '–', '–', '–', reason];
+    const { outage, errors, worstLatencyMs, backSeconds } = effect;
+    const back =
+      outcome === 'passed' ? secondsText(backSeconds!) : outcome === 'failed' ? 'not recovered' : outcome;
+    return [
+      ...start,
+      outage === undefined ? '–' : outageCell(outage),
+      formatCount(errors),
+      worstLatencyMs === null ? '–' : formatLatencyMs(worstLatencyMs),
+      measuredWith === undefined ? back : `${back} †`,
+    ];
+  });
+  return [['at', 'fault', 'outage', 'errors', 'worst latency', 'recovery'], ...rows];
+}
+
+/** Explains the mark that `faultTable` uses, if it does. */
+export function faultTableNotes(faults: readonly FaultReport[]): string[] {
+  return faults.some(({ measuredWith }) => measuredWith !== undefined)
+    ? [
+        '† Faults followed each other before the load recovered, so errors, latency and recovery include the later ones.',
+      ]
+    : [];
+}
+
+function lineOf(fault: FaultReport): string {
+  const { label, state, message, fromSeconds, toSeconds, undoneFromSeconds, kind, effect } = fault;
+  const { outcome, reason } = recoveryOf(fault);
+  const parts: string[] = [];
+  if (state === 'failed') parts.push(`FAILED: ${message}`);
+  if (state === 'cut-short') parts.push('cut short by the end of the run');
+  if (kind === 'kill' && state !== 'failed' && undoneFromSeconds !== undefined && toSeconds !== null) {
+    const [down, starting] = [undoneFromSeconds - fromSeconds, toSeconds - undoneFromSeconds];
+    parts.push(`down for ${down.toFixed(1)} s, ready ${starting.toFixed(1)} s after its start`);
+  }
+  // "No errors" would suggest that the store survived a fault that never took place.
+  if (effect !== null && (state !== 'failed' || effect.errors > 0)) parts.push(...effectTexts(effect));
+  if (state !== 'failed') parts.push(outcome === 'inconclusive' ? `inconclusive: ${reason}` : reason);
+  return `  ${fromSeconds.toFixed(1)} s  ${label}: ${parts.join('; ')}`;
+}
+
+function effectTexts(effect: NonNullable<FaultReport['effect']>): string[] {
+  const { beforePerSecond, depth, errors, firstErrorSeconds, worstLatencyMs } = effect;
+  const first = firstErrorSeconds === null ? '' : `, the first after ${firstErrorSeconds.toFixed(2)} s`;
+  // The line ends with the reason for an inconclusive recovery, so the outage need not repeat it.
+  const texts = [
+    ...(effect.outage === undefined
+      ? []
+      : [outagePhrase(effect.outage).replace(` (${effect.inconclusive})`, '')]),
+    errors === 0 ? 'no errors' : `${formatCount(errors)} ${errors === 1 ? 'error' : 'errors'}${first}`,
+  ];
+  if (worstLatencyMs !== null) texts.push(`worst latency ${formatLatencyMs(worstLatencyMs)}`);
+  if (beforePerSecond !== null && depth !== null)
+    texts.push(`throughput down to ${percent(depth)} of ${formatCount(beforePerSecond)}/s`);
+  return texts;
+}

@@ -1,0 +1,45 @@
+// Says how many acknowledged writes a run lost, and what it could not see.
+import { counted } from '../format.js';
+import type { Results, Verification } from '../schema.js';
+import { gapsIn } from '../verification-gaps.js';
+
+/** Returns the number of lost writes. Zero needs evidence: every written key must have been read back. */
+export function lostWritesOf(
+  verification: Verification | undefined,
+): number | 'not checked' | 'inconclusive' {
+  if (verification === undefined) return 'not checked';
+  const count = verification.lostWrites?.count ?? 0;
+  return count > 0 ? count : lossDoubt(verification) === undefined ? 0 : 'inconclusive';
+}
+
+/** Whether more writes may have been lost than were counted. An increment of unknown outcome can hide a lost one. */
+export function isLossLowerBound(verification: Verification): boolean {
+  const { lostWrites, counters } = verification;
+  return (
+    (lostWrites?.overwritten ?? 0) + (counters?.unknown ?? 0) > 0 || lossDoubt(verification) !== undefined
+  );
+}
+
+function lossDoubt(verification: Verification): string | undefined {
+  const { lostWrites, audit, violations } = verification;
+  // Older versions counted only the reads that revealed a loss.
+  if ((violations['lost-write'] ?? 0) > 0 && !lostWrites?.count) return 'writes were lost, but not counted';
+  const [gap] = gapsIn('no-lost-writes', verification);
+  return gap ?? (audit.keys > audit.unread ? undefined : (audit.skipped ?? 'no write was acknowledged'));
+}
+
+export function lostWritesText({ verification, errors }: Results): string {
+  if (verification === undefined) {
+    const misses = errors.reduce((sum, { code, count }) => sum + (code === 'own_put_missing' ? count : 0), 0);
+    const hint =
+      misses === 0 ? '' : `, but ${counted(misses, 'read')} did not find a key that the worker had put`;
+    return `not checked (add --verify)${hint}`;
+  }
+  const { count = 0, keys = 0, overwritten = 0 } = verification.lostWrites ?? {};
+  const doubt = lossDoubt(verification);
+  if (count === 0 && doubt !== undefined) return `inconclusive (${doubt})`;
+  const hidden = `a loss would not show for ${counted(overwritten, 'overwritten write')}`;
+  const caveat = overwritten > 0 ? ` (${hidden})` : '';
+  if (count === 0) return `none found on ${counted(verification.audit.keys, 'key')}${caveat}`;
+  return `${isLossLowerBound(verification) ? 'at least ' : ''}${counted(count, 'acknowledged write')} on ${counted(keys, 'key')}${caveat}`;
+}

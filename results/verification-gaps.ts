@@ -1,0 +1,37 @@
+// Finds what a verified run left unchecked. Checks and reports share this, so that neither claims more than the run shows.
+import { counted, oneLine } from './format.js';
+import type { Verification } from './schema.js';
+
+/** Lists the parts of the run that were not checked. Any of them could hide a violation. */
+export function gapsIn(guarantee: string, verification: Verification): string[] {
+  const { audit, sampledOneIn, unseenReads, undecidedKeys, violations, evidence, counters } = verification;
+  const isSessionGuarantee = guarantee === 'read-your-writes' || guarantee === 'monotonic-reads';
+  const { unexplainedKeys = 0, collidingKeys = 0 } = evidence ?? {};
+  const unattributed = (violations.corrupt ?? 0) + (violations.phantom ?? 0);
+  const gaps: [applies: boolean, reason: string][] = [
+    [
+      audit.unread > 0 && !isSessionGuarantee,
+      `${audit.unread.toLocaleString('en-US')} of ${counted(audit.keys, 'key')} went unchecked: ${oneLine(audit.problem ?? audit.skipped ?? 'their final reads failed')}`,
+    ],
+    [
+      counters?.checked === 0 && audit.skipped !== null && audit.unread === 0 && !isSessionGuarantee,
+      `${counted(counters?.keys ?? 0, 'counter')} went unchecked: ${audit.skipped}`,
+    ],
+    [
+      sampledOneIn > 1,
+      `the history was full, so only 1 in ${sampledOneIn} keys was checked; lower --rate or --duration, or raise verify.operationsMax`,
+    ],
+    [unseenReads > 0, `the driver did not report the values of ${counted(unseenReads, 'read')}`],
+    [collidingKeys > 0, `${counted(collidingKeys, 'key')} went unchecked because of a hash collision`],
+    [unattributed > 0, `${counted(unattributed, 'read')} returned a value that matches no write`],
+    [
+      unexplainedKeys > 0 && guarantee === 'integrity',
+      `after an acknowledged write, ${counted(unexplainedKeys, 'key')} held a value that is either corrupt or from before the run; use an unused --key-prefix to find out`,
+    ],
+    [
+      undecidedKeys > 0 && guarantee === 'linearizable',
+      `${counted(undecidedKeys, 'key')} undecided, because the search reached its limit; use more keys, fewer workers or no deletes`,
+    ],
+  ];
+  return gaps.filter(([applies]) => applies).map(([, reason]) => reason);
+}
