@@ -63,7 +63,7 @@ export async function runConfigured(
   if (series === undefined) return runPrepared(await prepareRun(config, given, implied), given);
   if (implied !== undefined)
     throw new RkvError('--history needs a single run; choose one test of the workload');
-  return (await runTests(series)).exitCode;
+  return runTests(series);
 }
 
 /** Runs a prepared plan and returns the exit code. */

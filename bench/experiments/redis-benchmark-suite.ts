@@ -3,7 +3,7 @@
 
 import { ConfigurationError } from '../../platform/configuration-error.js';
 import { ExitCode } from '../../platform/exit-codes.js';
-import { type Check, type Conclusion, conclude } from '../../results/checks.js';
+import { type Check, conclude } from '../../results/checks.js';
 import { isSupported, oneLine } from '../../results/format.js';
 import type { Results } from '../../results/schema.js';
 import { formatCount } from '../../results/text/formats.js';
@@ -22,10 +22,10 @@ import {
 } from '../config/workloads-redis-benchmark.js';
 import { concludeRun } from '../judge/conclude-run.js';
 import { headlineLine } from '../report/terminal/check-lines.js';
-import { untilInterrupted } from '../run/interruption.js';
 import type { RunOutcome } from '../run/measured-run.js';
 import { type PreparedRun, prepareRun } from '../run/prepare-run.js';
-import { runBench } from '../run/run-bench.js';
+import { runSeries, warn } from './series/run-series.js';
+import { SeriesNeeds } from './series/series-needs.js';
 
 /** redis-benchmark's default number of requests per test. */
 const operationsDefault = 100_000;
@@ -51,39 +51,31 @@ export function testSeriesOf(config: ResolvedConfig, given: RunArguments): TestS
   return tests === undefined ? undefined : { tests, settings, config, given };
 }
 
-/** Runs the tests and prints their table. */
-export async function runTests(series: TestSeries): Promise<Conclusion> {
-  const { given } = series;
-  for (const flag of ['ui', 'junit'] as const)
-    if (given[flag] !== undefined)
-      throw new ConfigurationError([
-        {
-          path: `--${flag}`,
-          message: 'works only with a single run; choose one test and pass its operation with --command',
-        },
-      ]);
-  const notes = new Notes(given.quiet);
-  const prepared = await prepareTests(series, (line) => notes.print(line));
-  const table = new TestTable(prepared.map(({ test }) => test.test.title));
-  const outcomes: RunOutcome[] = [];
-  await untilInterrupted(async (signal) => {
+/** Runs the tests, prints their table, and resolves with the exit code. */
+export async function runTests(tests: TestSeries): Promise<number> {
+  const { given } = tests;
+  const prepared = await prepareTests(tests, warn);
+  const [needs, base] = [new SeriesNeeds(prepared), prepared[0]!.plan.testDir];
+  return runSeries({ kind: 'redis-benchmark', given, needs, base }, async (series) => {
+    const notes = new Notes(series.note);
+    const table = new TestTable(prepared.map(({ test }) => test.test.title));
+    const outcomes: RunOutcome[] = [];
     for (const { test, plan, found } of prepared) {
       const note = (line: string): void => notes.print(line, test.test.name);
-      const run = { plan, found, signal, note, live: undefined, charts: false, strict: given.strict };
-      const outcome = signal.aborted ? undefined : await runBench(run);
+      const outcome = await series.runOrPart({ plan, found }, { note, strict: given.strict });
       if (outcome === undefined) break;
       outcomes.push(outcome);
       if (!given.json) console.log(table.rows(test.test.title, outcome.results).join('\n'));
     }
+    const results = outcomes.map((outcome) => outcome.results);
+    const conclusion = conclude(
+      prepared.flatMap(({ test }, index) => testChecks(test.test.title, results[index])),
+    );
+    if (given.json) console.log(JSON.stringify(results, null, 2));
+    else if (outcomes.length > 0)
+      console.log([...table.end(outcomes.map(({ folder }) => folder)), headlineLine(conclusion)].join('\n'));
+    return { conclusion, isComplete: !series.signal.aborted };
   });
-  const results = outcomes.map((outcome) => outcome.results);
-  const conclusion = conclude(
-    prepared.flatMap(({ test }, index) => testChecks(test.test.title, results[index])),
-  );
-  if (given.json) console.log(JSON.stringify(results, null, 2));
-  else if (outcomes.length > 0)
-    console.log([...table.end(outcomes.map(({ folder }) => folder)), headlineLine(conclusion)].join('\n'));
-  return conclusion;
 }
 
 /** A test has no results when Ctrl-C came before it started. */
@@ -142,7 +134,6 @@ export async function prepareTests(
     const plain = await prepare(test.workload);
     const needsTags = test.test.hasSeveralKeys === true && !test.isCluster && (await isOnCluster(plain));
     const run = needsTags ? await prepare(`${test.workload}:${clusterPart}`) : plain;
-    run.notes.forEach(note);
     prepared.push({ ...run, test });
   }
   return prepared;
@@ -164,18 +155,18 @@ async function isOnCluster({ plan }: PreparedRun): Promise<boolean> {
 
 /** Prints the runs' progress messages, skipping those that differ only in numbers or the test name. */
 class Notes {
-  readonly #isQuiet: boolean;
+  readonly #print: (line: string) => void;
   readonly #printed = new Set<string>();
 
-  constructor(isQuiet: boolean) {
-    this.#isQuiet = isQuiet;
+  constructor(print: (line: string) => void) {
+    this.#print = print;
   }
 
-  print(line: string, test = ''): void {
+  print(line: string, test: string): void {
     const alike = line.replaceAll(test, '').replace(/[\d.,]+/g, '#');
-    if (this.#isQuiet || this.#printed.has(alike)) return;
+    if (this.#printed.has(alike)) return;
     this.#printed.add(alike);
-    process.stderr.write(`${line}\n`);
+    this.#print(line);
   }
 }
 

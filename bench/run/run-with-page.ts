@@ -21,15 +21,21 @@ export interface RunOnPage {
   note(line: string): void;
 }
 
+/** Serves the live page, and opens it in a browser. Rejects with a ConfigurationError if the port is invalid. */
+export async function openLivePage(port: string, note: (line: string) => void): Promise<LivePage> {
+  const { LivePage } = await import('../report/live/live-page.js');
+  const page = await openOnPort({ port, flag: '--ui', note }, LivePage.open);
+  note(`Live page: ${page.url}`);
+  (hasOuterProcess() ? browseOutside : openBrowser)(page.url);
+  return page;
+}
+
 /** Resolves with the outcome of the last run. Rejects with a ConfigurationError if the port is invalid. */
 export async function runWithPage(
   { port, signal, note }: PageOptions,
   run: (on: RunOnPage) => Promise<RunOutcome | undefined>,
 ): Promise<RunOutcome | undefined> {
-  const { LivePage } = await import('../report/live/live-page.js');
-  const page = await openOnPort({ port, flag: '--ui', note }, LivePage.open);
-  note(`Live page: ${page.url}`);
-  (hasOuterProcess() ? browseOutside : openBrowser)(page.url);
+  const page = await openLivePage(port, note);
   try {
     for (;;) {
       const outcome = await run({

@@ -29,6 +29,6 @@ export function checkRereadable({ trace }: BenchPlan): void {
 export function checkOwnNetwork({ faults }: BenchPlan): void {
   if (!needOwnNetwork(faults) || isInOwnNetwork()) return;
   const message =
-    'a partition needs a network namespace, which only a single `rkv bench run` or a sweep creates; use one of those, or a pause instead';
+    'a partition needs a network namespace, which only the rkv command creates; use that, or a pause instead';
   throw new ConfigurationError([{ path: 'faults', message }]);
 }

@@ -1,19 +1,17 @@
 // `rkv bench compare`: compares run folders, or measures configurations in interleaved runs, and prints the conclusion.
+
 import { statSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, resolve } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
-import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { RkvError } from '../../../platform/rkv-error.js';
-import { writeWholeFile } from '../../../results/write-whole-file.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import { type RunArguments, runFlags } from '../../config/flags.js';
-import { checkResultsBase, newRunId, unwritableFolder } from '../../report/files/index.js';
-import { drawComparison, drawFindings } from '../../run/draw-charts.js';
-import { untilInterrupted } from '../../run/interruption.js';
+import { writeJunit } from '../../report/files/index.js';
+import { drawComparison } from '../../run/draw-charts.js';
 import { prepareRun } from '../../run/prepare-run.js';
-import { checkOwnNetwork } from '../../stores/own-network-problems.js';
 import { ArgumentReader } from '../read-arguments.js';
+import { runSeries } from '../series/run-series.js';
+import { SeriesNeeds } from '../series/series-needs.js';
 import { compareFolders } from './compare-folders.js';
 import { compareSides, ratioMetrics, tooFewText } from './compare-sides.js';
 import type { Comparison } from './comparison.js';
@@ -46,7 +44,7 @@ export const compareCommand: CommandModule<object, CompareArguments> = {
 function options(yargs: Argv): Argv {
   const text = { type: 'string', requiresArg: true } as const;
   const shared = declareFlags(yargs, {
-    only: ['duration', 'results', 'charts', 'json', 'quiet', 'strict'],
+    only: ['duration', 'results', 'charts', 'json', 'quiet', 'strict', 'junit'],
     help: {
       duration: 'Configurations: duration of each run, overriding the files',
       results: 'Configurations: results folder; each comparison gets its own subfolder',
@@ -88,7 +86,7 @@ function options(yargs: Argv): Argv {
       describe: 'Largest regression that passes, such as 5%. By default, any significant regression fails',
     })
     .option('markdown', { type: 'boolean', default: false, describe: 'Print Markdown for a pull request' })
-    .option('chart', { ...text, describe: 'Run folders: draw the comparison into this PNG file' })
+    .option('chart', { ...text, describe: 'Draw the comparison into this PNG file' })
     .epilogue(
       'Exit code 4: a side is worse than the baseline. ' +
         'Exit code 5: inconclusive with --strict, or a run is unreadable, or every baseline operation failed.',
@@ -116,14 +114,19 @@ async function compare(given: CompareArguments): Promise<number> {
     );
   const comparison = await compareFolders(given.sides, settings);
   report(comparison, given);
+  const { conclusion } = comparison;
+  if (given.junit !== undefined) {
+    const id = given.sides.map((side) => basename(resolve(side))).join(' ');
+    const startedAt = new Date().toISOString();
+    await writeJunit(given.junit, { name: 'rkv compare', id, startedAt, seconds: 0, conclusion });
+  }
   if (given.chart !== undefined) await drawComparison(comparison, given.chart);
-  return comparison.conclusion.exitCode;
+  return conclusion.exitCode;
 }
 
 async function compareConfigurations(given: CompareArguments, settings: Settings): Promise<number> {
   const { metrics, pairs, noisePairs, confidence } = settings;
   const { results: base = runFlags.results.default, duration } = given;
-  await checkResultsBase(base);
   const labels = sideLabels(given.sides);
   const planned = await Promise.all(
     given.sides.map(async (file, index) => ({
@@ -131,40 +134,25 @@ async function compareConfigurations(given: CompareArguments, settings: Settings
       label: labels[index]!,
     })),
   );
-  for (const { plan } of planned) checkOwnNetwork(plan);
-  const folder = join(base, `compare-${newRunId()}`);
-  await mkdir(folder, { recursive: true });
-  const note = given.quiet ? () => {} : (line: string) => void process.stderr.write(`${line}\n`);
-  const needed = runsNeeded({ design: 'pairs', metricCount: ratioMetrics(metrics).length, confidence });
-  if (pairs < needed) note(`Warning: ${tooFewText(needed, 'pairs')}.`);
-  let noise: Comparison['noise'] = [];
-  return untilInterrupted(async (signal) => {
-    const { sides, interrupted } = await measureSides({
+  return runSeries({ kind: 'compare', given, needs: new SeriesNeeds(planned), base }, async (series) => {
+    const needed = runsNeeded({ design: 'pairs', metricCount: ratioMetrics(metrics).length, confidence });
+    if (pairs < needed) series.note(`Warning: ${tooFewText(needed, 'pairs')}.`);
+    let noise: Comparison['noise'] = [];
+    const { sides, interrupted } = await measureSides(series, {
       sides: planned,
-      folder,
       rounds: pairs,
       noisePairs,
-      signal,
-      note,
       onNoise: (runs) => {
         noise = noiseFloor(runs, metrics, { pairs, confidence });
-        if (noise.length > 0) note(noiseText(noise, pairs < needed ? undefined : pairs));
+        if (noise.length > 0) series.note(noiseText(noise, pairs < needed ? undefined : pairs));
       },
     });
     const comparison = { ...compareSides(sides, { ...settings, design: 'pairs', interrupted }), noise };
     // Print first, so that a full disk cannot lose results that took long to measure.
     report(comparison, given);
-    await writeComparison(folder, comparison);
-    if (given.charts && !interrupted) await drawFindings(folder);
-    note(`${interrupted ? 'Interrupted; the runs so far' : 'The runs'} are in ${folder}`);
-    return comparison.conclusion.exitCode;
-  });
-}
-
-async function writeComparison(folder: string, comparison: Comparison): Promise<void> {
-  const text = `${JSON.stringify(comparison, null, 2)}\n`;
-  await writeWholeFile(join(folder, 'comparison.json'), text).catch((error) => {
-    throw unwritableFolder(folder, reasonOfFailure(error));
+    await series.save('comparison.json', comparison);
+    if (given.chart !== undefined && !interrupted) await drawComparison(comparison, given.chart);
+    return { conclusion: comparison.conclusion, isComplete: !interrupted };
   });
 }
 

@@ -2,42 +2,40 @@
 // interleaved. Each run is an ordinary run with its own folder, so the folders can be compared again later.
 import { basename, extname, join } from 'node:path';
 import type { Results } from '../../../results/schema.js';
+import { turns } from '../interleave.js';
+import { progressText } from '../series/progress-text.js';
+import type { Series, SeriesRun } from '../series/series.js';
 import type { Side } from './comparison.js';
-import { type PlannedSide, progressText, turnRunner, turns } from './interleave.js';
 
 interface MeasureOptions {
   /** A label is also the name of the side's folder, so it must be unique and must not be `noise`. */
-  readonly sides: readonly PlannedSide[];
-  /** Receives one folder for each side, and one for the noise runs. */
-  readonly folder: string;
+  readonly sides: readonly (SeriesRun & { readonly label: string })[];
   /** The number of runs of each side. */
   readonly rounds: number;
   readonly noisePairs: number;
-  readonly signal: AbortSignal;
-  note(line: string): void;
   /** Called with the noise runs as soon as they are complete. */
   onNoise(runs: readonly Results[]): void;
 }
 
 /** Returns the runs of each side. After an interruption, it returns only the rounds that every side completed. */
 export async function measureSides(
+  series: Series,
   options: MeasureOptions,
 ): Promise<{ sides: Side[]; interrupted: boolean }> {
-  const { sides, rounds, noisePairs, signal, note } = options;
+  const { sides, rounds, noisePairs } = options;
   const noise: Results[] = [];
   const measured = sides.map((): Results[] => []);
   const order = [
     ...Array.from({ length: noisePairs * 2 }, () => ({ side: 0, isNoise: true })),
     ...turns(sides.length, rounds).map((side) => ({ side, isNoise: false })),
   ];
-  const runTurn = turnRunner({ signal, note });
   for (const [index, { side, isNoise }] of order.entries()) {
     const { label, plan, found } = sides[side]!;
-    const testDir = join(options.folder, isNoise ? 'noise' : label);
-    const outcome = await runTurn({ label, plan: { ...plan, testDir }, found });
+    const testDir = join(series.folder, isNoise ? 'noise' : label);
+    const outcome = await series.run({ label, plan: { ...plan, testDir }, found });
     if (outcome === undefined) break;
     const name = isNoise ? `noise of ${label}` : label;
-    note(`${`${index + 1}`.padStart(3)}/${order.length}  ${name}: ${progressText(outcome.results)}`);
+    series.note(`${`${index + 1}`.padStart(3)}/${order.length}  ${name}: ${progressText(outcome.results)}`);
     (isNoise ? noise : measured[side]!).push(outcome.results);
     if (isNoise && noise.length === noisePairs * 2) options.onNoise(noise);
   }

@@ -1,4 +1,5 @@
 // The checks of a finished search. The SLO passes only if trials at some rate met it.
+import { ExitCode } from '../../../platform/exit-codes.js';
 import { type Check, type Conclusion, conclude } from '../../../results/checks.js';
 import { formatMetric } from '../../statistics/index.js';
 import type { Step } from './next-step.js';
@@ -27,6 +28,13 @@ export function concludeSearch(search: FinishedSearch, strict: boolean): Conclus
       required: strict,
     });
   return conclude(checks);
+}
+
+export function interruptedSearch(slo: readonly string[]): Conclusion {
+  const [name, exitCode] = [slo.join(' and '), ExitCode.interrupted];
+  return conclude([
+    { kind: 'slo', name, outcome: 'inconclusive', reason: 'interrupted', required: true, exitCode },
+  ]);
 }
 
 function sloCheck({ slo, trials, end }: FinishedSearch): Check {

@@ -1,18 +1,11 @@
-// Runs a search with one run per trial. search.json is saved after each trial, so that an interrupted search
+// Runs a search with one run per trial. Its state is saved after each trial, so that an interrupted search
 // can be resumed.
 
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { ConfigurationError } from '../../../platform/configuration-error.js';
-import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { type Conclusion, combineOutcomes } from '../../../results/checks.js';
 import type { Results, ThresholdOutcome } from '../../../results/schema.js';
-import { writeWholeFile } from '../../../results/write-whole-file.js';
 import { concludeRun } from '../../judge/conclude-run.js';
 import { parseThreshold, type Threshold } from '../../judge/threshold.js';
 import { busyShareMax, lagMsMin, lagShareMax, limitedShareMax, loopDelayMsMax } from '../../judge/verdict.js';
-import { unwritableFolder } from '../../report/files/index.js';
 import { unitOf } from '../../statistics/index.js';
 import { type Capacity, capacityOf } from './capacity.js';
 import { concludeSearch } from './conclude-search.js';
@@ -33,7 +26,8 @@ export interface SearchReport {
 }
 
 interface SearchOptions {
-  readonly folder: string;
+  /** The trials before `--resume`. */
+  readonly earlier: readonly Trial[];
   readonly start: Omit<SearchReport, 'trials' | 'end' | 'capacity' | 'conclusion'>;
   /** If true, a search that ends because the load generator was the bottleneck is inconclusive. */
   readonly strict?: boolean;
@@ -43,16 +37,15 @@ interface SearchOptions {
    */
   runAt(rate: number, boundBefore: number): Promise<{ results: Results; folder: string } | undefined>;
   onTrial(trial: Trial, trials: readonly Trial[]): void;
+  save(report: SearchReport): Promise<void>;
 }
 
 export type ConcludedSearch = SearchReport & { readonly conclusion: Conclusion };
 
-const reportFile = 'search.json';
-
-/** Resumes from the trials in the folder, if there are any. Resolves with undefined if interrupted. */
+/** Resolves with undefined if interrupted. */
 export async function runSearch(options: SearchOptions): Promise<ConcludedSearch | undefined> {
-  const { folder, start, runAt, onTrial } = options;
-  const trials = [...(await earlierTrials(folder, start))];
+  const { start, runAt, onTrial, save } = options;
+  const trials = [...options.earlier];
   for (;;) {
     const step = nextStep(trials, start.settings);
     if (step.kind !== 'try') {
@@ -65,33 +58,20 @@ export async function runSearch(options: SearchOptions): Promise<ConcludedSearch
         end: step,
         ...(capacity === undefined ? {} : { capacity }),
       };
-      await save(folder, report);
+      await save(report);
       return report;
     }
     const outcome = await runAt(step.rate, boundTrials(trials, step.rate).length);
-    if (outcome === undefined) return undefined;
+    if (outcome === undefined) {
+      // Even without a trial, the state is saved so that --resume accepts the folder.
+      await save({ ...start, trials });
+      return undefined;
+    }
     const trial = trialOf(step.rate, outcome.results, outcome.folder);
     trials.push(trial);
     onTrial(trial, trials);
-    await save(folder, { ...start, trials });
+    await save({ ...start, trials });
   }
-}
-
-async function earlierTrials(folder: string, start: SearchOptions['start']): Promise<readonly Trial[]> {
-  const path = join(folder, reportFile);
-  if (!existsSync(path)) return [];
-  const earlier = JSON.parse(await readFile(path, 'utf8')) as SearchReport;
-  const isSame = earlier.workload === start.workload && earlier.slo.join() === start.slo.join();
-  if (isSame) return earlier.trials;
-  const message = `${path} belongs to another workload or service level; use the same flags as before, or start a new search`;
-  throw new ConfigurationError([{ path: '--resume', message }]);
-}
-
-async function save(folder: string, report: SearchReport): Promise<void> {
-  const text = `${JSON.stringify(report, null, 2)}\n`;
-  await writeWholeFile(join(folder, reportFile), text).catch((error) => {
-    throw unwritableFolder(folder, reasonOfFailure(error));
-  });
 }
 
 export function trialOf(rate: number, results: Results, folder: string): Trial {

@@ -1,24 +1,18 @@
 // `rkv bench search`: finds the highest rate that a store serves within a service level.
-import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
+
 import { join } from 'node:path';
 import type { Argv, CommandModule } from 'yargs';
 import { ConfigurationError, type ConfigurationProblem } from '../../../platform/configuration-error.js';
-import { ExitCode } from '../../../platform/exit-codes.js';
 import { readRate } from '../../../platform/numbers.js';
-import type { BenchPlan } from '../../config/bench-plan.js';
 import { declareFlags } from '../../config/declare-flags.js';
-import { flagText, modeFlags, type RunArguments, runFlags } from '../../config/flags.js';
-import { operationsMaxDefault } from '../../config/plan-verification.js';
+import { flagText, modeFlags, type RunArguments } from '../../config/flags.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
-import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../../report/files/index.js';
-import { drawFindings } from '../../run/draw-charts.js';
-import { untilInterrupted } from '../../run/interruption.js';
 import { type PreparedRun, prepareRun } from '../../run/prepare-run.js';
-import { runBench } from '../../run/run-bench.js';
-import { checkOwnNetwork } from '../../stores/own-network-problems.js';
+import { runSeries } from '../series/run-series.js';
+import { SeriesNeeds } from '../series/series-needs.js';
+import { interruptedSearch } from './conclude-search.js';
 import { runSearch, trialMs } from './run-search.js';
+import { earlierTrials, searchHash } from './saved-search.js';
 import { searchText, trialLine } from './search-text.js';
 
 interface SearchArguments extends RunArguments {
@@ -91,63 +85,35 @@ function options(yargs: Argv): Argv {
 
 async function search(given: SearchArguments): Promise<number> {
   const settings = readSettings(given);
-  const { resume, junit, results: base = runFlags.results.default, slo } = given;
+  const { resume, slo } = given;
   const prepareAt = trialPlanner(await ResolvedConfig.from(given.config), given);
-  const { plan: first } = await prepareAt(settings.from, base);
-  checkOwnNetwork(first);
-  const workload = hashOf(first);
-  if (resume !== undefined && !existsSync(join(resume, 'search.json')))
-    throw new ConfigurationError([
-      { path: '--resume', message: `"${resume}" has no search.json; give the folder of an earlier search` },
-    ]);
-  await checkResultsBase(resume ?? base);
-  if (junit !== undefined) await checkJunit(junit);
-  const started = new Date();
-  const folder = resume ?? join(base, `search-${newRunId()}`);
-  await mkdir(folder, { recursive: true });
-  const note = given.quiet ? () => {} : (line: string) => void process.stderr.write(`${line}\n`);
-  let hasSaidWrites = false;
-  const report = await untilInterrupted((signal) =>
-    runSearch({
-      folder,
+  const first = await prepareAt(settings.from);
+  const start = { slo, settings, confidence, workload: searchHash(first.plan) };
+  const earlier = resume === undefined ? [] : await earlierTrials(resume, start);
+  const request = { given, needs: new SeriesNeeds([first]), base: first.plan.testDir };
+  return runSeries({ kind: 'search', ...request }, async (series) => {
+    const testDir = join(series.folder, 'trials');
+    const report = await runSearch({
+      start,
+      earlier,
       strict: given.strict,
-      start: { slo, settings, confidence, workload },
       runAt: async (rate, boundBefore) => {
-        const { plan, found } = await prepareAt(rate, join(folder, 'trials'));
-        const outcome = await runBench({
-          plan: { ...plan, durationMs: trialMs({ ...plan, rate, boundBefore }) },
-          found,
-          signal,
-          note: () => {},
-          onWrites: (line) => {
-            if (!hasSaidWrites) note(line);
-            hasSaidWrites = true;
-          },
-          live: undefined,
-          charts: false,
-        });
-        return signal.aborted ? undefined : outcome;
+        const { plan, found } = await prepareAt(rate);
+        const durationMs = trialMs({ ...plan, rate, boundBefore });
+        return series.run({ plan: { ...plan, durationMs, testDir }, found });
       },
-      onTrial: (trial, trials) => note(trialLine(trial, trials.length)),
-    }),
-  );
-  if (report === undefined) {
-    note(`Interrupted; to continue, add --resume ${folder}`);
-    return ExitCode.interrupted;
-  }
-  console.log(given.json ? JSON.stringify(report, null, 2) : searchText(report));
-  if (given.charts) await drawFindings(folder);
-  note(`The trials are in ${folder}`);
-  const { conclusion } = report;
-  const suite = { name: 'rkv search', id: folder, startedAt: started.toISOString(), conclusion };
-  if (junit !== undefined)
-    await writeJunit(junit, { ...suite, seconds: (Date.now() - started.getTime()) / 1000 });
-  return conclusion.exitCode;
+      onTrial: (trial, trials) => series.note(trialLine(trial, trials.length)),
+      save: (state) => series.save('search.json', state),
+    });
+    if (report === undefined) return { conclusion: interruptedSearch(slo), isComplete: false };
+    console.log(given.json ? JSON.stringify(report, null, 2) : searchText(report));
+    return { conclusion: report.conclusion, isComplete: true };
+  });
 }
 
 function trialPlanner(config: ResolvedConfig, { slo, ...flags }: SearchArguments) {
   const file = config.config;
-  return (rate: number, testDir: string): Promise<PreparedRun> =>
+  return (rate: number): Promise<PreparedRun> =>
     prepareRun(
       config,
       {
@@ -156,19 +122,9 @@ function trialPlanner(config: ResolvedConfig, { slo, ...flags }: SearchArguments
         ...(flags.warmUp === undefined && file.warmUp === undefined ? { warmUp: trialWarmUp } : {}),
         rate: `${rate}`,
         threshold: slo,
-        results: testDir,
       },
       { raw: false },
     );
-}
-
-/** Identifies everything in a plan that affects a trial, except for the rate. */
-function hashOf({ mode: _, testDir: __, ...plan }: BenchPlan): string {
-  // In version 0.1, the default of `verify.operationsMax` was 1,000,000. Hashing that value in place of the
-  // current default lets searches from that version be resumed.
-  if (plan.verify?.operationsMax === operationsMaxDefault)
-    plan.verify = { ...plan.verify, operationsMax: 1_000_000 };
-  return createHash('sha256').update(JSON.stringify(plan)).digest('hex').slice(0, 16);
 }
 
 function readSettings(given: SearchArguments) {
@@ -203,6 +159,8 @@ function readSettings(given: SearchArguments) {
         path: flagText(flag),
         message: 'cannot be set, as the search chooses the rates; use --from, --to and --slo',
       });
+  if (Array.isArray(given.resume))
+    problems.push({ path: '--resume', message: 'is given more than once; give it once' });
   if (problems.length > 0) throw new ConfigurationError(problems);
   return { from, to, repeats, precision };
 }

@@ -58,18 +58,19 @@ export function trialLine(trial: Trial, number: number): string {
   return `${`${number}`.padStart(3)}  ${rate(trial.rate)}: p99 ${p99}  ${verdict}`;
 }
 
-/** Returns one line per rate in ascending order, with the latencies of its median trial. */
+/** Returns one line per rate in ascending order, with the latencies of the median trial of those that count. */
 function curve(trials: readonly Trial[]): string[] {
   const rates = [...new Set(trials.map((trial) => trial.rate))].sort((a, b) => a - b);
+  // A trial in which nothing succeeded has no latency, and is the worst.
+  const p99Of = ({ p99Ms }: Trial): number => p99Ms ?? Number.MAX_VALUE;
+  const latency = (ms: number | null): string => (ms === null ? '-' : formatMetric(ms, 'p99')).padEnd(11);
   return rates.map((offered) => {
-    const ofRate = trials.filter((trial) => trial.rate === offered);
-    const middle = [...ofRate].sort((a, b) => (a.p99Ms ?? 0) - (b.p99Ms ?? 0))[
-      Math.floor(ofRate.length / 2)
-    ]!;
-    const latency = (ms: number | null): string => (ms === null ? '-' : formatMetric(ms, 'p99')).padEnd(11);
-    const counted = ofRate.filter(isCounted);
+    const counted = trials.filter((trial) => trial.rate === offered && isCounted(trial));
+    const middle = counted.toSorted((a, b) => p99Of(a) - p99Of(b))[Math.floor(counted.length / 2)];
+    const start = `${offered}`.padEnd(15);
+    if (middle === undefined) return pc.dim(`${start}no trial counts: the load generator was the limit`);
     const passed = counted.filter((trial) => trial.passed).length;
-    const line = `${`${offered}`.padEnd(15)}${`${Math.round(middle.achieved)}`.padEnd(15)}${latency(middle.p50Ms)}${latency(middle.p99Ms)}${passed} of ${counted.length}`;
+    const line = `${start}${`${Math.round(middle.achieved)}`.padEnd(15)}${latency(middle.p50Ms)}${latency(middle.p99Ms)}${passed} of ${counted.length}`;
     return passed * 2 > counted.length ? line : pc.dim(line);
   });
 }

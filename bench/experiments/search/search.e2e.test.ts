@@ -28,7 +28,7 @@ test('finds a rate below the driver’s capacity, and resumes after Ctrl-C', asy
     process.kill(-started.child.pid!, 'SIGINT');
     const interrupted = await started.ended;
     expect(interrupted.code).toBe(130);
-    const [, search = ''] = /to continue, add --resume (\S+)/.exec(interrupted.stderr) ?? [];
+    const [, search = ''] = /repeat the command with --resume (\S+)/.exec(interrupted.stderr) ?? [];
 
     const { code, stdout, stderr } = await runRkv([...flags, '--resume', search]);
     expect(stderr).not.toMatch(/^ +1 +20 ops/m);

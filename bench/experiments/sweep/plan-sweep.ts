@@ -12,8 +12,8 @@ import { parseStoreSpec } from '../../config/plan-store.js';
 import { configOf } from '../../config/redact-plan.js';
 import { ResolvedConfig } from '../../config/resolved-config.js';
 import type { BenchConfigInput } from '../../config/schema.js';
-import { needOwnNetwork } from '../../faults/index.js';
 import { checkWorkload, type PreparedRun, prepareRun } from '../../run/prepare-run.js';
+import { SeriesNeeds } from '../series/series-needs.js';
 import { loadFacts, redacted, sharedLoad } from './describe-sweep.js';
 import {
   fillPlaceholders,
@@ -52,9 +52,7 @@ export interface SweepPlan
   readonly isOpenLoop: boolean;
   /** Whether the load fills a cache with `get_or_put`. */
   readonly isCacheLoad: boolean;
-  readonly needsOwnNetwork: boolean;
-  /** Warnings about settings that have no effect. */
-  readonly notes: readonly string[];
+  readonly needs: SeriesNeeds;
   /**
    * Builds the plan for one run. Plans are rebuilt on demand instead of stored, so that memory does not grow
    * with the sweep.
@@ -99,14 +97,14 @@ export async function planSweep(request: SweepRequest): Promise<SweepPlan> {
   };
   const shown = parameters.map(({ name, values }) => ({ name, values: shownValues(values) }));
   const grid = { parameters: shown, points: pointsOf(shown) as string[][] };
-  const { drivers, notes, ...checked } = await checkCells(grid, labels, prepare);
+  const { drivers, ...checked } = await checkCells(grid, labels, prepare);
+  for (const note of file.notes) checked.needs.notes.add(note);
   const label = drivers.length === 1 ? drivers[0]! : 'store';
   return {
     ...grid,
     ...checked,
     repeats,
     prepare,
-    notes: [...file.notes, ...notes],
     stores:
       specs.length === 0
         ? [{ label, spec: `--driver ${drivers.join(', ')}`, facts: {} }]
@@ -196,12 +194,11 @@ async function checkCells(
 ) {
   const problems = new Map<string, ConfigurationProblem>();
   const hash = createHash('sha256').update(JSON.stringify([grid, labels]));
-  const [notes, drivers] = [new Set<string>(), new Set<string>()];
+  const [needs, drivers] = [new SeriesNeeds(), new Set<string>()];
   const loads: Record<string, string>[] = [];
   const summary = {
     isOpenLoop: true,
     isCacheLoad: false,
-    needsOwnNetwork: false,
     base: '',
     name: undefined as string | undefined,
   };
@@ -210,13 +207,14 @@ async function checkCells(
     let first: BenchPlan | undefined;
     for (let store = 0; store < Math.max(1, labels.length) && problems.size < problemsMax; store++) {
       try {
-        const { plan, notes: own } = await prepare(point, store);
+        const prepared = await prepare(point, store);
+        const { plan } = prepared;
         first ??= plan;
         const digests = first === plan ? await checkWorkload(plan) : {};
         checkCell(plan, first);
         hash.update(redacted(JSON.stringify([plan.store, plan.endpoints])));
         hash.update(JSON.stringify([configOf(plan), plan.durationMs, plan.thresholds, digests]));
-        for (const note of own) notes.add(note);
+        needs.add(prepared);
         drivers.add(plan.driver);
         loads.push(loadFacts(plan));
         if (Number.isFinite(plan.durationMs))
@@ -225,7 +223,6 @@ async function checkCells(
         summary.isCacheLoad ||= plan.operations.some(
           ({ name, operation = name }) => operation === 'get_or_put',
         );
-        summary.needsOwnNetwork ||= needOwnNetwork(plan.faults);
         Object.assign(summary, { base: plan.testDir, name: plan.name });
       } catch (error) {
         if (!(error instanceof ConfigurationError)) throw error;
@@ -246,7 +243,7 @@ async function checkCells(
     plannedMs,
     planHash,
     load: sharedLoad(loads),
-    notes: [...notes],
+    needs,
     drivers: [...drivers],
   };
 }

@@ -1,12 +1,9 @@
 // Runs a planned sweep. sweep.json and sweep.csv are replaced after every run, so a sweep that is interrupted or killed
 // loses only the run in progress.
-import { existsSync } from 'node:fs';
+
 import { basename, join, relative, resolve } from 'node:path';
-import { ConfigurationError } from '../../../platform/configuration-error.js';
-import { reasonOfFailure } from '../../../platform/file-failure.js';
 import { RkvError } from '../../../platform/rkv-error.js';
 import { counted } from '../../../results/format.js';
-import { readJson } from '../../../results/read-run.js';
 import type { Results } from '../../../results/schema.js';
 import {
   type MeasuredSweep,
@@ -21,9 +18,12 @@ import {
 import { cellName } from '../../../results/sweep-text.js';
 import { fileLabel } from '../../../results/tables.js';
 import { formatDurationMs } from '../../../results/text/formats.js';
-import { writeWholeFile } from '../../../results/write-whole-file.js';
-import { ResultsFolderError, unwritableFolder } from '../../report/files/index.js';
-import { progressText, turnRunner, turns } from '../compare/interleave.js';
+import { ResultsFolderError } from '../../report/files/index.js';
+import { turns } from '../interleave.js';
+import { progressText } from '../series/progress-text.js';
+import { readSavedState, resumeRefused } from '../series/run-series.js';
+import type { Series } from '../series/series.js';
+import { SubjectChangedError } from '../series/subject-record.js';
 import { analyzeSweep } from './analyze-sweep.js';
 import { environmentOf, redacted, storeFacts } from './describe-sweep.js';
 import type { SweepPlan } from './plan-sweep.js';
@@ -46,16 +46,15 @@ interface Turn extends Pick<SweepRun, 'point' | 'store' | 'repeat'> {
   readonly storeIndex: number;
 }
 
-export function newSweep(plan: SweepPlan, folder: string, command: string): MeasuredSweep {
+export function newSweep(plan: SweepPlan, command: string): MeasuredSweep {
   const { name, planHash, stores, parameters, points, repeats, load } = plan;
   return {
-    ...{
-      schemaVersion: 1,
-      id: basename(resolve(folder)),
-      name,
-      startedAt: new Date().toISOString(),
-      command,
-    },
+    schemaVersion: 1,
+    // The id is the name of the folder, which is created later.
+    id: '',
+    name,
+    startedAt: new Date().toISOString(),
+    command,
     planHash,
     stores,
     parameters,
@@ -72,14 +71,9 @@ export function newSweep(plan: SweepPlan, folder: string, command: string): Meas
 
 /** Reads the sweep in `folder`, without its failed runs, so that they are tried again. */
 export async function resumedSweep(plan: SweepPlan, folder: string, command: string): Promise<MeasuredSweep> {
-  const refuse = (message: string): never => {
-    throw new ConfigurationError([{ path: '--resume', message }]);
-  };
-  const path = join(folder, sweepFileName);
-  if (!existsSync(path)) refuse(`"${folder}" has no ${sweepFileName}; give the folder of an earlier sweep`);
-  const earlier = await readJson(path, sweepSchema);
+  const earlier = await readSavedState('sweep', folder, sweepSchema);
   if (earlier.planHash !== plan.planHash || earlier.repeats > plan.repeats)
-    refuse(
+    throw resumeRefused(
       `"${folder}" has other stores, settings or repeats; add --resume to the command that started it: ${earlier.command}`,
     );
   const runs = earlier.runs.filter(({ verdict }) => verdict !== 'FAILED');
@@ -136,24 +130,24 @@ function mainMetricOf({ isCacheLoad, isOpenLoop }: SweepPlan, runs: readonly Swe
 interface SweepOptions {
   readonly plan: SweepPlan;
   readonly start: MeasuredSweep;
-  readonly folder: string;
   readonly strict: boolean;
   /** Draws the charts of every single run. */
   readonly runCharts: boolean;
-  readonly signal: AbortSignal;
-  note(line: string): void;
 }
 
 /**
- * Performs the remaining runs, or as many as complete before `signal` aborts. A run that fails is recorded as
+ * Performs the remaining runs, or as many as complete before an interruption. A run that fails is recorded as
  * FAILED.
  */
-export async function runSweep(options: SweepOptions): Promise<Sweep> {
-  const { plan, start, folder, strict, signal, note } = options;
-  const runTurn = turnRunner({ signal, note, charts: options.runCharts });
+export async function runSweep(series: Series, options: SweepOptions): Promise<Sweep> {
+  const { plan, start, strict } = options;
+  const { folder, signal, note } = series;
   const remaining = remainingTurns(start);
   const total = String(plannedRuns(start));
-  let sweep = await save(folder, analyzeSweep(start, { strict }));
+  let sweep = await save(
+    series,
+    analyzeSweep({ ...start, id: start.id || basename(resolve(folder)) }, { strict }),
+  );
   const startMs = performance.now();
   let plannedMs = 0;
   for (const [position, { storeIndex, ...turn }] of remaining.entries()) {
@@ -164,20 +158,21 @@ export async function runSweep(options: SweepOptions): Promise<Sweep> {
       // The runs are nested too deeply for `bench runs` and `bench history` to find them. That is intended,
       // because the runs have different loads.
       const testDir = join(folder, 'runs', `point-${turn.point + 1}`, storeFolder(sweep.stores, storeIndex));
-      const outcome = await runTurn({ ...prepared, label: turn.store, plan: { ...prepared.plan, testDir } });
+      const run = { ...prepared, label: turn.store, plan: { ...prepared.plan, testDir } };
+      const outcome = await series.run(run, { charts: options.runCharts });
       if (outcome === undefined) break;
       row = measuredRow(outcome.results, relative(folder, outcome.folder));
       progress = `${progressText(outcome.results)}${row.verdict === 'VALID' ? '' : `, ${row.verdict}`}`;
       if (row.verdict !== 'FAILED') sweep = withFacts(sweep, storeIndex, outcome.results);
     } catch (error) {
-      if (!(error instanceof RkvError) || error instanceof ResultsFolderError) throw error;
+      if (!isFailureOfRun(error)) throw error;
       if (signal.aborted) break;
       row = failedRow(error.message);
       progress = `FAILED: ${redacted(error.message)}`;
     }
     const runs = [...sweep.runs, { ...turn, ...row }];
     sweep = await save(
-      folder,
+      series,
       analyzeSweep({ ...sweep, runs, mainMetric: mainMetricOf(plan, runs) }, { strict }),
     );
     plannedMs += plan.plannedMs[turn.point]!;
@@ -202,10 +197,7 @@ function storeFolder(stores: readonly SweepStore[], index: number): string {
   return areDistinct ? names[index]! : `${index + 1}-${names[index]}`;
 }
 
-/**
- * Adds newly seen values to the store's description, so that a store that was upgraded before `--resume`
- * shows both versions.
- */
+/** Adds newly seen values to the store's description, so that a varied setting shows its values. */
 function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
   const store = sweep.stores[storeIndex]!;
   const facts = { ...store.facts };
@@ -221,12 +213,16 @@ function withFacts(sweep: Sweep, storeIndex: number, results: Results): Sweep {
   };
 }
 
-async function save(folder: string, sweep: Sweep): Promise<Sweep> {
-  try {
-    await writeWholeFile(join(folder, sweepFileName), `${JSON.stringify(sweep, null, 2)}\n`);
-    await writeWholeFile(join(folder, 'sweep.csv'), sweepCsv(sweep));
-  } catch (error) {
-    throw unwritableFolder(folder, reasonOfFailure(error));
-  }
+/** Whether the sweep can go on after this error. */
+function isFailureOfRun(error: unknown): error is RkvError {
+  return (
+    error instanceof RkvError &&
+    !(error instanceof ResultsFolderError || error instanceof SubjectChangedError)
+  );
+}
+
+async function save(series: Series, sweep: Sweep): Promise<Sweep> {
+  await series.save(sweepFileName, sweep);
+  await series.save('sweep.csv', sweepCsv(sweep));
   return sweep;
 }

@@ -1,19 +1,14 @@
 // `rkv bench sweep`: measures stores over the values of one or more parameters, and reports which store leads
 // at which values.
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+
 import type { Argv, CommandModule } from 'yargs';
 import { ExitCode } from '../../../platform/exit-codes.js';
-import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
 import { type MeasuredSweep, plannedRuns, type Sweep } from '../../../results/sweep.js';
 import { declareFlags } from '../../config/declare-flags.js';
 import type { RunArguments } from '../../config/flags.js';
-import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../../report/files/index.js';
 import { plainText, textTable } from '../../report/terminal/text-table.js';
-import { compilingLate, drawFindings } from '../../run/draw-charts.js';
-import { untilInterrupted } from '../../run/interruption.js';
-import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../../stores/own-network.js';
 import { ArgumentReader } from '../read-arguments.js';
+import { runSeries, warn } from '../series/run-series.js';
 import { commandLine } from './describe-sweep.js';
 import { defaultDuration, defaultRepeats, planSweep, type SweepPlan } from './plan-sweep.js';
 import { newSweep, planText, remainingTurns, resumedSweep, runSweep } from './run-sweep.js';
@@ -42,7 +37,6 @@ function options(yargs: Argv): Argv {
   const off = { type: 'boolean', default: false } as const;
   const own = yargs.group(['vary', 'repeats', 'dry-run', 'resume', 'markdown', 'run-charts'], 'Sweep:');
   return declareFlags(own, {
-    hidden: ['ui'],
     help: {
       store:
         'Store to compare; may be repeated. A kind (redis, valkey, memcached, etcd, postgres, mysql, rkv, or a cluster such as redis-sentinel) or a path is started fresh for every run, and takes a label and arguments: "io4=valkey --io-threads 4". A URL names a running store',
@@ -85,37 +79,26 @@ function options(yargs: Argv): Argv {
 
 async function sweep(given: SweepArguments): Promise<number> {
   checkArguments(given);
-  const { config, vary = [], repeats, resume, junit, strict, runCharts } = given;
+  const { config, vary = [], repeats, resume, strict, runCharts } = given;
   const plan = await planSweep({ config, flags: given, vary, repeats });
-  const folder = resume ?? join(plan.base, `sweep-${newRunId(plan.name)}`);
   const command = commandLine(process.argv.slice(2));
-  const start = await (resume === undefined ? newSweep : resumedSweep)(plan, folder, command);
-  if (plan.needsOwnNetwork && !given.dryRun && !isInOwnNetwork()) return runInOwnNetwork();
-  endWithOuterProcess();
-  for (const line of plan.notes) printNote(line);
+  const start = resume === undefined ? newSweep(plan, command) : await resumedSweep(plan, resume, command);
+  const { needs, base, name } = plan;
   if (given.dryRun) {
+    needs.notes.forEach(warn);
     console.log(dryRunText(plan, start, given.json));
     return ExitCode.success;
   }
-  await checkResultsBase(resume ?? plan.base);
-  if (junit !== undefined) await checkJunit(junit);
-  await mkdir(folder, { recursive: true });
-  const note = given.quiet ? () => {} : printNote;
-  note(`${planText(plan, start)}. Results go to ${folder}`);
-  const result = await untilInterrupted((signal) =>
-    runSweep({ plan, start, folder, strict, runCharts, signal, note }),
-  );
-  await report(result, folder, given, note);
-  return result.conclusion.exitCode;
-}
-
-function printNote(text: string): void {
-  for (const line of text.split('\n')) process.stderr.write(`${plainText(line)}\n`);
+  return runSeries({ kind: 'sweep', given, needs, base, name }, async (series) => {
+    series.note(`${planText(plan, start)}. Results go to ${series.folder}`);
+    const result = await runSweep(series, { plan, start, strict, runCharts });
+    report(result, given);
+    return { conclusion: result.conclusion, isComplete: result.runs.length >= plannedRuns(result) };
+  });
 }
 
 function checkArguments(given: SweepArguments): void {
   const reader = new ArgumentReader();
-  if (given.ui !== undefined) reader.reject('--ui', 'shows a single run; to follow a sweep, start rkv ui');
   if (given.json && given.markdown) reader.reject('--markdown', 'cannot be combined with --json; choose one');
   for (const flag of ['repeats', 'resume'] as const)
     if (Array.isArray(given[flag])) reader.reject(`--${flag}`, 'is given more than once; give it once');
@@ -139,20 +122,8 @@ function dryRunText(plan: SweepPlan, sweep: MeasuredSweep, json: boolean): strin
   return [planText(plan, sweep), `Load: ${plainText(load)}`, '', ...lines].join('\n');
 }
 
-async function report(result: Sweep, folder: string, given: SweepArguments, note: (line: string) => void) {
-  const { id, startedAt, conclusion, runs } = result;
+function report(result: Sweep, given: SweepArguments): void {
   if (given.json) console.log(JSON.stringify(result, null, 2));
   else if (given.markdown) console.log(sweepMarkdown(result));
-  else if (runs.length > 0) console.log(`${given.quiet ? '' : '\n'}${sweepText(result)}`);
-  const seconds = (Date.now() - Date.parse(startedAt)) / 1000;
-  if (given.junit !== undefined)
-    await writeJunit(given.junit, { name: 'rkv sweep', id, startedAt, seconds, conclusion });
-  if (runs.length < plannedRuns(result))
-    return printNote(`Interrupted. To continue, repeat the command with --resume ${folder}`);
-  if (given.charts)
-    await compilingLate(() => drawFindings(folder)).catch((cause: unknown) => {
-      const message = `${reasonOf(cause)}; the results are saved, so draw them with rkv charts ${folder}`;
-      throw new RkvError(message, { cause, exitCode: ExitCode.incomplete });
-    });
-  note(given.charts ? `Report: ${join(folder, 'report.html')}` : `Results: ${join(folder, 'sweep.csv')}`);
+  else if (result.runs.length > 0) console.log(`${given.quiet ? '' : '\n'}${sweepText(result)}`);
 }

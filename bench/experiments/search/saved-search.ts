@@ -1,0 +1,47 @@
+// Reads the trials of an interrupted search, for `--resume`.
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { searchReportSchema } from '../../../results/findings.js';
+import type { BenchPlan } from '../../config/bench-plan.js';
+import { operationsMaxDefault } from '../../config/plan-verification.js';
+import { readSavedState, resumeRefused } from '../series/run-series.js';
+import type { Trial } from './trial.js';
+
+const chartedTrial = searchReportSchema.shape.trials.element;
+const savedSearchSchema = z.object({
+  slo: z.array(z.string()),
+  workload: z.string(),
+  trials: z.array(
+    z.looseObject({
+      ...chartedTrial.shape,
+      rate: z.number().positive(),
+      levels: chartedTrial.shape.levels.unwrap().default([]),
+      reasons: z.array(z.string()),
+      broken: z.array(z.string()).optional(),
+      generatorBusy: z.boolean().optional(),
+      workersBusy: z.boolean().default(false),
+      folder: z.string(),
+    }),
+  ),
+});
+
+/** Rejects with exit code 3 if the folder has no valid search, or one of another workload or SLO. */
+export async function earlierTrials(
+  folder: string,
+  { workload, slo }: { workload: string; slo: readonly string[] },
+): Promise<readonly Trial[]> {
+  const earlier = await readSavedState('search', folder, savedSearchSchema);
+  if (earlier.workload === workload && earlier.slo.join() === slo.join()) return earlier.trials as Trial[];
+  throw resumeRefused(
+    `"${folder}" belongs to another workload or service level; use the same flags as before, or start a new search`,
+  );
+}
+
+/** Identifies everything in a plan that affects a trial, except for the rate. */
+export function searchHash({ mode: _, testDir: __, ...plan }: BenchPlan): string {
+  // In version 0.1, the default of `verify.operationsMax` was 1,000,000. Hashing that value in place of the
+  // current default lets searches from that version be resumed.
+  if (plan.verify?.operationsMax === operationsMaxDefault)
+    plan.verify = { ...plan.verify, operationsMax: 1_000_000 };
+  return createHash('sha256').update(JSON.stringify(plan)).digest('hex').slice(0, 16);
+}

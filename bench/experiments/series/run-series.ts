@@ -1,0 +1,129 @@
+// Runs a command that makes several runs: a sweep, a search, a comparison or redis-benchmark's tests. This
+// file owns the warnings, the network namespace, the folder, Ctrl-C, the live page, JUnit and the charts, so
+// that all commands treat them alike. A command only chooses the next run and analyzes the results.
+import { existsSync } from 'node:fs';
+import { mkdir, rmdir } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import type * as z from 'zod';
+import { ConfigurationError } from '../../../platform/configuration-error.js';
+import { ExitCode } from '../../../platform/exit-codes.js';
+import { RkvError, reasonOf } from '../../../platform/rkv-error.js';
+import type { Conclusion } from '../../../results/checks.js';
+import { readJson } from '../../../results/read-run.js';
+import type { RunArguments } from '../../config/flags.js';
+import { checkJunit, checkResultsBase, newRunId, writeJunit } from '../../report/files/index.js';
+import { openBrowser } from '../../report/live/open-page.js';
+import { plainText } from '../../report/terminal/text-table.js';
+import { compilingLate, drawFindings } from '../../run/draw-charts.js';
+import { untilInterrupted } from '../../run/interruption.js';
+import { openLivePage } from '../../run/run-with-page.js';
+import { endWithOuterProcess, isInOwnNetwork, runInOwnNetwork } from '../../stores/own-network.js';
+import { Series } from './series.js';
+import type { SeriesNeeds } from './series-needs.js';
+import { SubjectRecord } from './subject-record.js';
+
+/** Says which kinds have a folder of their own, and which of those `--resume` can continue. */
+const kinds = {
+  sweep: { hasFolder: true, isResumable: true },
+  search: { hasFolder: true, isResumable: true },
+  compare: { hasFolder: true, isResumable: false },
+  'redis-benchmark': { hasFolder: false, isResumable: false },
+} as const;
+type SeriesKind = keyof typeof kinds;
+
+export interface SeriesRequest {
+  readonly kind: SeriesKind;
+  readonly given: Pick<RunArguments, 'quiet' | 'charts' | 'junit' | 'ui'> & { resume?: string | undefined };
+  readonly needs: SeriesNeeds;
+  /** The results folder, in which the series gets a subfolder. */
+  readonly base: string;
+  /** The user's name for the series. */
+  readonly name?: string | undefined;
+}
+
+export interface SeriesEnd {
+  readonly conclusion: Conclusion;
+  /** False after an interruption. */
+  readonly isComplete: boolean;
+}
+
+/** `measure` makes the runs and prints its report. Resolves with the exit code. */
+export async function runSeries(
+  request: SeriesRequest,
+  measure: (series: Series) => Promise<SeriesEnd>,
+): Promise<number> {
+  const { kind, given, needs, base, name } = request;
+  if (needs.needsOwnNetwork && !isInOwnNetwork()) return runInOwnNetwork(openBrowser);
+  endWithOuterProcess();
+  needs.notes.forEach(warn);
+  await checkResultsBase(given.resume ?? base);
+  if (given.junit !== undefined) await checkJunit(given.junit);
+  const subject = await SubjectRecord.open(given.resume, warn);
+  await subject.checkFiles(needs.files);
+  const { hasFolder, isResumable } = kinds[kind];
+  const folder = hasFolder ? (given.resume ?? join(base, `${kind}-${newRunId(name)}`)) : base;
+  const note = given.quiet ? () => {} : printLine;
+  const started = new Date();
+  const page = given.ui === undefined ? undefined : await openLivePage(given.ui, note);
+  let end: SeriesEnd;
+  try {
+    if (hasFolder) await mkdir(folder, { recursive: true });
+    end = await untilInterrupted((interrupted) => {
+      const signal = page === undefined ? interrupted : AbortSignal.any([interrupted, page.stopSignal]);
+      return measure(new Series({ folder, signal, subject, isResumable, watch: page, note, warn }));
+    });
+  } finally {
+    page?.close();
+    // This only succeeds if the series ended before it wrote anything.
+    if (hasFolder) await rmdir(folder).catch(() => {});
+  }
+  if (given.junit !== undefined)
+    await writeJunit(given.junit, {
+      name: `rkv ${kind}`,
+      id: basename(resolve(folder)),
+      startedAt: started.toISOString(),
+      seconds: (Date.now() - started.getTime()) / 1000,
+      conclusion: end.conclusion,
+    });
+  if (hasFolder && existsSync(folder)) await finish(request, folder, end.isComplete);
+  return end.conclusion.exitCode;
+}
+
+/** Draws the charts, and says where the files are. */
+async function finish({ kind, given }: SeriesRequest, folder: string, isComplete: boolean): Promise<void> {
+  if (!isComplete && kinds[kind].isResumable)
+    return warn(`Interrupted. To continue, repeat the command with --resume ${folder}`);
+  if (isComplete && given.charts)
+    await compilingLate(() => drawFindings(folder)).catch((cause: unknown) => {
+      const message = `${reasonOf(cause)}; the results are saved, so draw them with rkv charts ${folder}`;
+      throw new RkvError(message, { cause, exitCode: ExitCode.incomplete });
+    });
+  if (given.quiet) return;
+  const report = join(folder, 'report.html');
+  if (given.charts && existsSync(report)) printLine(`Report: ${report}`);
+  else printLine(`${isComplete ? 'The runs' : 'Interrupted; the runs so far'} are in ${folder}`);
+}
+
+/** Reads the state that `--resume` continues from. Rejects with exit code 3 if it is missing or damaged. */
+export async function readSavedState<State>(
+  kind: 'sweep' | 'search',
+  folder: string,
+  schema: z.ZodType<State>,
+): Promise<State> {
+  const file = `${kind}.json`;
+  if (existsSync(join(folder, file))) return readJson(join(folder, file), schema);
+  throw resumeRefused(`"${folder}" has no ${file}; give the folder of an earlier ${kind}`);
+}
+
+export function resumeRefused(message: string): ConfigurationError {
+  return new ConfigurationError([{ path: '--resume', message }]);
+}
+
+/** Prints a warning, even with `--quiet`. */
+export function warn(text: string): void {
+  for (const line of text.split('\n')) printLine(plainText(line));
+}
+
+function printLine(line: string): void {
+  process.stderr.write(`${line}\n`);
+}

@@ -1,0 +1,25 @@
+import { needOwnNetwork } from '../../faults/index.js';
+import type { PreparedRun } from '../../run/prepare-run.js';
+import { checkRereadable } from '../../stores/own-network-problems.js';
+import { measuredFiles } from './measured-files.js';
+
+/** Summarizes the plans of a series. It keeps no plan, so its size does not grow with the number of runs. */
+export class SeriesNeeds {
+  /** Warnings about the configuration. */
+  readonly notes = new Set<string>();
+  /** Maps the description of each file that decides what is measured to its path. */
+  readonly files = new Map<string, string>();
+  needsOwnNetwork = false;
+
+  constructor(runs: Iterable<PreparedRun> = []) {
+    for (const run of runs) this.add(run);
+  }
+
+  add(run: PreparedRun): void {
+    for (const note of run.notes) this.notes.add(note);
+    for (const [name, path] of measuredFiles(run)) this.files.set(name, path);
+    if (!needOwnNetwork(run.plan.faults)) return;
+    checkRereadable(run.plan);
+    this.needsOwnNetwork = true;
+  }
+}

@@ -1,0 +1,104 @@
+import { join } from 'node:path';
+import { reasonOfFailure } from '../../../platform/file-failure.js';
+import { writeWholeFile } from '../../../results/write-whole-file.js';
+import { unwritableFolder } from '../../report/files/index.js';
+import type { RunWatch } from '../../report/live/run-watch.js';
+import type { RunOutcome } from '../../run/measured-run.js';
+import type { PreparedRun } from '../../run/prepare-run.js';
+import { runBench } from '../../run/run-bench.js';
+import { measuredFiles } from './measured-files.js';
+import { type SubjectRecord, subjectFileName } from './subject-record.js';
+
+export interface SeriesRun extends Pick<PreparedRun, 'plan' | 'found'> {
+  /** Names the store or side in messages. */
+  readonly label?: string;
+}
+
+interface SeriesParts {
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  readonly subject: SubjectRecord;
+  /** Whether `--resume` can continue the series, which then saves its subject. */
+  readonly isResumable: boolean;
+  readonly watch: RunWatch | undefined;
+  note(line: string): void;
+  warn(line: string): void;
+}
+
+interface RunChoices {
+  readonly charts?: boolean;
+  readonly strict?: boolean;
+  /** Receives all progress messages of the run. By default, only the keys that it writes are announced. */
+  readonly note?: (line: string) => void;
+}
+
+/** A series in progress. A command uses it to make runs and to save their analysis. */
+export class Series {
+  readonly folder: string;
+  /** Aborted by Ctrl-C, or by the live page's Stop button. */
+  readonly signal: AbortSignal;
+  /** Prints a progress message, unless `--quiet` is set. */
+  readonly note: (line: string) => void;
+  readonly #parts: SeriesParts;
+  readonly #announced = new Set<string>();
+
+  constructor(parts: SeriesParts) {
+    this.#parts = parts;
+    this.folder = parts.folder;
+    this.signal = parts.signal;
+    this.note = parts.note;
+  }
+
+  /** Makes one run. Resolves with undefined after an interruption, because the run is then incomplete. */
+  async run(run: SeriesRun, choices: RunChoices = {}): Promise<RunOutcome | undefined> {
+    const outcome = await this.runOrPart(run, choices);
+    return this.signal.aborted ? undefined : outcome;
+  }
+
+  /** Like `run`, but resolves with what an interrupted run has measured. */
+  async runOrPart(run: SeriesRun, choices: RunChoices = {}): Promise<RunOutcome | undefined> {
+    const { plan, found } = run;
+    const { signal, subject, watch, warn } = this.#parts;
+    if (signal.aborted) return undefined;
+    await this.checkUnchanged(run);
+    const outcome = await runBench({
+      plan,
+      found,
+      signal,
+      watch,
+      live: undefined,
+      charts: choices.charts ?? false,
+      strict: choices.strict ?? false,
+      note: choices.note ?? (() => {}),
+      onWrites: choices.note ?? ((line) => this.announceWrites(run, line)),
+    });
+    if (outcome !== undefined) subject.checkRun(plan, outcome.results, warn);
+    return outcome;
+  }
+
+  /** Rejects with a SubjectChangedError if the run's program, driver or input changed during the series. */
+  checkUnchanged(run: SeriesRun): Promise<void> {
+    return this.#parts.subject.checkFiles(measuredFiles(run));
+  }
+
+  /** Says which keys a run writes, once for each label. */
+  announceWrites({ label = '' }: SeriesRun, line: string): void {
+    if (!this.#announced.has(label)) this.note(label === '' ? line : `${label}: ${line}`);
+    this.#announced.add(label);
+  }
+
+  /** Replaces a file in the series' folder atomically. Anything but a string is written as JSON. */
+  async save(name: string, content: string | object): Promise<void> {
+    const { isResumable, subject } = this.#parts;
+    // The subject goes first, so that a crash cannot leave a saved run whose subject is unknown.
+    if (isResumable) await this.#write(subjectFileName, subject);
+    await this.#write(name, content);
+  }
+
+  async #write(name: string, content: string | object): Promise<void> {
+    const text = typeof content === 'string' ? content : `${JSON.stringify(content, null, 2)}\n`;
+    await writeWholeFile(join(this.folder, name), text).catch((error: unknown) => {
+      throw unwritableFolder(this.folder, reasonOfFailure(error));
+    });
+  }
+}
